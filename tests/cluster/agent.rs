@@ -27,7 +27,7 @@ pub(crate) struct Agent {
     pub(crate) metrics: String,
     /// The addresses that the agent logs after its start, by service.
     addresses: Arc<Mutex<BTreeMap<String, String>>>,
-    /// Lines of the log with a warning.
+    /// Lines of the log with a warning or an error.
     warnings: Arc<Mutex<Vec<String>>>,
 }
 
@@ -47,17 +47,25 @@ impl Agent {
     pub(crate) fn start_alone(client: &Client, arguments: &[&str]) -> Self {
         let released = release().map(|release| release.join("target/debug/netenf-agent"));
         let program = released.unwrap_or_else(|| workspace_program("netenf-agent"));
-        let mut child = Command::new(program)
+        Self::start_command(Command::new(program), client, arguments)
+    }
+
+    /// Starts an agent by a command that ends with its program.
+    pub(crate) fn start_command(mut command: Command, client: &Client, arguments: &[&str]) -> Self {
+        command
             .arg("controller")
             .args(["--health-probe-bind-address=127.0.0.1:0"])
             .args(["--metrics-bind-address=127.0.0.1:0"])
             .args(["--grpc-bind-address=127.0.0.1:0"])
             .args(arguments)
             .env_clear()
-            .env("KUBECONFIG", client.kubeconfig())
-            .stderr(Stdio::piped())
-            .spawn()
-            .unwrap();
+            .env("KUBECONFIG", client.kubeconfig());
+        Self::spawn(command)
+    }
+
+    /// Runs the complete command of an agent, and waits until it serves health and metrics.
+    pub(crate) fn spawn(mut command: Command) -> Self {
+        let mut child = command.stderr(Stdio::piped()).spawn().unwrap();
         let mut log = BufReader::new(child.stderr.take().unwrap()).lines();
         let mut address_of = |what: &str| loop {
             let line: Value = serde_json::from_str(&log.next().unwrap().unwrap()).unwrap();
@@ -72,7 +80,7 @@ impl Agent {
         std::thread::spawn(move || {
             for line in log.map_while(Result::ok) {
                 record_address(&logged, &line);
-                if line.contains("\"WARN\"") {
+                if line.contains("\"WARN\"") || line.contains("\"ERROR\"") {
                     logged_warnings.lock().unwrap().push(line);
                 }
             }
@@ -80,7 +88,7 @@ impl Agent {
         Self { child, health, metrics, addresses, warnings }
     }
 
-    /// The warnings in the log after the start.
+    /// The warnings and errors in the log after the start.
     pub(crate) fn warnings(&self) -> Vec<String> {
         self.warnings.lock().unwrap().clone()
     }

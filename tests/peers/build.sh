@@ -29,6 +29,9 @@ if [ -n "$minor" ]; then
     stamp+=" -X $package.gitTreeState=clean -X $package.buildDate=1970-01-01T00:00:00Z"
   done
 fi
+# Hubble reports the version of Cilium to its clients.
+cilium=$(sed -nE 's/^\s*github\.com\/cilium\/cilium v([0-9.]+)$/\1/p' go.mod)
+[ -z "$cilium" ] || stamp+=" -X 'github.com/cilium/cilium/pkg/version.ciliumVersion=$cilium 0000000 1970-01-01T00:00:00Z'"
 flags=(-trimpath -buildvcs=false -ldflags="-s -w$stamp")
 
 key=$({
@@ -58,7 +61,8 @@ if ! flock --nonblock 9; then
 fi
 if found; then exit 0; fi # built while this call waited
 
-export GOFLAGS=-mod=readonly CGO_ENABLED=0 GOWORK=off
+# The compiler is faster if it collects garbage less often.
+export GOFLAGS=-mod=readonly CGO_ENABLED=0 GOWORK=off GOGC=400
 part=$(mktemp -d "$cache/.$name.XXXXXX")
 trap 'rm -rf "$part"; [ -z "$(jobs -p)" ] || kill $(jobs -p)' EXIT
 packages=()

@@ -17,7 +17,7 @@ use crate::control_plane::program::Program;
 use crate::control_plane::{PORT_IN_USE, START_ATTEMPTS, free_ports};
 
 /// The text that the collector logs when it is ready.
-const READY: &str = "Everything is ready";
+pub(crate) const READY: &str = "Everything is ready";
 
 const CONFIGURATION: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/peers/otelcol/collector.yaml");

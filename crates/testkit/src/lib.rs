@@ -1,5 +1,5 @@
-//! Test support: a Kubernetes control plane, an OpenTelemetry Collector, synthetic recordings of
-//! flows, and the shared test data.
+//! Test support: a Kubernetes control plane, an OpenTelemetry Collector, servers that report flows,
+//! synthetic recordings of flows, and the shared test data.
 
 use std::path::{Path, PathBuf};
 
@@ -9,6 +9,11 @@ pub mod compatibility;
 pub mod control_plane;
 pub mod deadline;
 pub mod generate;
+#[cfg(feature = "goldmane")]
+pub mod goldmane;
+pub mod hubble;
+pub mod log_shipper;
+pub mod pki;
 
 /// The folder of shared test data, `../shared` beside the checkout; `None` if it is missing.
 ///
