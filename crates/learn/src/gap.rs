@@ -1,11 +1,11 @@
-//! Times and nodes without complete data: lost events, and nodes that do not report.
+//! Times and nodes without complete data: lost events, interruptions, and nodes that do not report.
 
 use std::collections::HashSet;
 use std::sync::Arc;
 
 use foldhash::fast::RandomState;
 
-use crate::observation::{LostEvents, NodeState, NodeStatus};
+use crate::observation::{Interruption, LostEvents, NodeState, NodeStatus};
 use crate::proposal::Gap;
 use crate::time::Timestamp;
 use crate::totals::Map;
@@ -19,6 +19,9 @@ const MAX_ORIGINS: usize = 16;
 /// The origin under which all further ones of a node are counted.
 const OTHER_ORIGINS: &str = "other reasons";
 
+/// The reason of the gap that an [`Interruption`] leaves.
+const INTERRUPTED: &str = "Interrupted: flows of this time may be missing";
+
 /// The losses and the last known state of each node.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct NodeReports {
@@ -26,6 +29,8 @@ pub(crate) struct NodeReports {
     /// The number of separate origins, by node.
     origin_counts: Map<Option<Arc<str>>, usize>,
     states: Map<Arc<str>, ReportedState>,
+    /// The start of the first interruption and the end of the last, by node.
+    interruptions: Map<Option<Arc<str>>, (Timestamp, Timestamp)>,
 }
 
 /// The entry was not stored because a limit is reached.
@@ -77,6 +82,15 @@ impl NodeReports {
         Ok(())
     }
 
+    pub(crate) fn add_interruption(&mut self, new: &Interruption) -> Result<(), LimitReached> {
+        if self.interruptions.len() >= MAX_NODES && !self.interruptions.contains_key(&new.node) {
+            return Err(LimitReached);
+        }
+        let known = self.interruptions.entry(new.node.clone()).or_insert((new.since, new.until));
+        *known = (known.0.min(new.since), known.1.max(new.until));
+        Ok(())
+    }
+
     /// Stores the latest state; of two at the same time, the worse.
     pub(crate) fn update(&mut self, status: &NodeStatus) -> Result<(), LimitReached> {
         let mut result = Ok(());
@@ -101,7 +115,7 @@ impl NodeReports {
         self.states.iter().map(|(node, report)| (node.clone(), report.state))
     }
 
-    /// The losses, and the nodes among `nodes` that do not report.
+    /// The losses, the interruptions, and the nodes among `nodes` that do not report.
     pub(crate) fn gaps(&self, nodes: &NodeNames<'_>) -> Vec<Gap> {
         let losses = self
             .losses
@@ -119,7 +133,18 @@ impl NodeReports {
             .iter()
             .filter(|(node, report)| !report.is_reporting() && includes(nodes, node))
             .map(|(node, report)| report.gap(node));
-        let mut gaps: Vec<Gap> = losses.chain(silent_nodes).collect();
+        let interruptions = self
+            .interruptions
+            .iter()
+            .filter(|(node, _)| node.as_ref().is_none_or(|node| includes(nodes, node)))
+            .map(|(node, (since, until))| Gap {
+                node: node.clone(),
+                reason: INTERRUPTED.to_owned(),
+                lost: None,
+                since: Some(*since),
+                until: Some(*until),
+            });
+        let mut gaps: Vec<Gap> = losses.chain(silent_nodes).chain(interruptions).collect();
         gaps.sort_by(|a, b| (&a.node, &a.reason).cmp(&(&b.node, &b.reason)));
         gaps
     }
@@ -159,7 +184,7 @@ fn includes(nodes: &NodeNames<'_>, node: &str) -> bool {
 }
 
 /// Removes the cluster's name, which Hubble puts before a node's name.
-pub(crate) fn without_cluster(node: &str) -> &str {
+pub fn without_cluster(node: &str) -> &str {
     node.rsplit('/').next().unwrap_or(node)
 }
 

@@ -20,7 +20,7 @@ use crate::config::Config;
 use crate::connection_table::{ConnectionTable, IcmpErrors};
 use crate::gap::NodeReports;
 use crate::identity::{Identity, Workload};
-use crate::observation::{LostEvents, NodeStatus, Observation};
+use crate::observation::{Interruption, LostEvents, NodeStatus, Observation};
 use crate::shared_vec::SharedVec;
 use crate::time::Timestamp;
 use crate::totals::{
@@ -170,6 +170,13 @@ impl<D: ClusterLookup> Learner<D> {
         self.counters.lost = self.counters.lost.saturating_add(lost.count);
         if self.node_reports.add_loss(lost).is_err() {
             self.count_over_limit("losses of nodes");
+        }
+    }
+
+    /// Adds a time in which flows may have been missed.
+    pub fn add_interruption(&mut self, interruption: &Interruption) {
+        if self.node_reports.add_interruption(interruption).is_err() {
+            self.count_over_limit("interruptions of nodes");
         }
     }
 

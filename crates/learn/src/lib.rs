@@ -55,12 +55,13 @@ pub mod wording;
 
 pub use cluster_lookup::{ClusterLookup, NoObjects};
 pub use config::{Backend, Compat, Config, ExternalPeers, Limits, Scope, Subjects};
+pub use gap::without_cluster;
 pub use identity::{Identity, SelectorOrigin, Workload, WorkloadSelector};
 pub use learner::{Learner, Sizes, Snapshot};
 pub use observation::{
-    Direction, DnsAnswer, DropReason, Endpoint, Entities, Event, Icmp, LostEvents, Network,
-    NodeState, NodeStatus, Observation, PodName, PolicyRef, Provider, ReportedIdentity, Reporter,
-    ServiceRef, TcpFlags, Transport, Verdict, WorkloadName,
+    Direction, DnsAnswer, DropReason, Endpoint, Entities, Event, Icmp, Interruption, LostEvents,
+    Network, NodeState, NodeStatus, Observation, PodName, PolicyRef, Provider, ReportedIdentity,
+    Reporter, ServiceRef, TcpFlags, Transport, Verdict, WorkloadName,
 };
 pub use proposal_builder::{Proposals, Traffic, TrafficState, describe_endpoint, resolve_endpoint};
 pub use resolve::{AMBIENT_TUNNEL_NOTE, AMBIENT_TUNNEL_PORT, is_ambient_tunnel_note};

@@ -13,7 +13,7 @@ mod flag;
 mod node_status;
 
 pub use flag::{Entities, TcpFlags};
-pub use node_status::{LostEvents, NodeState, NodeStatus};
+pub use node_status::{Interruption, LostEvents, NodeState, NodeStatus};
 
 /// The source of flows. It determines the backend of the policies that are learned.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]

@@ -57,3 +57,14 @@ fn counts_a_limited_number_of_origins_for_each_node() {
     assert_eq!(others.lost, Some(1_000 - 16));
     assert_eq!(gaps.iter().filter_map(|gap| gap.lost).sum::<u64>(), 1_001);
 }
+
+#[test]
+fn the_interruptions_of_a_node_are_one_gap_of_the_workloads_on_it() {
+    let mut nodes = NodeReports::default();
+    for seconds in [[30, 40], [10, 20]] {
+        let [since, until] = seconds.map(Timestamp::from_seconds);
+        nodes.add_interruption(&Interruption { node: Some("n1".into()), since, until }).unwrap();
+    }
+    assert_eq!(gaps(&nodes), [(INTERRUPTED.to_owned(), Some(10), Some(40))]);
+    assert_eq!(nodes.gaps(&["n2"].into_iter().collect()), []);
+}

@@ -17,6 +17,17 @@ pub struct LostEvents {
     pub time: Option<Timestamp>,
 }
 
+/// A time in which flows may have been missed. Their number is unknown.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Interruption {
+    /// The node whose flows are concerned; `None` for all nodes.
+    pub node: Option<Arc<str>>,
+    /// Its start.
+    pub since: Timestamp,
+    /// Its end.
+    pub until: Timestamp,
+}
+
 /// A source's report about the state of its nodes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeStatus {

@@ -34,6 +34,8 @@ impl Proposal {
         }
         for gap in &self.gaps {
             (&gap.node, &gap.reason, gap.since).hash(&mut hasher);
+            // The end of a loss changes with its count; that of an interruption is news.
+            gap.until.filter(|_| gap.lost.is_none()).hash(&mut hasher);
         }
         // A node that reports again ends a stored gap.
         for (node, _) in self.reporting.iter() {
