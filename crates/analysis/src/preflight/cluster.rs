@@ -15,6 +15,7 @@ use netenf_proposals::lifecycle::Resource;
 use super::selectors::{find_missed_pods, target};
 use super::{Check, CheckResult};
 
+mod waypoint;
 mod workload;
 
 use workload::{KnownWorkload, Workloads};
@@ -62,7 +63,7 @@ impl<'a> ClusterChecks<'a> {
         [selectors]
             .into_iter()
             .chain(of_policy)
-            .chain([self.other_policies(&key.namespace)])
+            .chain([self.waypoints(object), self.other_policies(&key.namespace)])
             .flatten()
             .collect()
     }
@@ -214,6 +215,20 @@ impl<'a> ClusterChecks<'a> {
             warning("ambient", "directions without the port of Istio's tunnel", details.collect())?;
         let hint = "add the port to the policy, or accept with --accept ambient".to_owned();
         Some(Check { result: CheckResult::Fail, hint: Some(hint), ..check })
+    }
+
+    /// Waypoints in front of the pods of an Istio policy that none of its rules allows.
+    fn waypoints(&self, object: &Resource) -> Option<Check> {
+        let (policy, namespace) = (object.istio()?, object.key().namespace);
+        let selector = translation::selector(&policy.selector).0;
+        let labels = self.index.namespace_labels(&namespace);
+        let subjects = self.workloads.in_namespace(&namespace);
+        let subjects = subjects.filter(|own| own.is_ambient && selector.matches(&own.labels));
+        let details = subjects.filter_map(|own| {
+            let waypoint = waypoint::locked_out(policy, &namespace, [&own.labels, &labels])?;
+            Some(format!("calls of {} through {waypoint} would be denied", own.name()))
+        });
+        warning("waypoint", "workloads whose waypoint has no rule", details.collect())
     }
 
     /// Policies of other APIs that apply in the namespace.

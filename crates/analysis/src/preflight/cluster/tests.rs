@@ -107,3 +107,33 @@ fn counts_the_details_that_it_does_not_list() {
     let warnings = warnings(&policies.join("\n---\n"), "web", "Egress", TO_DB);
     assert!(warnings[0].ends_with("GlobalNetworkPolicy p19; and 2 more"), "{warnings:?}");
 }
+
+#[rstest]
+#[case::no_waypoint("", "shop/sa/web", None)]
+#[case::turned_off("istio.io/use-waypoint: none", "shop/sa/web", None)]
+#[case::not_seen("istio.io/use-waypoint: way", "shop/sa/web", Some("shop/way"))]
+#[case::allowed("istio.io/use-waypoint: way", "shop/sa/way", None)]
+#[case::other_namespace(
+    "istio.io/use-waypoint: way, istio.io/use-waypoint-namespace: mesh",
+    "shop/sa/way",
+    Some("mesh/way")
+)]
+fn warns_about_a_waypoint_without_a_rule(
+    #[case] labels: &str,
+    #[case] caller: &str,
+    #[case] expected: Option<&str>,
+) {
+    let object: WorkloadNetworkPolicyProposal = serde_json::from_value(json!({
+        "metadata": {"name": "p", "namespace": "shop"},
+        "spec": {"backend": "istio", "istio": {
+            "selector": {"matchLabels": {"app": "db"}},
+            "rules": [{"from": [{"source": {"principals": [format!("cluster.local/ns/{caller}")]}}]}],
+        }},
+    }))
+    .unwrap();
+    let index = cluster(&AMBIENT.replace("ambient", &format!("ambient, {labels}")));
+    let checks = ClusterChecks::new(&index).run(&Resource::from(object));
+    let details: Vec<String> = checks.into_iter().flat_map(|check| check.details).collect();
+    let detail = |name| format!("calls of shop/deployment/db through {name} would be denied");
+    assert_eq!(details, Vec::from_iter(expected.map(detail)));
+}
