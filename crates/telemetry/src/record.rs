@@ -17,6 +17,9 @@ use crate::metrics::Event;
 /// characters fits. Names in the cluster may be longer, and the queue must not fill the memory.
 const MAX_TEXT_LENGTH: usize = 4096;
 
+/// The version of the attributes. It changes when one is removed or gets another meaning.
+const SCHEMA_VERSION: &str = "1";
+
 /// The attributes of a record, in the order in which they were added.
 #[derive(Default)]
 struct Attributes(Vec<KeyValue>);
@@ -26,6 +29,7 @@ pub(crate) fn resource(config: &Config) -> Resource {
     let mut attributes = Attributes::default();
     attributes.text("service.name", crate::SERVICE_NAME);
     attributes.text("service.version", &config.service_version);
+    attributes.text("netenf.schema.version", SCHEMA_VERSION);
     attributes.optional_text("service.instance.id", config.service_instance.as_deref());
     Resource { attributes: attributes.0, ..Resource::default() }
 }

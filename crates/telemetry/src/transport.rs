@@ -1,5 +1,8 @@
 //! Sends one request to the collector and interprets the response. Connections are reused until a
 //! certificate file changes.
+//!
+//! The exporter of the crate `opentelemetry-otlp` reports a partly rejected request as a success,
+//! so lost records could not be counted with it.
 
 use std::error::Error;
 use std::time::Duration;

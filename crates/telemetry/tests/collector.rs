@@ -107,7 +107,7 @@ fn expected(id: &str) -> [Value; 2] {
         "event": "policy_violation_observed", "severity": "WARN", "time": "1788343500250000000",
         "body": format!("policy shop/deployment-web-egress denied {connection}"),
         "attributes": attributes, "scope": "network-enforcer",
-        "resource": {"service.name": "network-enforcer", "service.version": "1.2.3", "service.instance.id": "agent-0"},
+        "resource": {"service.name": "network-enforcer", "service.version": "1.2.3", "service.instance.id": "agent-0", "netenf.schema.version": "1"},
     });
     let mut acknowledged = observed.clone();
     acknowledged["event"] = json!("policy_violation_acknowledged");
