@@ -3,13 +3,17 @@
 use std::path::Path;
 
 use kube::CustomResourceExt;
-use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
+use netenf_api::{FlowSource, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 
 use crate::Generated;
 
 /// Generates one file for each custom resource, named after its plural.
 pub fn generate() -> anyhow::Result<Vec<Generated>> {
-    Ok(vec![definition::<WorkloadNetworkPolicyProposal>()?, definition::<WorkloadNetworkPolicy>()?])
+    Ok(vec![
+        definition::<WorkloadNetworkPolicyProposal>()?,
+        definition::<WorkloadNetworkPolicy>()?,
+        definition::<FlowSource>()?,
+    ])
 }
 
 fn definition<Kind: CustomResourceExt>() -> anyhow::Result<Generated> {
