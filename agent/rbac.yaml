@@ -95,6 +95,14 @@ rules:
   resources: [configmaps]
   resourceNames: [netenf-waiting-counts-0, netenf-waiting-counts-1, netenf-waiting-counts-2, netenf-waiting-counts-3]
   verbs: [get, update]
+# Reports the state of the connection to the provider.
+- apiGroups: [networkenforcer.kubewarden.io]
+  resources: [flowsources]
+  verbs: [create]
+- apiGroups: [networkenforcer.kubewarden.io]
+  resources: [flowsources/status]
+  resourceNames: [netenf]
+  verbs: [patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -16,7 +16,10 @@ use netenf_api::Backend;
 use netenf_cluster::Kind;
 use netenf_cluster::lease::Leadership;
 use netenf_cluster::queue::Queue;
-use netenf_learn::{Config, Timestamp};
+use netenf_flows::Delivery;
+use netenf_flows::live::{Counts, Start, State};
+use netenf_flows::tls::CertificateStore;
+use netenf_learn::{Config, Interruption, Timestamp};
 use netenf_objects::Index;
 use tokio::sync::watch;
 use tokio::task::{JoinError, JoinHandle, JoinSet};
@@ -27,10 +30,9 @@ use crate::flow_buffer::FlowBuffer;
 use crate::object_cache::SharedObjectCache;
 use crate::object_key::ObjectKey;
 use crate::pending_changes::{Flush, PendingChanges};
-use crate::resume::{MARGIN, Resume, format_annotation, parse_annotation};
-use crate::saved_counts::{CountStore, SavedCounts};
-use crate::source::certificate_watch::CertificateWatch;
-use crate::source::{Flows, Source, State};
+use crate::resume::{Resume, format_annotation, parse_annotation};
+use crate::saved_counts::{CountStore, RestoredCounts, SavedCounts};
+use crate::source::{Flows, History, Source};
 use crate::status::SharedStatus;
 use flush_task::{FinishedFlush, FlushTask};
 use term::Term;
@@ -52,9 +54,9 @@ const ACKNOWLEDGE_INTERVAL: Duration = Duration::from_millis(50);
 
 /// What learning needs.
 pub(crate) struct Learning {
-    pub(crate) source: Source,
-    /// The certificates of the source, if they are in objects of the cluster.
-    pub(crate) certificates: Option<CertificateWatch>,
+    pub(crate) source: Arc<dyn Source>,
+    /// The certificates of the source; `None` without TLS.
+    pub(crate) certificates: Option<CertificateStore>,
     pub(crate) config: Config,
     pub(crate) backend: Backend,
     /// Time between two flushes.
@@ -103,6 +105,7 @@ impl Learning {
                 return;
             }
             learning.source_states.send_replace(State::Idle);
+            learning.metrics.set_source(&State::Idle, &Counts::default());
         }
     }
 
@@ -111,7 +114,9 @@ impl Learning {
         leadership: &mut Leadership,
         stop: &mut watch::Receiver<bool>,
     ) {
-        let source = self.source.to_string();
+        let source = self.source.lease_name();
+        self.status.start_term();
+        self.source_states.send_replace(State::Connecting);
         // Changes of an earlier term would be written beside the restored counts.
         self.cache.lock().pending = PendingChanges::new(None);
         let restored = tokio::select! {
@@ -123,27 +128,26 @@ impl Learning {
         // Replaces the annotation of an earlier term, which may be older than the one in the Lease.
         self.annotate_lease(&source, written_until);
         tracing::info!(source, since = ?written_until, "learning started");
-        let mut term = Term::new(self, self.resume(written_until, &restored));
-        let since = written_until.map(|time| time.minus(MARGIN));
-        let mut flows =
-            self.source.start(since, self.source_states.clone(), self.certificates.clone());
+        let (mut term, mut flows) = self.start_term(written_until, &restored);
         let mut flushes = interval(self.flush_interval);
         flushes.reset();
         flushes.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let (mut is_open, mut records) = (true, Vec::with_capacity(BATCH));
         let (mut running, mut saving) = (RunningFlush::default(), JoinSet::new());
+        let mut final_state = State::Idle;
         let must_stop = loop {
             tokio::select! {
                 count = flows.records.recv_many(&mut records, BATCH), if is_open => {
                     is_open = count > 0;
                     records.drain(..).for_each(|delivery| term.receive(delivery));
-                    term.count_unreadable(*flows.unreadable.borrow());
                     if !is_open {
+                        final_state = join(&mut flows.task).await;
                         // No more records follow, so the last flush does not have to wait.
                         flushes.reset_immediately();
                     }
                 }
                 _ = flushes.tick(), if running.0.is_none() => {
+                    term.count_unreadable(flows.counts.borrow().unreadable);
                     let flush = Flush::Periodic(Instant::now());
                     let task = tokio::task::block_in_place(|| term.start_flush(!is_open, flush));
                     running.start(task);
@@ -153,7 +157,7 @@ impl Learning {
                         if !is_open {
                             // Reported after the last flush: by then all flows are learned, and
                             // wait to be written.
-                            self.source_states.send_replace(flows.final_state.borrow().clone());
+                            self.source_states.send_replace(final_state.clone());
                         }
                     }
                 }
@@ -166,7 +170,7 @@ impl Learning {
                     }
                 }
                 () = leadership.changed_from(true) => break false,
-                _ = stop.wait_for(|stop| *stop) => break true,
+                () = async { drop(stop.wait_for(|stop| *stop).await) } => break true,
             }
         };
         // Its changes must not be mixed with those of the next term.
@@ -175,6 +179,13 @@ impl Learning {
         }
         if !must_stop {
             return;
+        }
+        if self.source.history() == History::None {
+            // The senders were told that these records have arrived.
+            flows.records.close();
+            while let Some(delivery) = flows.records.recv().await {
+                term.receive(delivery);
+            }
         }
         let is_complete = tokio::task::block_in_place(|| term.finish());
         self.report_progress(&source, &flows);
@@ -185,8 +196,29 @@ impl Learning {
         }
     }
 
+    /// Starts the learner and the source where the leader before stopped.
+    fn start_term(
+        self: &Arc<Self>,
+        written_until: Option<Timestamp>,
+        restored: &RestoredCounts,
+    ) -> (Term, Flows) {
+        let mut term = Term::new(self, self.resume(written_until, &restored.objects));
+        let history = self.source.history();
+        if let (History::None, Some(since)) = (history, restored.incomplete_since) {
+            term.receive(Delivery::Interruption(Interruption { node: None, since, until: now() }));
+        }
+        let start = match written_until {
+            // Without a Lease, each start would count the server's history again.
+            None if history == History::Recent => Start::At(now()),
+            None | Some(Timestamp(0)) => Start::Oldest,
+            Some(until) => Start::Resume(until),
+        };
+        let (tls, states) = (self.certificates.clone(), self.source_states.clone());
+        (term, Arc::clone(&self.source).start(start, tls, states))
+    }
+
     /// Adds the counts that the leader before saved to the objects.
-    async fn restore_counts(&self) -> HashMap<ObjectKey, Timestamp> {
+    async fn restore_counts(&self) -> RestoredCounts {
         match &self.count_store {
             Some(store) => match timeout(RESTORE_TIME, store.restore()).await {
                 Ok(restored) => restored,
@@ -194,10 +226,10 @@ impl Learning {
                     tracing::warn!(
                         "restoring saved counts takes too long; learning without the others"
                     );
-                    HashMap::new()
+                    RestoredCounts::default()
                 }
             },
-            None => HashMap::new(),
+            None => RestoredCounts::default(),
         }
     }
 
@@ -224,8 +256,12 @@ impl Learning {
     /// The time until which earlier leaders wrote everything from `source`; `None` if it is
     /// unknown, or if the source never repeats flows.
     fn written_until(&self, leadership: &Leadership, source: &str) -> Option<Timestamp> {
-        let annotation = leadership.annotation().filter(|_| self.source.is_repeatable())?;
-        parse_annotation(&annotation, source)
+        match self.source.history() {
+            History::Complete | History::Recent => {
+                parse_annotation(&leadership.annotation()?, source)
+            }
+            History::Unwritten | History::None => None,
+        }
     }
 
     fn annotate_lease(&self, source: &str, written_until: Option<Timestamp>) {
@@ -263,7 +299,9 @@ impl Learning {
 
     /// Updates the metrics and the annotation of the Lease.
     fn report_progress(&self, source: &str, flows: &Flows) {
-        self.metrics.set_before_resume(*flows.skipped.borrow());
+        let counts = flows.counts.borrow().clone();
+        self.metrics.set_source(&self.source_states.borrow(), &counts);
+        self.status.set_counts(counts);
         let cache = self.cache.lock();
         self.metrics.set_dropped_violations(cache.pending.dropped_violations());
         if let Some(until) = cache.pending.written_until() {
@@ -294,14 +332,19 @@ impl RunningFlush {
     /// Waits until the flush has ended; forever if there is none. May be cancelled.
     async fn finish(&mut self) -> FinishedFlush {
         let Some(task) = &mut self.0 else { return std::future::pending().await };
-        let result = task.await;
+        let finished = join(task).await;
         self.0 = None;
-        match result.map_err(JoinError::try_into_panic) {
-            Ok(finished) => finished,
-            Err(Ok(panic)) => std::panic::resume_unwind(panic),
-            // Only the end of the runtime cancels it.
-            Err(Err(_)) => std::future::pending().await,
-        }
+        finished
+    }
+}
+
+/// Waits for a task, and continues its panic.
+async fn join<T>(task: &mut JoinHandle<T>) -> T {
+    match task.await.map_err(JoinError::try_into_panic) {
+        Ok(result) => result,
+        Err(Ok(panic)) => std::panic::resume_unwind(panic),
+        // Only the end of the runtime cancels it.
+        Err(Err(_)) => std::future::pending().await,
     }
 }
 

@@ -39,6 +39,7 @@ mod reconciler;
 mod resume;
 mod saved_counts;
 mod source;
+mod source_report;
 mod status;
 #[cfg(test)]
 mod test_flow;

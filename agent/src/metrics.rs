@@ -28,7 +28,8 @@ pub(crate) struct Metrics {
     pub(crate) queue: queue::Metrics,
     /// `events`
     pub(crate) event: event::Metrics,
-    /// `flows`, `flows_received`, `flows_lost`, `flows_before_resume`, `edges`,
+    /// `flows`, `flows_received`, `flows_lost`, `flows_before_resume`, `flows_repeated`,
+    /// `source_up`, `source_failures`, `edges`,
     /// `proposals_learned`, `violations_dropped`, `flush_duration_seconds`, `flush_pause_seconds`
     pub(crate) learning: learning::Metrics,
 }

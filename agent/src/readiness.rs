@@ -16,10 +16,9 @@ use netenf_cluster::Kind;
 use netenf_cluster::health::ServerHealth;
 use netenf_cluster::lease::Leadership;
 use netenf_cluster::watch::States;
+use netenf_flows::live::State;
 use serde::Serialize;
 use tokio::sync::watch;
-
-use crate::source::State;
 
 #[cfg(test)]
 mod tests;
@@ -42,11 +41,35 @@ pub(crate) struct Report {
     pub(crate) ready: bool,
     leads: bool,
     /// State of the source of flows.
-    source: State,
+    source: SourceReport,
     /// Why the agent is not ready, by part; empty if it is ready.
     pub(crate) faults: BTreeMap<&'static str, String>,
     /// State of each kind's watch.
     kinds: BTreeMap<&'static str, String>,
+}
+
+#[derive(Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase", tag = "state", content = "message")]
+enum SourceReport {
+    Idle,
+    Connecting,
+    Streaming,
+    Ended,
+    Failed(String),
+}
+
+// === impl SourceReport ===
+
+impl SourceReport {
+    fn new(state: &State) -> Self {
+        match state {
+            State::Idle => Self::Idle,
+            State::Connecting => Self::Connecting,
+            State::Streaming => Self::Streaming,
+            State::Ended => Self::Ended,
+            State::Failed(failure) => Self::Failed(failure.message.clone()),
+        }
+    }
 }
 
 // === impl Readiness ===
@@ -59,14 +82,14 @@ impl Readiness {
             &self.watch_states.borrow(),
             &self.server_health.borrow(),
             self.leadership.error(),
-            self.source.borrow().problem(),
+            self.source.borrow().problem().map(str::to_owned),
         );
         let states = self.watch_states.borrow();
         let kinds = states.iter().map(|(kind, state)| (kind.resource(), state.to_string()));
         Report {
             ready: faults.is_empty(),
             leads: self.leadership.is_held(),
-            source: self.source.borrow().clone(),
+            source: SourceReport::new(&self.source.borrow()),
             faults,
             kinds: kinds.collect(),
         }

@@ -4,14 +4,13 @@
 //! object the time until which that object counts. Some objects were written after the time in the
 //! Lease.
 //!
-//! Flows are read again from [`MARGIN`] before the time in the Lease, since nodes report at
+//! Flows are read again from `Start::MARGIN` before the time in the Lease, since nodes report at
 //! different speeds. The learner learns them again, so that its state is complete. At each of the
 //! known times, a checkpoint, its totals are what the objects with that time already hold, and are
 //! not added to them again. Nothing is written before the last checkpoint, since no single time
 //! could describe what an object counts.
 
 use std::collections::{BTreeSet, HashMap};
-use std::time::Duration;
 
 use jiff::fmt::temporal::DateTimeParser;
 use netenf_learn::Timestamp;
@@ -21,9 +20,6 @@ use crate::object_cache::ObjectCache;
 use crate::object_key::ObjectKey;
 
 pub(crate) use crate::micro_time::end_of_microsecond;
-
-/// How long before the written time flows are read again.
-pub(crate) const MARGIN: Duration = Duration::from_secs(10);
 
 /// Maximum number of checkpoints after the time in the Lease. The work at each grows with
 /// everything that is learned, and a status may hold any time.

@@ -19,7 +19,7 @@ use crate::micro_time::{end_of_microsecond, to_micro_time};
 use crate::object_cache::ObjectCache;
 use crate::pending_changes::SavedObject;
 
-pub(crate) use store::CountStore;
+pub(crate) use store::{CountStore, RestoredCounts};
 
 mod store;
 

@@ -1,157 +1,103 @@
-//! The source of flows: a recording, or agents on the nodes.
+//! The source of flows. All kinds implement [`Source`], and end in the same learner, counts and
+//! status.
 
 use std::fmt;
-use std::path::PathBuf;
+use std::pin::Pin;
+use std::sync::Arc;
 
-use netenf_flows::Input;
-use netenf_flows::node::{self, Delivery};
-use netenf_learn::Timestamp;
+use netenf_flows::live::{Counts, Output, Start, State};
+use netenf_flows::tls::CertificateStore;
+use netenf_flows::{Delivery, node};
 use netenf_proto::netenf::v1::Provider;
-use serde::Serialize;
 use tokio::sync::{mpsc, watch};
+use tokio::task::JoinHandle;
 
-use crate::listen_address::ListenAddress;
-use certificate_watch::{CertificateObjects, CertificateWatch};
-use node_listener::NodeListener;
-use recording_reader::RecordingReader;
+pub(crate) use certificates::{CertificateObjects, CertificateOrigin};
+pub(crate) use client::{Client, Server};
+pub(crate) use listener::{Listener, Senders};
+pub(crate) use recording_reader::Recording;
 
-pub(crate) mod certificate_watch;
-mod node_listener;
+mod certificates;
+mod client;
+mod listener;
 mod recording_reader;
 
 /// Maximum number of records that wait for the learner. Then the source waits.
 const CAPACITY: usize = node::CHANNEL_CAPACITY;
 
-/// A source of flows, as the command line describes it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Source {
-    /// A recording at this path, read as fast as it can be learned.
-    Replay(PathBuf),
-    /// Node agents that report to this address. Without certificates, TLS is turned off and anyone
-    /// can report.
-    Node(ListenAddress, Option<CertificateOrigin>),
+/// The work of a source, which ends with its last state.
+type Task = Pin<Box<dyn Future<Output = State> + Send>>;
+
+/// A source of flows.
+pub(crate) trait Source: fmt::Debug + Send + Sync {
+    fn provider(&self) -> Provider;
+
+    /// Its address or path.
+    fn endpoint(&self) -> String;
+
+    /// Which earlier flows a new start can read.
+    fn history(&self) -> History;
+
+    /// Where its certificates are; `None` without TLS.
+    fn certificates(&self) -> Option<&CertificateOrigin>;
+
+    /// Delivers flows until the receiver of `output` is closed, or there are no more.
+    fn run(self: Arc<Self>, start: Start, tls: Option<CertificateStore>, output: Output) -> Task;
 }
 
-/// Where the certificates for node agents are.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum CertificateOrigin {
-    /// A folder with `tls.crt`, `tls.key` and `ca.crt`.
-    Folder(PathBuf),
-    /// Objects of the cluster.
-    Objects(CertificateObjects),
+/// Which earlier flows a source delivers again after a restart of the agent.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum History {
+    /// All of them.
+    Complete,
+    /// Those that the server still has.
+    Recent,
+    /// Those that were not written.
+    Unwritten,
+    /// None: what was received and not written is lost.
+    None,
 }
 
-/// The state of a source.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "camelCase", tag = "state", content = "message")]
-pub(crate) enum State {
-    /// This replica does not read it, since another one leads.
-    #[default]
-    Idle,
-    /// Flows may arrive.
-    Streaming,
-    /// The recording was read to its end.
-    Ended,
-    /// It cannot be read, for this reason.
-    Failed(String),
-}
-
-/// The output of a started source.
+/// The output of a started source. The source stops when this is dropped.
 pub(crate) struct Flows {
     pub(crate) records: mpsc::Receiver<Delivery>,
-    /// Number of flows that were skipped because they are older than the start time.
-    pub(crate) skipped: watch::Receiver<u64>,
-    /// Number of lines of a recording that could not be read.
-    pub(crate) unreadable: watch::Receiver<u64>,
-    /// The source's state after the last record.
-    pub(crate) final_state: watch::Receiver<State>,
+    pub(crate) counts: watch::Receiver<Counts>,
+    pub(crate) task: JoinHandle<State>,
 }
 
 // === impl Source ===
 
-impl Source {
-    /// Starts to read flows from `since` on. The source stops when the returned records are
-    /// dropped. `certificates` are those of [`Self::certificate_objects`], if it has any.
+impl dyn Source {
+    /// Runs the source in a task.
     pub(crate) fn start(
-        &self,
-        since: Option<Timestamp>,
-        states: watch::Sender<State>,
-        certificates: Option<CertificateWatch>,
+        self: Arc<Self>,
+        start: Start,
+        tls: Option<CertificateStore>,
+        state: watch::Sender<State>,
     ) -> Flows {
-        let (sender, records) = mpsc::channel(CAPACITY);
-        let (skipped_sender, skipped) = watch::channel(0);
-        let (unreadable_sender, unreadable) = watch::channel(0);
-        let (final_sender, final_state) = watch::channel(State::Idle);
-        match self.clone() {
-            Self::Replay(path) => {
-                let reader = RecordingReader {
-                    records: sender,
-                    since,
-                    skipped: skipped_sender,
-                    unreadable: unreadable_sender,
-                };
-                tokio::task::spawn_blocking(move || {
-                    states.send_replace(State::Streaming);
-                    final_sender.send_replace(reader.read(Input::from_argument(path)));
-                });
-            }
-            Self::Node(address, origin) => {
-                let listener = NodeListener { address, origin, certificates, states };
-                tokio::spawn(listener.run(sender));
-            }
-        }
-        Flows { records, skipped, unreadable, final_state }
-    }
-
-    /// The objects with the certificates for node agents, if they are in objects.
-    pub(crate) fn certificate_objects(&self) -> Option<&CertificateObjects> {
-        match self {
-            Self::Node(_, Some(CertificateOrigin::Objects(objects))) => Some(objects),
-            Self::Node(_, Some(CertificateOrigin::Folder(_)) | None) | Self::Replay(_) => None,
-        }
+        let (deliveries, records) = mpsc::channel(CAPACITY);
+        let output = Output { deliveries, state, counts: watch::Sender::default() };
+        let counts = output.counts.subscribe();
+        Flows { records, counts, task: tokio::spawn(self.run(start, tls, output)) }
     }
 
     /// The provider's name, as `--provider-name` has it.
     pub(crate) fn name(&self) -> &'static str {
-        match self {
-            Self::Replay(_) => "replay",
-            Self::Node(..) => "node",
+        match self.provider() {
+            Provider::Cilium => "cilium",
+            Provider::Calico => "calico",
+            Provider::Istio => "istio",
+            Provider::Node => "node",
+            Provider::Replay | Provider::Unspecified => "replay",
         }
     }
 
-    /// The provider and its address, for the gRPC API.
-    pub(crate) fn provider_and_address(&self) -> (Provider, String) {
-        match self {
-            Self::Replay(path) => (Provider::Replay, path.display().to_string()),
-            Self::Node(address, _) => (Provider::Node, address.to_string()),
-        }
-    }
-
-    /// Whether a restart reads the same flows again, so that those that were learned have to be
-    /// recognized. Node agents only repeat reports that were not acknowledged.
-    pub(crate) fn is_repeatable(&self) -> bool {
-        matches!(self, Self::Replay(_))
-    }
-}
-
-/// The text that identifies the source in the Lease.
-impl fmt::Display for Source {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Replay(path) => write!(formatter, "replay:{}", path.display()),
-            Self::Node(..) => formatter.write_str("node"),
-        }
-    }
-}
-
-// === impl State ===
-
-impl State {
-    /// Why the source cannot be read, if it should be.
-    pub(crate) fn problem(&self) -> Option<String> {
-        match self {
-            Self::Failed(error) => Some(error.clone()),
-            Self::Idle | Self::Streaming | Self::Ended => None,
+    /// The text that identifies the source in the Lease. A provider has the same flows at any
+    /// address, unlike another recording.
+    pub(crate) fn lease_name(&self) -> String {
+        match self.history() {
+            History::Complete => format!("{}:{}", self.name(), self.endpoint()),
+            History::Recent | History::Unwritten | History::None => self.name().to_owned(),
         }
     }
 }

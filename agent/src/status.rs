@@ -1,16 +1,21 @@
-//! The status of learning and of the source, which the gRPC API serves.
+//! The status of learning and of the source, for the gRPC API and the `FlowSource`.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use netenf_flows::live::{Counts, State};
 use netenf_learn::proposal::Funnel;
-use netenf_learn::{LostEvents, NodeState, NodeStatus, Timestamp};
+use netenf_learn::{LostEvents, NodeState, NodeStatus, Observation, Timestamp};
 use netenf_proto::netenf::v1::{Provider, SourceState};
 use tokio::sync::watch;
 
 use crate::clock::now;
-use crate::source;
+use audit::AuditedFlows;
+
+pub(crate) use audit::printable;
+
+mod audit;
 
 /// The period that the rate of observations covers.
 const RATE_PERIOD: Duration = Duration::from_mins(1);
@@ -41,6 +46,8 @@ pub(crate) struct AgentStatus {
     /// Time of the newest observation.
     pub(crate) last_observation: Option<Timestamp>,
     pub(crate) funnel: Funnel,
+    pub(crate) counts: Counts,
+    pub(crate) audited: AuditedFlows,
     /// Number of edges in memory.
     pub(crate) edges: usize,
     pub(crate) nodes: BTreeMap<Arc<str>, Node>,
@@ -90,9 +97,9 @@ impl SharedStatus {
     }
 
     /// Copies each new state of the source to the status.
-    pub(crate) async fn follow_source(self, mut states: watch::Receiver<source::State>) {
+    pub(crate) async fn follow_source(self, mut states: watch::Receiver<State>) {
         loop {
-            let (state, message) = convert_state(&states.borrow_and_update());
+            let (state, message) = convert_state(&states.borrow_and_update(), self.provider());
             self.set_source_state(state, &message, now());
             if states.changed().await.is_err() {
                 return;
@@ -110,6 +117,21 @@ impl SharedStatus {
         message.clone_into(&mut status.message);
     }
 
+    /// Clears what an earlier term of this replica counted.
+    pub(crate) fn start_term(&self) {
+        let mut status = self.lock();
+        (status.funnel, status.counts, status.audited) = Default::default();
+    }
+
+    pub(crate) fn set_counts(&self, counts: Counts) {
+        self.lock().counts = counts;
+    }
+
+    /// Counts a flow with the verdict `Audit`.
+    pub(crate) fn add_audited(&self, flow: &Observation) {
+        self.lock().audited.add(flow);
+    }
+
     pub(crate) fn add_loss(&self, lost: &LostEvents) {
         let mut status = self.lock();
         status.losses.push_front(lost.clone());
@@ -120,7 +142,11 @@ impl SharedStatus {
         let mut status = self.lock();
         for name in &update.nodes {
             if status.nodes.len() >= MAX_NODES && !status.nodes.contains_key(name) {
-                return;
+                // Nodes that were removed from the cluster make room.
+                status.nodes.retain(|_, node| node.state == NodeState::Connected);
+                if status.nodes.len() >= MAX_NODES {
+                    return;
+                }
             }
             let message = update.message.clone().unwrap_or_default();
             let last_version = status.nodes.get(name).and_then(|node| node.version.clone());
@@ -164,12 +190,16 @@ impl AgentStatus {
 
 /// The source's state and message in the gRPC API. A source that ended is not read again, and
 /// counts as failed.
-fn convert_state(state: &source::State) -> (SourceState, String) {
+fn convert_state(state: &State, provider: Provider) -> (SourceState, String) {
     match state {
-        source::State::Idle => (SourceState::Unspecified, "this replica is a standby".to_owned()),
-        source::State::Streaming => (SourceState::Streaming, String::new()),
-        source::State::Ended => (SourceState::Failed, "the recording has ended".to_owned()),
-        source::State::Failed(error) => (SourceState::Failed, error.clone()),
+        State::Idle => (SourceState::Unspecified, "this replica is a standby".to_owned()),
+        State::Streaming => (SourceState::Streaming, String::new()),
+        State::Ended => (SourceState::Failed, "the recording has ended".to_owned()),
+        State::Connecting => (SourceState::Connecting, String::new()),
+        State::Failed(failure) if matches!(provider, Provider::Replay | Provider::Node) => {
+            (SourceState::Failed, failure.message.clone())
+        }
+        State::Failed(failure) => (SourceState::Connecting, failure.message.clone()),
     }
 }
 

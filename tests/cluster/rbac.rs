@@ -154,6 +154,15 @@ fn the_agent_uses_exactly_its_permissions() {
     let arguments = ["--backend=istio", "--metrics-secure"];
     use_istio_backend(&plane, &account, feed.start_with(&account, "one", &arguments));
 
+    let receiver = [
+        "--provider-name=istio",
+        "--provider-endpoint=127.0.0.1:0",
+        "--provider-tls-mode=insecure",
+    ];
+    let _agent = Agent::start_with(&account, "one", &receiver);
+    let own = Kubectl::new(plane.admin(), "netenf");
+    own.wait_for_condition("flowsource/netenf", "Ready", "True", "Streaming");
+
     let requested = requested(&plane);
     let forbidden: Vec<_> = requested.iter().filter(|(is_allowed, _)| !is_allowed).collect();
     assert!(forbidden.is_empty(), "{forbidden:?}");

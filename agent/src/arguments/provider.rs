@@ -1,17 +1,29 @@
 //! Flags about the source of flows.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
+use anyhow::{Context as _, anyhow};
 use clap::{Args, ValueEnum};
 use netenf_api::Backend;
 use netenf_cluster::named_object::ObjectName;
+use netenf_flows::tls::ClientAuth;
 use netenf_objects::enforcer;
 
-use crate::source::certificate_watch::CertificateObjects;
-use crate::source::{CertificateOrigin, Source};
+use crate::listen_address::ListenAddress;
+use crate::source::{
+    CertificateObjects, CertificateOrigin, Client, Listener, Recording, Senders, Server, Source,
+};
 
-/// Where node agents report by default.
 const NODE_ENDPOINT: &str = ":9444";
+const OTLP_ENDPOINT: &str = ":4317";
+const GOLDMANE_ENDPOINT: &str = "goldmane.calico-system.svc:7443";
+const GOLDMANE_CERTIFICATES: &str = "/etc/goldmane/certs";
+const HUBBLE_ENDPOINT: &str = "hubble-relay.kube-system.svc:80";
+const HUBBLE_TLS_ENDPOINT: &str = "hubble-relay.kube-system.svc:443";
+
+/// Cilium issues Relay's certificate for `*.hubble-relay.cilium.io`, not for its Service.
+const HUBBLE_SERVER_NAME: &str = "ui.hubble-relay.cilium.io";
 
 /// The source of flows, and how its connections are secured.
 #[derive(Debug, Args)]
@@ -20,7 +32,8 @@ pub(crate) struct ProviderArguments {
     #[arg(long, env = "NETENF_PROVIDER_NAME")]
     provider_name: Option<ProviderName>,
 
-    /// Path of the recording for replay; listen address for node [default for node: :9444]
+    /// HOST:PORT for cilium and calico, listen address for istio and node, path for replay
+    /// [default: the usual one of the provider]
     #[arg(long, env = "NETENF_PROVIDER_ENDPOINT")]
     provider_endpoint: Option<String>,
 
@@ -44,20 +57,28 @@ pub(crate) struct ProviderArguments {
     #[arg(long, env = "NETENF_PROVIDER_TLS_CA_BUNDLE_KEY", default_value = "ca.crt")]
     provider_tls_ca_bundle_key: String,
 
-    /// Host name in the provider's certificate
+    /// Host name in the provider's certificate [default: that of --provider-endpoint]
     #[arg(long, env = "NETENF_PROVIDER_TLS_SERVER_NAME")]
     provider_tls_server_name: Option<String>,
+
+    /// Whether log shippers and node agents need a client certificate
+    #[arg(long, env = "NETENF_PROVIDER_TLS_CLIENT_AUTH", default_value = "require")]
+    provider_tls_client_auth: ClientAuthMode,
+
+    /// Namespace of ztunnel; log lines of other namespaces are refused
+    #[arg(long, env = "NETENF_ZTUNNEL_NAMESPACE", default_value = "istio-system")]
+    ztunnel_namespace: String,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum ProviderName {
-    /// Not supported yet
+    /// The logs of ztunnel, which shippers send over OTLP to :4317
     Istio,
-    /// Not supported yet
+    /// Goldmane, at goldmane.calico-system.svc:7443
     Calico,
-    /// Not supported yet
+    /// Hubble Relay, at hubble-relay.kube-system.svc:80, or :443 with certificates
     Cilium,
-    /// Agents on the nodes, which report to --provider-endpoint
+    /// Agents on the nodes, which report to :9444
     Node,
     /// A recording or a named pipe at --provider-endpoint
     Replay,
@@ -74,41 +95,96 @@ enum TlsMode {
     Insecure,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum ClientAuthMode {
+    /// Mutual TLS
+    Require,
+    /// Anyone who reaches the address can report flows
+    None,
+}
+
 // === impl ProviderArguments ===
 
 impl ProviderArguments {
     /// The source of flows; `None` without a provider.
     ///
     /// # Errors
-    /// If this version does not support the provider, or a flag that it needs is missing.
-    pub(crate) fn source(&self) -> anyhow::Result<Option<Source>> {
+    /// If a flag that the provider needs is missing or invalid.
+    pub(crate) fn source(&self) -> anyhow::Result<Option<Arc<dyn Source>>> {
         let Some(name) = self.provider_name else {
             anyhow::ensure!(
                 self.provider_endpoint.is_none(),
-                "--provider-endpoint needs --provider-name replay or --provider-name node"
+                "--provider-endpoint needs --provider-name"
             );
             return Ok(None);
         };
-        match (name, &self.provider_endpoint) {
-            (ProviderName::Replay, Some(path)) => Ok(Some(Source::Replay(path.into()))),
-            (ProviderName::Replay, None) => anyhow::bail!(
-                "--provider-name replay needs the path of a recording as --provider-endpoint"
-            ),
-            (ProviderName::Node, endpoint) => {
-                let endpoint = endpoint.as_deref().unwrap_or(NODE_ENDPOINT);
-                let address = endpoint
-                    .parse()
-                    .map_err(|hint| anyhow::anyhow!("--provider-endpoint {endpoint}: {hint}"))?;
-                Ok(Some(Source::Node(address, self.certificates()?)))
+        Ok(Some(match name {
+            ProviderName::Cilium => Arc::new(self.hubble()?),
+            ProviderName::Calico => Arc::new(self.goldmane()?),
+            ProviderName::Istio => {
+                let ztunnel_namespace = self.ztunnel_namespace.clone();
+                Arc::new(self.listener(Senders::LogShippers { ztunnel_namespace }, OTLP_ENDPOINT)?)
             }
-            (ProviderName::Istio | ProviderName::Calico | ProviderName::Cilium, _) => {
-                let name = name.to_possible_value();
-                let name = name
-                    .as_ref()
-                    .map_or_else(Default::default, clap::builder::PossibleValue::get_name);
-                anyhow::bail!("--provider-name {name} is not supported yet: use replay or node")
+            ProviderName::Node => Arc::new(self.listener(Senders::NodeAgents, NODE_ENDPOINT)?),
+            ProviderName::Replay => {
+                let path = self.provider_endpoint.as_ref().context(
+                    "--provider-name replay needs the path of a recording as --provider-endpoint",
+                )?;
+                Arc::new(Recording(path.into()))
             }
+        }))
+    }
+
+    fn hubble(&self) -> anyhow::Result<Client> {
+        let wants_tls = self.provider_tls_mode.is_some() || self.provider_tls_server_name.is_some();
+        let certificates =
+            if wants_tls { self.required_certificates()? } else { self.certificates()? };
+        let default = if certificates.is_some() { HUBBLE_TLS_ENDPOINT } else { HUBBLE_ENDPOINT };
+        let mut client = self.client(Server::Hubble, default, certificates)?;
+        if client.server_name.is_none() && client.endpoint() == HUBBLE_TLS_ENDPOINT {
+            client.server_name = Some(HUBBLE_SERVER_NAME.try_into()?);
         }
+        Ok(client)
+    }
+
+    fn goldmane(&self) -> anyhow::Result<Client> {
+        anyhow::ensure!(
+            !self.is_insecure(),
+            "Goldmane only accepts mutual TLS: leave out --provider-tls-mode insecure"
+        );
+        let default = || CertificateOrigin::Folder(GOLDMANE_CERTIFICATES.into());
+        let certificates = self.certificates()?.unwrap_or_else(default);
+        self.client(Server::Goldmane, GOLDMANE_ENDPOINT, Some(certificates))
+    }
+
+    fn client(
+        &self,
+        server: Server,
+        default_endpoint: &str,
+        certificates: Option<CertificateOrigin>,
+    ) -> anyhow::Result<Client> {
+        let endpoint = self.provider_endpoint.as_deref().unwrap_or(default_endpoint);
+        let address =
+            endpoint.parse().map_err(|hint| anyhow!("--provider-endpoint {endpoint}: {hint}"))?;
+        let server_name = self.provider_tls_server_name.clone().map(TryInto::try_into).transpose();
+        let server_name = server_name
+            .context("set --provider-tls-server-name to a host name, without port or wildcard")?;
+        Ok(Client { server, address, server_name, certificates })
+    }
+
+    fn listener(&self, senders: Senders, default_endpoint: &str) -> anyhow::Result<Listener> {
+        let endpoint = self.provider_endpoint.as_deref().unwrap_or(default_endpoint);
+        let address = match endpoint.parse() {
+            Ok(port @ 1..) => ListenAddress::AllInterfaces(port),
+            Ok(0) | Err(_) => endpoint
+                .parse()
+                .map_err(|hint| anyhow!("--provider-endpoint {endpoint}: {hint}"))?,
+        };
+        let client_auth = match self.provider_tls_client_auth {
+            ClientAuthMode::Require => ClientAuth::Required,
+            ClientAuthMode::None => ClientAuth::None,
+        };
+        Ok(Listener { senders, address, certificates: self.required_certificates()?, client_auth })
     }
 
     /// The backend of the policies that the provider enforces. Without a provider it is Kubernetes,
@@ -137,7 +213,7 @@ impl ProviderArguments {
         }
     }
 
-    /// Where the certificates for node agents are; `None` if TLS is turned off.
+    /// Where the certificates are; `None` if the flags name none.
     fn certificates(&self) -> anyhow::Result<Option<CertificateOrigin>> {
         let (folder, secret) = (&self.provider_tls_cert_dir, &self.provider_tls_cert_secret);
         anyhow::ensure!(
@@ -145,14 +221,13 @@ impl ProviderArguments {
             "--provider-tls-ca-configmap needs --provider-tls-cert-secret; \
              in a folder, the CA certificates are in ca.crt"
         );
-        let is_insecure = self.provider_tls_mode == Some(TlsMode::Insecure);
         match (folder, secret) {
             (Some(_), Some(_)) => anyhow::bail!(
                 "leave out --provider-tls-cert-dir or --provider-tls-cert-secret: \
                  the certificates can only be in one place"
             ),
-            (None, None) if is_insecure => Ok(None),
-            _ if is_insecure => anyhow::bail!(
+            (None, None) => Ok(None),
+            _ if self.is_insecure() => anyhow::bail!(
                 "--provider-tls-mode insecure uses no certificates: \
                  leave out --provider-tls-cert-dir and --provider-tls-cert-secret"
             ),
@@ -162,10 +237,21 @@ impl ProviderArguments {
                 authorities: self.provider_tls_ca_configmap.clone(),
                 authorities_key: self.provider_tls_ca_bundle_key.clone(),
             }))),
-            (None, None) => anyhow::bail!(
-                "--provider-name node needs certificates: set --provider-tls-cert-dir or \
-                 --provider-tls-cert-secret, or --provider-tls-mode insecure for a trial"
-            ),
         }
+    }
+
+    /// Where the certificates are; `None` only if TLS is turned off.
+    fn required_certificates(&self) -> anyhow::Result<Option<CertificateOrigin>> {
+        let certificates = self.certificates()?;
+        anyhow::ensure!(
+            certificates.is_some() || self.is_insecure(),
+            "the provider needs certificates: set --provider-tls-cert-dir or \
+             --provider-tls-cert-secret, or --provider-tls-mode insecure for a trial"
+        );
+        Ok(certificates)
+    }
+
+    fn is_insecure(&self) -> bool {
+        self.provider_tls_mode == Some(TlsMode::Insecure)
     }
 }

@@ -4,7 +4,7 @@ use clap::{CommandFactory as _, Parser as _};
 use rstest::rstest;
 
 use super::{Arguments, Backend, Command, ControllerArguments};
-use crate::source::{CertificateOrigin, Source};
+use crate::source::CertificateOrigin;
 
 fn try_parse(flags: &str) -> Result<ControllerArguments, clap::Error> {
     let words = ["netenf-agent", "controller"].into_iter().chain(flags.split_whitespace());
@@ -120,9 +120,9 @@ fn node_agents_need_certificates_unless_tls_is_turned_off(
 ) {
     let arguments = parse(&format!("--provider-name=node {flags}"));
     match (arguments.provider.source(), expected) {
-        (Ok(Some(Source::Node(address, origin))), Ok(expected)) => {
-            assert_eq!(address.to_string(), ":9444");
-            let place = origin.map(|origin| match origin {
+        (Ok(Some(source)), Ok(expected)) => {
+            assert_eq!(source.endpoint(), ":9444");
+            let place = source.certificates().map(|origin| match origin {
                 CertificateOrigin::Folder(folder) => folder.display().to_string(),
                 CertificateOrigin::Objects(objects) => {
                     let authorities = objects.authorities.as_ref().unwrap_or(&objects.secret);
@@ -171,4 +171,31 @@ fn an_endpoint_needs_a_provider() {
 fn default_limits_are_those_of_the_command_line_tool() {
     let (agent, tool) = (parse("").learning_config(None).limits, netenf_learn::Limits::default());
     assert_eq!((agent.peers, agent.ports), (tool.peers, tool.ports));
+}
+
+#[rstest]
+#[case::hubble("cilium", Ok("hubble-relay.kube-system.svc:80"))]
+#[case::hubble_tls("cilium --provider-tls-cert-dir=/c", Ok("hubble-relay.kube-system.svc:443"))]
+#[case::ipv6("cilium --provider-endpoint=[fd00::1]:4245", Ok("[fd00::1]:4245"))]
+#[case::goldmane("calico", Ok("goldmane.calico-system.svc:7443"))]
+#[case::otlp("istio --provider-tls-mode=insecure", Ok(":4317"))]
+#[case::port("istio --provider-tls-mode=insecure --provider-endpoint=4000", Ok(":4000"))]
+#[case::otlp_without_certificates("istio", Err("needs certificates"))]
+#[case::mode_without_certificates("cilium --provider-tls-mode=issuer", Err("needs certificates"))]
+#[case::name_without_certificates("cilium --provider-tls-server-name=a", Err("needs certificates"))]
+#[case::plain_goldmane("calico --provider-tls-mode=insecure", Err("mutual TLS"))]
+#[case::no_port("cilium --provider-endpoint=relay", Err("HOST:PORT"))]
+#[case::no_brackets("cilium --provider-endpoint=fd00::1", Err("in brackets"))]
+#[case::port_zero("cilium --provider-endpoint=relay:0", Err("1 to 65535"))]
+#[case::scheme("cilium --provider-endpoint=tls://relay:443", Err("without a scheme"))]
+#[case::wildcard("calico --provider-tls-server-name=*.a", Err("wildcard"))]
+fn a_provider_has_its_endpoint_or_an_error_with_the_fix(
+    #[case] flags: &str,
+    #[case] expected: Result<&str, &str>,
+) {
+    match (parse(&format!("--provider-name={flags}")).provider.source(), expected) {
+        (Ok(Some(source)), Ok(expected)) => assert_eq!(source.endpoint(), expected),
+        (Err(error), Err(expected)) => assert!(error.to_string().contains(expected), "{error}"),
+        (source, _) => panic!("{source:?}"),
+    }
 }

@@ -5,7 +5,7 @@
 
 use netenf_analysis::endpoint::EndpointPattern;
 use netenf_analysis::flow::{EvaluatedFlow, FlowOutcome};
-use netenf_flows::node::timestamp;
+use netenf_flows::timestamp;
 use netenf_learn::{Endpoint, Observation, Timestamp};
 use netenf_objects::Index;
 use netenf_proposals::render;

@@ -5,7 +5,7 @@ use std::sync::{Arc, RwLock};
 use std::time::Instant;
 
 use netenf_api::Violation;
-use netenf_flows::node::Receipt;
+use netenf_flows::Receipt;
 use netenf_learn::Snapshot;
 use netenf_learn::name::policy_name;
 use netenf_learn::proposal::{Funnel, LearningResult, Proposal};

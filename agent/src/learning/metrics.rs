@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use netenf_flows::live::{Counts, State};
 use netenf_learn::proposal::Funnel;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::family::Family;
@@ -17,6 +18,9 @@ pub(crate) struct Metrics {
     received: Gauge,
     lost: Gauge,
     before_resume: Gauge,
+    repeated: Gauge,
+    source_up: Gauge,
+    source_failures: Gauge,
     edges: Gauge,
     proposals: Gauge,
     violations_dropped: Gauge,
@@ -41,6 +45,9 @@ impl Metrics {
             received: Gauge::default(),
             lost: Gauge::default(),
             before_resume: Gauge::default(),
+            repeated: Gauge::default(),
+            source_up: Gauge::default(),
+            source_failures: Gauge::default(),
             edges: Gauge::default(),
             proposals: Gauge::default(),
             violations_dropped: Gauge::default(),
@@ -59,6 +66,21 @@ impl Metrics {
             "flows_before_resume",
             "Flows that were skipped because they were learned before a restart",
             metrics.before_resume.clone(),
+        );
+        registry.register(
+            "flows_repeated",
+            "Records that arrived again and were left out",
+            metrics.repeated.clone(),
+        );
+        registry.register(
+            "source_up",
+            "1 while this replica can receive flows",
+            metrics.source_up.clone(),
+        );
+        registry.register(
+            "source_failures",
+            "Failed attempts to read the source",
+            metrics.source_failures.clone(),
         );
         registry.register("edges", "Distinct edges in memory", metrics.edges.clone());
         registry.register("proposals_learned", "Learned proposals", metrics.proposals.clone());
@@ -114,8 +136,11 @@ impl Metrics {
         self.flush_pause.observe(duration.as_secs_f64());
     }
 
-    pub(super) fn set_before_resume(&self, count: u64) {
-        self.before_resume.set(saturating(count));
+    pub(super) fn set_source(&self, state: &State, counts: &Counts) {
+        self.source_up.set((*state == State::Streaming).into());
+        self.source_failures.set(saturating(counts.failures));
+        self.before_resume.set(saturating(counts.skipped));
+        self.repeated.set(saturating(counts.repeated));
     }
 
     pub(super) fn set_dropped_violations(&self, count: u64) {

@@ -4,11 +4,10 @@
 use std::collections::VecDeque;
 use std::mem;
 use std::sync::{Arc, RwLock};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
-use netenf_flows::Record;
-use netenf_flows::node::{Delivery, Receipt};
-use netenf_learn::{Learner, Timestamp};
+use netenf_flows::{Delivery, Receipt, Record};
+use netenf_learn::{Learner, Timestamp, Verdict};
 use netenf_objects::Index;
 
 use super::Learning;
@@ -16,7 +15,11 @@ use super::flush_task::{FinishedFlush, FlushTask, evaluate, key_of};
 use crate::pending_changes::Flush;
 use crate::resume::Resume;
 use crate::saved_counts::SavedCounts;
+use crate::source::History;
 use crate::violations::ViolationTracker;
+
+/// How long a server may pause within its history. Hubble Relay holds flows back for a second.
+const SERVER_DELAY: Duration = Duration::from_secs(3);
 
 /// What was learned in this term.
 pub(super) struct Term {
@@ -27,6 +30,8 @@ pub(super) struct Term {
     pub(super) resume: Resume,
     /// Whether a record arrived since the last flush.
     pub(super) has_news: bool,
+    /// When the last flow arrived that an earlier leader may have learned.
+    last_known_flow: Option<Instant>,
     /// Receipts of node agents' reports that arrived since the last flush.
     received: Vec<Receipt>,
     /// Receipts of flushed reports, each with the number of flushes that have to be written first.
@@ -54,6 +59,7 @@ impl Term {
             violations: ViolationTracker::default(),
             resume,
             has_news: false,
+            last_known_flow: None,
             received: Vec::new(),
             flushed: VecDeque::new(),
             violations_released: Instant::now(),
@@ -67,6 +73,10 @@ impl Term {
     pub(super) fn receive(&mut self, delivery: Delivery) {
         match delivery {
             Delivery::Record(record) => self.add_record(record),
+            Delivery::Interruption(interruption) => {
+                self.has_news = true;
+                self.learner.add_interruption(&interruption);
+            }
             Delivery::Receipt(receipt) => self.received.push(receipt),
         }
     }
@@ -77,6 +87,12 @@ impl Term {
             Record::Flow(observation) => {
                 while let Some(checkpoint) = self.resume.next_passed(observation.time) {
                     tokio::task::block_in_place(|| self.pass_checkpoint(checkpoint));
+                }
+                if observation.verdict == Verdict::Audit {
+                    self.learning.status.add_audited(&observation);
+                }
+                if !self.resume.is_over() {
+                    self.last_known_flow = Some(Instant::now());
                 }
                 let skipped = self.learner.try_observe(&observation).err();
                 self.learning.flow_buffer.add_observation(observation, skipped);
@@ -131,13 +147,13 @@ impl Term {
     /// that no more of them follow.
     pub(super) fn start_flush(&mut self, has_ended: bool, flush: Flush) -> Option<FlushTask> {
         let mut has_news = mem::take(&mut self.has_news);
-        if has_ended || !has_news {
+        if has_ended || (!has_news && !self.expects_known_flows()) {
             while let Some(checkpoint) = self.resume.next_remaining() {
                 self.pass_checkpoint(checkpoint);
                 has_news = true;
             }
         }
-        if !self.resume.is_over() {
+        if !self.resume.is_over() && self.last_known_flow.is_some() {
             return None;
         }
         self.has_new_counts |= has_news;
@@ -150,6 +166,14 @@ impl Term {
         let receipts = mem::take(&mut self.received);
         self.record_flushed(receipts);
         None
+    }
+
+    /// Whether a server may still send flows that an earlier leader learned, although it is silent:
+    /// it cannot be reached, or has not begun yet.
+    fn expects_known_flows(&self) -> bool {
+        self.learning.source.history() == History::Recent
+            && (self.learning.source_states.borrow().problem().is_some()
+                || self.last_known_flow.is_none_or(|arrival| arrival.elapsed() < SERVER_DELAY))
     }
 
     /// Takes over what the next flush needs, and acknowledges the reports that are written.
@@ -171,7 +195,7 @@ impl Term {
     /// Queues everything that is not written, including counts. Returns false if this is not possible
     /// yet, since flows arrive that an earlier leader learned.
     pub(super) fn finish(&mut self) -> bool {
-        if !self.resume.is_over() {
+        if !self.resume.is_over() && self.last_known_flow.is_some() {
             return false;
         }
         let finished = self.flush_task(Flush::Final, false).run();

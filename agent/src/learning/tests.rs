@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 
 use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_cluster::queue::{self, Limits};
-use netenf_flows::Record;
-use netenf_flows::node::{Delivery, Receipt};
+use netenf_flows::{Receipt, Record};
 use netenf_learn::observation::Observation;
 use netenf_proposals::lifecycle::Resource;
 use netenf_reconcile::{ManagedObject, Step};
@@ -19,6 +18,7 @@ use crate::compressed::Compressed;
 use crate::object_cache::ObjectCache;
 use crate::pending_changes::DraftOutcome;
 use crate::reconciler::{Plan, plan_learned};
+use crate::source::Recording;
 use crate::test_flow::opened_connection;
 
 const SOURCE: &str = "replay:/recording";
@@ -58,7 +58,7 @@ impl Agent {
         cache.policies = server.policies.clone();
         let queue = Queue::new(Limits::default(), queue::Metrics::new(&mut registry));
         let learning = Learning {
-            source: Source::Replay("/recording".into()),
+            source: Arc::new(Recording("/recording".into())),
             certificates: None,
             count_store: None,
             config: Config::default(),
@@ -92,7 +92,7 @@ impl Agent {
         let annotation = server.lease_annotation.as_deref();
         let written_until = annotation.and_then(|text| parse_annotation(text, SOURCE));
         let written_until = written_until.unwrap_or(Timestamp(0));
-        let since = written_until.minus(MARGIN);
+        let since = written_until.minus(Start::MARGIN);
         let restored = self.restore_counts(server)?;
         let resume = self.learning.resume(Some(written_until), &restored);
         let mut term = Term::new(&self.learning, resume);

@@ -46,6 +46,15 @@ pub(crate) struct CountStore {
     pub(crate) namespace: String,
 }
 
+/// What the leader before left.
+#[derive(Debug, Default)]
+pub(crate) struct RestoredCounts {
+    /// The changed objects, with the time until which they count now.
+    pub(crate) objects: HashMap<ObjectKey, Timestamp>,
+    /// When it last saved counts, if it did not end properly.
+    pub(crate) incomplete_since: Option<Timestamp>,
+}
+
 // === impl CountStore ===
 
 impl CountStore {
@@ -88,14 +97,14 @@ impl CountStore {
     }
 
     /// Adds the counts that the leader before saved to the objects, and reports which counts may be
-    /// missing. Returns the changed objects with the time until which they count now.
-    pub(crate) async fn restore(&self) -> HashMap<ObjectKey, Timestamp> {
+    /// missing.
+    pub(crate) async fn restore(&self) -> RestoredCounts {
         let counts = match self.load().await {
             Ok(Some(counts)) if !counts.is_final => Arc::new(counts),
-            Ok(_) => return HashMap::new(),
+            Ok(_) => return RestoredCounts::default(),
             Err(error) => {
                 tracing::warn!(%error, "cannot read saved counts; up to ten minutes of them may be missing");
-                return HashMap::new();
+                return RestoredCounts::default();
             }
         };
         let (mut tasks, mut restored, mut failed) = (JoinSet::new(), HashMap::new(), 0_usize);
@@ -132,7 +141,8 @@ impl CountStore {
             "the leader before did not end properly: connections after `since` may be missing in \
              the counts of known rules"
         );
-        restored.into_iter().filter_map(|(key, until)| Some((key, until?))).collect()
+        let objects = restored.into_iter().filter_map(|(key, until)| Some((key, until?))).collect();
+        RestoredCounts { objects, incomplete_since: Some(counts.collected) }
     }
 
     /// The saved counts; `None` if there are none.

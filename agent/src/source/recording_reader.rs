@@ -1,21 +1,52 @@
 //! Reads flows from a recording or a named pipe.
 
-use netenf_flows::node::Delivery;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use netenf_flows::live::{Failure, FailureKind, Output, Start, State};
 use netenf_flows::replay::ReplayError;
+use netenf_flows::tls::CertificateStore;
 use netenf_flows::{Input, Options, Record, Replay, Summary};
-use netenf_learn::Timestamp;
-use tokio::sync::{mpsc, watch};
+use netenf_proto::netenf::v1::Provider;
 
-use super::State;
+use super::{CertificateOrigin, History, Source, Task};
 
-pub(super) struct RecordingReader {
-    pub(super) records: mpsc::Sender<Delivery>,
+/// The recording at this path, read as fast as it can be learned.
+#[derive(Debug)]
+pub(crate) struct Recording(pub(crate) PathBuf);
+
+struct RecordingReader {
+    output: Output,
     /// Older flows are skipped.
-    pub(super) since: Option<Timestamp>,
-    /// Number of skipped flows.
-    pub(super) skipped: watch::Sender<u64>,
-    /// Number of lines that could not be read.
-    pub(super) unreadable: watch::Sender<u64>,
+    start: Start,
+}
+
+// === impl Recording ===
+
+impl Source for Recording {
+    fn provider(&self) -> Provider {
+        Provider::Replay
+    }
+
+    fn endpoint(&self) -> String {
+        self.0.display().to_string()
+    }
+
+    fn history(&self) -> History {
+        History::Complete
+    }
+
+    fn certificates(&self) -> Option<&CertificateOrigin> {
+        None
+    }
+
+    fn run(self: Arc<Self>, start: Start, _: Option<CertificateStore>, output: Output) -> Task {
+        output.set_state(State::Streaming);
+        let (reader, path) = (RecordingReader { output, start }, self.0.clone());
+        Box::pin(
+            async move { tokio::task::block_in_place(|| reader.read(Input::from_argument(path))) },
+        )
+    }
 }
 
 // === impl RecordingReader ===
@@ -23,7 +54,7 @@ pub(super) struct RecordingReader {
 impl RecordingReader {
     /// Reads to the end of the recording, or until the receiver of the records is dropped. Returns
     /// the final state.
-    pub(super) fn read(&self, recording: Input) -> State {
+    fn read(&self, recording: Input) -> State {
         let mut replay = match Replay::new(vec![recording], Options::default()) {
             Ok(replay) => replay,
             Err(error) => return fail(error),
@@ -32,10 +63,10 @@ impl RecordingReader {
             self.count_unreadable(replay.summary());
             match replay.next() {
                 Ok(Some(item)) if self.is_too_old(&item.record) => {
-                    self.skipped.send_modify(|count| *count += 1);
+                    self.output.counts.send_modify(|counts| counts.skipped += 1);
                 }
                 Ok(Some(item)) => {
-                    if self.records.blocking_send(item.record.into()).is_err() {
+                    if self.output.deliveries.blocking_send(item.record.into()).is_err() {
                         return State::Idle;
                     }
                 }
@@ -50,26 +81,27 @@ impl RecordingReader {
 
     /// Updates the number of unreadable lines, and logs the first one.
     fn count_unreadable(&self, summary: &Summary) {
-        if *self.unreadable.borrow() == summary.bad {
+        let before = self.output.counts.borrow().unreadable;
+        if before == summary.bad {
             return;
         }
-        let before = self.unreadable.send_replace(summary.bad);
+        self.output.counts.send_modify(|counts| counts.unreadable = summary.bad);
         if let Some((location, reason)) = summary.first_bad.as_ref().filter(|_| before == 0) {
             tracing::warn!(%location, reason, "a line of the recording cannot be read");
         }
     }
 
-    /// Whether the record is a flow before `since`. A flow without a time may be new.
+    /// Whether the record is a flow before the start. A flow without a time may be new.
     fn is_too_old(&self, record: &Record) -> bool {
         let Record::Flow(observation) = record else { return false };
-        observation.time.zip(self.since).is_some_and(|(time, since)| time < since)
+        self.start != Start::Oldest && observation.time.is_some_and(|time| time < self.start.time())
     }
 }
 
 fn fail(error: ReplayError) -> State {
     let error = format!("{:#}", anyhow::Error::from(error));
     tracing::error!("{error}");
-    State::Failed(error)
+    State::Failed(Failure { kind: FailureKind::Unreachable, message: error })
 }
 
 #[cfg(test)]

@@ -12,8 +12,10 @@ use netenf_cluster::lease::{self, ElectionConfig, Elector, Leadership, LeaseAnno
 use netenf_cluster::queue::{self, Limits, Queue};
 use netenf_cluster::watch::Watches;
 use netenf_cluster::writer::Writer;
+use netenf_flows::live::State;
 use netenf_learn::Timestamp;
 use netenf_objects::Index;
+use netenf_proto::netenf::v1::Provider;
 use netenf_telemetry::Telemetry;
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
@@ -33,8 +35,8 @@ use crate::readiness::Readiness;
 use crate::reconciler::Reconciler;
 use crate::resume::format_annotation;
 use crate::saved_counts::CountStore;
-use crate::source::certificate_watch::CertificateWatch;
-use crate::source::{Source, State};
+use crate::source::{History, Source};
+use crate::source_report::SourceReporter;
 use crate::status::SharedStatus;
 use crate::unreadable_objects::UnreadableObjects;
 
@@ -89,8 +91,8 @@ pub(super) fn start(
     let instance = arguments.pod_name.clone().unwrap_or_else(|| "netenf-agent".to_owned());
     let events = EventRecorder::start(client.clone(), instance, metrics.event);
     let unreadable_objects = shared.unreadable_objects(writer.clone(), leadership.clone());
-    let count_writer = writer.clone();
-    let reconciler = shared.reconciler(writer, events, telemetry.clone(), leadership.clone());
+    let reconciler =
+        shared.reconciler(writer.clone(), events, telemetry.clone(), leadership.clone());
     let mut tasks = watches.tasks;
     for _ in 0..RECONCILERS {
         tasks.spawn(reconciler.clone().run());
@@ -123,17 +125,15 @@ pub(super) fn start(
     };
     let (stop, stopped) = watch::channel(false);
     let queue = Arc::clone(&shared.queue);
-    let certificates = source.as_ref().and_then(Source::certificate_objects).cloned();
-    let certificates = certificates.map(|objects| CertificateWatch::start(&client, objects));
     let namespace = agent_namespace(arguments, &client);
     let count_store =
-        shared.count_store(client.clone(), count_writer, leadership.clone(), namespace);
+        shared.count_store(client.clone(), writer.clone(), leadership.clone(), namespace.clone());
     // Without an election, each start learns a recording as a whole.
-    let is_continued = |source: &Source| arguments.leader_elect || !source.is_repeatable();
+    let is_continued = |history| arguments.leader_elect || history != History::Complete;
     let learning = source.map(|source| Learning {
-        count_store: is_continued(&source).then_some(count_store),
+        count_store: is_continued(source.history()).then_some(count_store),
+        certificates: source.certificates().map(|origin| origin.open(&client)),
         source,
-        certificates,
         config: learning_config,
         backend: shared.backend,
         flush_interval: arguments.flush_interval(),
@@ -150,7 +150,7 @@ pub(super) fn start(
         lease_annotation,
         stop: stopped,
     });
-    let learning = learning.map(|learning| start_learning(learning, &mut tasks));
+    let learning = learning.map(|learning| start_learning(learning, writer, namespace, &mut tasks));
     Ok(Parts {
         client,
         controller,
@@ -171,7 +171,7 @@ pub(super) fn start(
 impl Shared {
     fn new(
         arguments: &ControllerArguments,
-        source: Option<&Source>,
+        source: Option<&Arc<dyn Source>>,
         metrics: queue::Metrics,
     ) -> Self {
         let backend = arguments.backend();
@@ -186,7 +186,7 @@ impl Shared {
             cache: SharedObjectCache::default(),
             queue: Arc::new(Queue::new(Limits::default(), metrics)),
             flow_buffer: FlowBuffer::default(),
-            status: SharedStatus::new(source.map(Source::provider_and_address), now()),
+            status: SharedStatus::new(source.map(|it| (it.provider(), it.endpoint())), now()),
         }
     }
 
@@ -227,10 +227,30 @@ impl Shared {
 }
 
 /// Starts to learn. The returned channel closes when learning has ended.
-fn start_learning(learning: Learning, tasks: &mut JoinSet<()>) -> oneshot::Receiver<()> {
+fn start_learning(
+    learning: Learning,
+    writer: Writer,
+    namespace: String,
+    tasks: &mut JoinSet<()>,
+) -> oneshot::Receiver<()> {
+    // These sources work without the CRD of `FlowSource` and the rights for it.
+    let is_reported = !matches!(learning.source.provider(), Provider::Replay | Provider::Node);
+    let reporter = is_reported.then(|| SourceReporter {
+        source: Arc::clone(&learning.source),
+        state: learning.source_states.subscribe(),
+        status: learning.status.clone(),
+        index: Arc::clone(&learning.index),
+        writer,
+        leadership: learning.leadership.clone(),
+        namespace,
+        interval: learning.status_interval,
+    });
     let (running, ended) = oneshot::channel();
     tasks.spawn(async move {
-        learning.run().await;
+        match reporter {
+            Some(reporter) => reporter.run_until(learning.run()).await,
+            None => learning.run().await,
+        }
         drop(running);
     });
     ended
@@ -262,10 +282,11 @@ fn agent_namespace(arguments: &ControllerArguments, client: &Client) -> String {
 }
 
 /// The annotation of a new Lease: nothing from the source is written yet.
-fn initial_annotation(source: &Source) -> LeaseAnnotation {
+fn initial_annotation(source: &Arc<dyn Source>) -> LeaseAnnotation {
+    let source = source.lease_name();
     LeaseAnnotation {
         key: LEARNED_UNTIL_ANNOTATION,
-        initial_value: format_annotation(&source.to_string(), Timestamp(0)),
+        initial_value: format_annotation(&source, Timestamp(0)),
         prefix: format!("{source} "),
     }
 }

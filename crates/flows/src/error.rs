@@ -33,6 +33,9 @@ pub enum DecodeError {
         /// What the text looks like.
         seen: String,
     },
+    /// A message of a stream is not what this source sends.
+    #[error("{0}")]
+    Message(String),
     /// The text is in no known format.
     #[error("not a record of a known source: it looks like {seen}")]
     UnknownFormat {

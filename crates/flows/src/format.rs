@@ -7,6 +7,8 @@ use crate::{DecodeError, Record};
 mod detect;
 pub mod goldmane;
 pub mod hubble;
+#[cfg(feature = "live")]
+mod protobuf;
 pub mod ztunnel;
 
 pub(crate) use detect::Keys;

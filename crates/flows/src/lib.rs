@@ -1,5 +1,5 @@
-//! Flow sources: decoders for Hubble, Goldmane and ztunnel, replay of recordings, and the server
-//! that netenf's node agents report to (feature `node`).
+//! Flow sources: decoders for Hubble, Goldmane and ztunnel, and replay of recordings. The feature
+//! `live` adds their streams, and the server that netenf's node agents report to.
 //!
 //! ```text
 //! file or stdin -> gzip, zstd -> lines or documents -> log line of another tool -> decoder -> Record
@@ -15,20 +15,32 @@
 mod cache;
 mod content;
 mod cri;
+#[cfg(feature = "live")]
+mod delivery;
 mod error;
 mod format;
-#[cfg(feature = "node")]
+#[cfg(feature = "live")]
+mod grpc_server;
+#[cfg(feature = "live")]
+pub mod live;
+#[cfg(feature = "live")]
 pub mod node;
 mod proto_json;
 mod record;
 pub mod replay;
 mod time;
+#[cfg(feature = "live")]
+pub mod tls;
 mod wrapper;
 
 pub use content::Content;
+#[cfg(feature = "live")]
+pub use delivery::{Delivery, Receipt};
 pub use error::DecodeError;
 pub use format::{Decode, FORMATS, Format, goldmane, hubble, ztunnel};
 pub use record::Record;
 pub use replay::{
     Input, InputSummary, Item, Location, Options, Progress, Replay, ReplayError, Summary,
 };
+#[cfg(feature = "live")]
+pub use time::timestamp;

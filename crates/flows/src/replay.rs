@@ -315,9 +315,9 @@ impl Replay {
             DecodeError::WrongFormat { .. } | DecodeError::UnknownFormat { .. } => {
                 self.count_bad(error.to_string())
             }
-            DecodeError::Parse { .. } | DecodeError::Incomplete { .. } => {
-                self.count_broken(error.to_string())
-            }
+            DecodeError::Parse { .. }
+            | DecodeError::Message(_)
+            | DecodeError::Incomplete { .. } => self.count_broken(error.to_string()),
         }
     }
 

@@ -75,5 +75,12 @@ fn days(year: i64, month: i64, day: i64) -> Option<i64> {
     )
 }
 
+/// Converts a time; `None` if it is not valid or out of range.
+#[cfg(feature = "live")]
+pub fn timestamp(time: &prost_types::Timestamp) -> Option<Timestamp> {
+    let nanos = u32::try_from(time.nanos).ok().filter(|nanos| *nanos < 1_000_000_000)?;
+    time.seconds.checked_mul(1_000_000_000)?.checked_add(i64::from(nanos)).map(Timestamp)
+}
+
 #[cfg(test)]
 mod tests;

@@ -1,5 +1,8 @@
 use std::io::Cursor;
 
+use tokio::sync::mpsc;
+use tokio::sync::watch::Sender;
+
 use super::*;
 
 #[tokio::test]
@@ -8,14 +11,14 @@ async fn counts_unreadable_lines() {
     let text = format!("{flow}\nnonsense\n{flow}\n{{\"flow\":");
     let recording =
         Input::Reader { name: "recording".to_owned(), reader: Box::new(Cursor::new(text)) };
-    let (records, mut received) = mpsc::channel(8);
-    let (skipped, unreadable) = (watch::Sender::new(0), watch::Sender::new(0));
-    let counted = unreadable.subscribe();
-    let reader = RecordingReader { records, since: None, skipped, unreadable };
+    let (deliveries, mut received) = mpsc::channel(8);
+    let output = Output { deliveries, state: Sender::default(), counts: Sender::default() };
+    let counts = output.counts.subscribe();
+    let reader = RecordingReader { output, start: Start::Oldest };
     let state = tokio::task::spawn_blocking(move || reader.read(recording)).await.unwrap();
     let mut flows = 0;
     while received.recv().await.is_some() {
         flows += 1;
     }
-    assert_eq!((state, flows, *counted.borrow()), (State::Ended, 2, 2));
+    assert_eq!((state, flows, counts.borrow().unreadable), (State::Ended, 2, 2));
 }

@@ -6,6 +6,8 @@
 
 mod enums;
 mod policy;
+#[cfg(feature = "live")]
+mod protobuf;
 mod whisker;
 mod wire;
 
@@ -14,12 +16,13 @@ use std::sync::Arc;
 
 use foldhash::quality::FixedState;
 use netenf_learn::{
-    DropReason, Endpoint, Event, Icmp, Network, Observation, PodName, PolicyRef, Provider,
-    ReportedIdentity, ServiceRef, TcpFlags, Timestamp, Transport,
+    DropReason, Endpoint, Event, Icmp, Network, Observation, PodName, Provider, ReportedIdentity,
+    ServiceRef, TcpFlags, Timestamp, Transport, Verdict,
 };
 use serde_json::value::RawValue;
 
 use self::enums::{Action, EndpointType};
+use self::policy::Denials;
 use self::wire::{Flow, FlowResult, Key};
 use crate::cache::{Cache, Interner};
 use crate::proto_json::{EnumValue, Text};
@@ -39,9 +42,9 @@ pub static FORMAT: Format = Format {
 
 /// Decodes Goldmane's flows. Equal endpoints, services, policies and names share their memory.
 #[derive(Debug, Default)]
-struct Decoder {
+pub(crate) struct Decoder {
     endpoints: Cache<Arc<ReportedIdentity>>,
-    policies: Cache<Option<Arc<PolicyRef>>>,
+    policies: Cache<Denials>,
     services: Cache<Arc<ServiceRef>>,
     names: Interner,
     /// The buffer in which cache keys are built.
@@ -54,7 +57,15 @@ struct Side<'a> {
     kind: EndpointType,
     name: Option<&'a str>,
     namespace: Option<&'a str>,
-    labels: Option<&'a RawValue>,
+    labels: Labels<'a>,
+}
+
+/// The labels of a side, which are only parsed if the side is not cached.
+#[derive(Clone, Copy)]
+enum Labels<'a> {
+    Json(&'a RawValue),
+    /// Each is `KEY=VALUE`.
+    List(&'a [String]),
 }
 
 // === impl Decoder ===
@@ -78,7 +89,10 @@ impl Decode for Decoder {
         let Some(key) = &flow.key else {
             return Err(DecodeError::wrong_format(&FORMAT, line));
         };
-        self.flow(&flow, key, text).map(Record::Flow).map(Some)
+        let denials = self.denials(key, text)?;
+        let labels = [flow.source_labels, flow.dest_labels];
+        let labels = labels.map(|raw| raw.map_or(Labels::List(&[]), Labels::Json));
+        self.flow(&flow, key, labels, denials, text).map(Record::Flow).map(Some)
     }
 }
 
@@ -87,10 +101,13 @@ impl Decoder {
         &mut self,
         flow: &Flow<'_>,
         key: &Key<'_>,
+        labels: [Labels<'_>; 2],
+        denials: Denials,
         line: &str,
     ) -> Result<Observation, DecodeError> {
-        let (from, to) = sides(flow, key);
+        let (from, to) = sides(key, labels);
         let action = key.action.map_or(Action::Unknown, |action| action.0);
+        let (verdict, denied_by) = denials.verdict(action);
         let reporter = key.reporter.and_then(|reporter| reporter.0.0);
         let start = flow.start_time.map(|start| start.0).filter(|start| *start != 0);
         let (source, destination) = (self.endpoint(from, line)?, self.endpoint(to, line)?);
@@ -98,11 +115,11 @@ impl Decoder {
             time: start.map(Timestamp::from_seconds),
             transport: self.transport(key.proto.as_ref()),
             destination_port: key.dest_port.map(|port| port.0),
-            verdict: action.verdict(),
-            drop_reason: (action == Action::Deny).then_some(DropReason::Policy),
+            verdict,
+            drop_reason: (verdict == Verdict::Dropped).then_some(DropReason::Policy),
             direction: reporter.map(enums::direction),
             reporter,
-            denied_by: self.denied_by(action, key, line)?,
+            denied_by,
             service: self.service(key),
             connections: connections(flow),
             connection_key: Some(connection_key(from, to, key, start)),
@@ -132,17 +149,11 @@ impl Decoder {
         }
     }
 
-    fn denied_by(
-        &mut self,
-        action: Action,
-        key: &Key<'_>,
-        line: &str,
-    ) -> Result<Option<Arc<PolicyRef>>, DecodeError> {
-        let Some(raw) = key.policies.filter(|_| action == Action::Deny) else { return Ok(None) };
+    fn denials(&mut self, key: &Key<'_>, line: &str) -> Result<Denials, DecodeError> {
+        let Some(raw) = key.policies else { return Ok(Denials::default()) };
         let Self { policies, names, .. } = self;
         policies.try_get_or_insert_with(raw.get().as_bytes(), || {
-            let trace: wire::Trace<'_> = error::parse_part(raw, line)?;
-            Ok(policy::denied_by(&trace, names).map(Arc::new))
+            error::parse_part(raw, line).map(|trace| Denials::new(&trace, names))
         })
     }
 
@@ -171,10 +182,15 @@ impl Side<'_> {
     fn write_cache_key(&self, key: &mut Vec<u8>) {
         key.clear();
         key.push(self.kind.number());
-        for part in [self.namespace, self.name, self.labels.map(RawValue::get)] {
-            let part = part.unwrap_or_default();
+        let mut write = |part: &str| {
             key.extend_from_slice(&part.len().to_le_bytes());
             key.extend_from_slice(part.as_bytes());
+        };
+        write(self.namespace.unwrap_or_default());
+        write(self.name.unwrap_or_default());
+        match self.labels {
+            Labels::Json(raw) => write(raw.get()),
+            Labels::List(labels) => labels.iter().map(String::as_str).for_each(write),
         }
     }
 }
@@ -184,20 +200,20 @@ fn present<'a>(text: Option<&'a Text<'_>>) -> Option<&'a str> {
     Text::non_empty(text).filter(|text| *text != "-")
 }
 
-fn sides<'a>(flow: &'a Flow<'_>, key: &'a Key<'_>) -> (Side<'a>, Side<'a>) {
+fn sides<'a>(key: &'a Key<'_>, labels: [Labels<'a>; 2]) -> (Side<'a>, Side<'a>) {
     let kind =
         |kind: Option<EnumValue<EndpointType>>| kind.map_or(EndpointType::Unknown, |kind| kind.0);
     let source = Side {
         kind: kind(key.source_type),
         name: present(key.source_name.as_ref()),
         namespace: present(key.source_namespace.as_ref()),
-        labels: flow.source_labels,
+        labels: labels[0],
     };
     let destination = Side {
         kind: kind(key.dest_type),
         name: present(key.dest_name.as_ref()),
         namespace: present(key.dest_namespace.as_ref()),
-        labels: flow.dest_labels,
+        labels: labels[1],
     };
     (source, destination)
 }
@@ -229,18 +245,20 @@ fn pod(
     line: &str,
 ) -> Result<ReportedIdentity, DecodeError> {
     let mut labels = Vec::new();
-    if let Some(raw) = side.labels {
-        let mut add = |label: &str| {
-            let (key, value) = label.split_once('=').unwrap_or((label, ""));
-            labels.push((names.intern(key), names.intern(value)));
-        };
-        if raw.get().starts_with('"') {
+    let add = |label: &str| {
+        let (key, value) = label.split_once('=').unwrap_or((label, ""));
+        labels.push((names.intern(key), names.intern(value)));
+    };
+    match side.labels {
+        Labels::Json(raw) if raw.get().starts_with('"') => {
             let joined: Text<'_> = error::parse_part(raw, line)?;
             joined.as_str().split(" | ").filter(|label| !label.is_empty()).for_each(add);
-        } else {
-            let texts: Option<Vec<Text<'_>>> = error::parse_part(raw, line)?;
-            texts.iter().flatten().for_each(|label| add(label.as_str()));
         }
+        Labels::Json(raw) => {
+            let texts: Option<Vec<Text<'_>>> = error::parse_part(raw, line)?;
+            texts.iter().flatten().map(Text::as_str).for_each(add);
+        }
+        Labels::List(texts) => texts.iter().map(String::as_str).for_each(add),
     }
     labels.sort_unstable();
     let pod = match name.strip_suffix('*') {

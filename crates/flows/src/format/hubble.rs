@@ -10,6 +10,8 @@ mod enums;
 mod fast_path;
 mod flow;
 mod packet_line;
+#[cfg(feature = "live")]
+mod protobuf;
 mod wire;
 
 use std::sync::Arc;
@@ -59,7 +61,7 @@ const FLOW_FIELDS: &[&str] = &["verdict", "IP", "l4", "Type", "event_type", "eve
 
 /// Decodes Hubble's flows. Equal endpoints, services, policies and names share their memory.
 #[derive(Debug, Default)]
-struct Decoder {
+pub(crate) struct Decoder {
     endpoints: Cache<CachedEndpoint>,
     details: Cache<Arc<Details>>,
     services: Cache<Option<Arc<ServiceRef>>>,

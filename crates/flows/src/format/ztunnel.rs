@@ -2,9 +2,10 @@
 //! text that it writes by default.
 //!
 //! The ztunnels of both endpoints log a connection when it ends (`access`). The decision of a
-//! policy is a separate line without port and identities (`policy`); the classifier joins the two.
+//! policy is a separate line without port and identities (`policy`); `dry_run` joins the two.
 
 mod access;
+mod dry_run;
 mod policy;
 mod text_log;
 mod wire;
@@ -13,6 +14,7 @@ use std::sync::Arc;
 
 use netenf_learn::{Endpoint, PodName, PolicyRef, ReportedIdentity, ServiceRef};
 
+use self::dry_run::DryRuns;
 pub(crate) use self::text_log::to_json as text_to_json;
 use self::wire::{Head, Side};
 use crate::cache::{Cache, Interner};
@@ -34,6 +36,9 @@ pub static FORMAT: Format = Format {
     new_decoder: || Box::<Decoder>::default(),
 };
 
+const ACCESS_SCOPE: &str = "access";
+const POLICY_SCOPE: &str = "ztunnel::state";
+
 /// Decodes ztunnel's log lines. Equal endpoints, services, policies and names share their memory.
 #[derive(Debug, Default)]
 struct Decoder {
@@ -41,6 +46,7 @@ struct Decoder {
     services: Cache<Option<Arc<ServiceRef>>>,
     policies: Cache<Arc<PolicyRef>>,
     names: Interner,
+    dry_runs: DryRuns,
     /// The identity of an endpoint that the line does not describe.
     unknown_identity: Arc<ReportedIdentity>,
     /// The buffer in which cache keys are built.
@@ -62,8 +68,8 @@ impl Decode for Decoder {
             return Err(DecodeError::wrong_format(&FORMAT, line));
         };
         let observation = match scope.as_str() {
-            "access" => self.access(message.as_str(), text)?,
-            "ztunnel::state" => self.policy(message.as_str(), text)?,
+            ACCESS_SCOPE => self.access(message.as_str(), text)?,
+            POLICY_SCOPE => self.policy(message.as_str(), text)?,
             _ => None,
         };
         Ok(observation.map(Record::Flow))
@@ -108,6 +114,15 @@ impl Decoder {
         let identity = self.identity(namespace, pod, mesh_identity);
         Endpoint { identity, address: None, names: Vec::new() }
     }
+}
+
+/// The message of a line in a scope that reports connections. If such a line holds no flow, its
+/// message is unknown: ztunnel's log is not a stable interface.
+#[cfg(feature = "live")]
+pub(crate) fn message_about_connection(line: &[u8]) -> Option<String> {
+    let head: Head<'_> = serde_json::from_slice(line).ok()?;
+    let (scope, message) = head.scope.zip(head.message)?;
+    [ACCESS_SCOPE, POLICY_SCOPE].contains(&scope.as_str()).then(|| message.0.into_owned())
 }
 
 /// Splits `NAMESPACE/NAME`, as ztunnel writes pods and policies.

@@ -17,6 +17,7 @@ use netenf_proto::netenf::v1;
 
 use crate::Record;
 use crate::cache::{Cache, Interner};
+use crate::time::timestamp;
 
 mod merge;
 
@@ -356,12 +357,6 @@ fn last_seen(report: &v1::EdgeReport, context: &ReportContext) -> Timestamp {
     let time = report.last_seen.as_ref().or(report.first_seen.as_ref());
     time.and_then(plausible_timestamp)
         .map_or(context.end, |time| time.clamp(context.start, context.end))
-}
-
-/// Converts a time; `None` if it is not valid or out of range.
-pub fn timestamp(time: &prost_types::Timestamp) -> Option<Timestamp> {
-    let nanos = u32::try_from(time.nanos).ok().filter(|nanos| *nanos < 1_000_000_000)?;
-    time.seconds.checked_mul(1_000_000_000)?.checked_add(i64::from(nanos)).map(Timestamp)
 }
 
 /// Converts the time of a node; `None` also for times before 1970.

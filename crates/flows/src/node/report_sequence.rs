@@ -5,6 +5,8 @@ use std::collections::{HashMap, VecDeque};
 
 use tokio::sync::watch;
 
+use crate::Receipt;
+
 /// How many runs of an agent are tracked per node: reports of an older run may still arrive.
 const MAX_RUNS: usize = 4;
 
@@ -33,14 +35,6 @@ struct Run {
     /// All reports up to this one were delivered, or counted as missing.
     delivered: u64,
     /// All reports up to this one were confirmed.
-    confirmed: watch::Sender<u64>,
-}
-
-/// Confirms that a report was processed. If it is dropped without [`Self::confirm`], the agent
-/// sends the report again.
-#[derive(Debug)]
-pub struct Receipt {
-    sequence: u64,
     confirmed: watch::Sender<u64>,
 }
 
@@ -105,26 +99,6 @@ impl ReportSequences {
 impl Run {
     fn new(id: &str) -> Self {
         Self { id: id.to_owned(), delivered: 0, confirmed: watch::channel(0).0 }
-    }
-}
-
-// === impl Receipt ===
-
-impl Receipt {
-    /// Creates the receipt of the report `sequence`. Confirming it raises `confirmed` to that
-    /// number.
-    pub fn new(sequence: u64, confirmed: watch::Sender<u64>) -> Self {
-        Self { sequence, confirmed }
-    }
-
-    /// Confirms that this report and all earlier ones of its run were processed.
-    pub fn confirm(self) {
-        let sequence = self.sequence;
-        self.confirmed.send_if_modified(|confirmed| {
-            let is_newer = *confirmed < sequence;
-            *confirmed = (*confirmed).max(sequence);
-            is_newer
-        });
     }
 }
 

@@ -18,8 +18,7 @@ use tonic::{Request, Response, Status, Streaming};
 use super::connected_nodes::{ConnectedNodes, Disconnection};
 use super::convert::Converter;
 use super::report_sequence::{Acceptance, ReportSequences};
-use super::{Delivery, tls};
-use crate::Record;
+use crate::{Delivery, Record, tls};
 
 /// The most agents that report at a time: the size limit of a Kubernetes cluster.
 const MAX_STREAMS: usize = 5_000;

@@ -1,17 +1,20 @@
 //! Tests of the server with real gRPC clients.
 
 use std::net::SocketAddr;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use netenf_learn::{NodeState, NodeStatus};
 use netenf_proto::netenf::v1::node_flows_client::NodeFlowsClient;
 use netenf_proto::netenf::v1::{EdgeReport, Loss, ReportEdgesRequest, ReportEdgesResponse};
 use tokio::task::JoinHandle;
+use tokio::time::timeout;
+use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Endpoint;
 use tonic::{Code, Status, Streaming};
 
 use super::sample::{edge, report};
 use super::*;
+use crate::{Receipt, Record};
 
 mod authority;
 mod secured;
@@ -33,7 +36,7 @@ struct Agent {
 }
 
 impl Server {
-    async fn start(tls: Option<Tls>) -> Self {
+    async fn start(tls: Option<ServerTls>) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let (sender, deliveries) = mpsc::channel(CHANNEL_CAPACITY);
@@ -51,7 +54,7 @@ impl Server {
             match self.delivery().await {
                 Delivery::Record(Record::Flow(flow)) => flows += flow.connections,
                 Delivery::Record(Record::Lost(one)) => lost += one.count,
-                Delivery::Record(Record::NodeStatus(_)) => {}
+                Delivery::Record(Record::NodeStatus(_)) | Delivery::Interruption(_) => {}
                 Delivery::Receipt(receipt) => return ((flows, lost), receipt),
             }
         }
@@ -156,7 +159,7 @@ async fn a_node_is_unavailable_only_if_it_does_not_reconnect() {
     let address = listener.local_addr().unwrap();
     let (sender, deliveries) = mpsc::channel(CHANNEL_CAPACITY);
     let service = Service::new(sender);
-    let task = tokio::spawn(run(TcpListenerStream::new(listener), service.clone()));
+    let task = tokio::spawn(run(listener, None, service.clone()));
     let mut server = Server { address, deliveries, task };
     let later = || Instant::now() + 2 * connected_nodes::UNAVAILABLE_AFTER;
 

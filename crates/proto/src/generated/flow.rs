@@ -118,7 +118,7 @@ pub struct Emitter {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Layer4 {
     /// The protocol; absent for one that is not listed here.
-    #[prost(oneof = "layer4::Protocol", tags = "1, 2, 3, 4, 5")]
+    #[prost(oneof = "layer4::Protocol", tags = "1, 2, 3, 4, 5, 6, 7")]
     pub protocol: ::core::option::Option<layer4::Protocol>,
 }
 /// Nested message and enum types in `Layer4`.
@@ -141,8 +141,20 @@ pub mod layer4 {
         /// An SCTP packet.
         #[prost(message, tag = "5")]
         Sctp(super::Sctp),
+        /// A VRRP packet.
+        #[prost(message, tag = "6")]
+        Vrrp(super::Vrrp),
+        /// An IGMP message.
+        #[prost(message, tag = "7")]
+        Igmp(super::Igmp),
     }
 }
+/// A VRRP packet, without its fields.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Vrrp {}
+/// An IGMP message, without its fields.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Igmp {}
 /// A message of an application protocol.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Layer7 {

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use netenf_learn::{Direction, Network, Reporter, Verdict};
+use netenf_learn::{Direction, Network, Reporter};
 
 use crate::proto_json::{OpenEnum, ProtoEnum};
 
@@ -77,17 +77,6 @@ pub(super) fn network(name: &str) -> Option<Network> {
 }
 
 // === impl Action ===
-
-impl Action {
-    /// The verdict that this action means.
-    pub(super) const fn verdict(self) -> Verdict {
-        match self {
-            Self::Allow => Verdict::Forwarded,
-            Self::Deny => Verdict::Dropped,
-            Self::Pass | Self::Unknown => Verdict::Unknown,
-        }
-    }
-}
 
 impl ProtoEnum for Action {
     fn from_name(name: &str) -> Self {

@@ -1,17 +1,47 @@
-//! Finds the policy that denied a Goldmane flow.
+//! Finds the policy that denied a Goldmane flow, or would deny it.
 
-use netenf_learn::PolicyRef;
+use std::sync::Arc;
+
+use netenf_learn::{PolicyRef, Verdict};
 
 use super::enums::{Action, policy_kind};
 use super::present;
 use super::wire::{Hit, Trace};
 use crate::cache::Interner;
 
+/// The policies in a flow's trace that deny it.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Denials {
+    enforced: Option<Arc<PolicyRef>>,
+    /// The one that would deny it if staged policies were enforced.
+    pending: Option<Arc<PolicyRef>>,
+}
+
+// === impl Denials ===
+
+impl Denials {
+    pub(super) fn new(trace: &Trace<'_>, names: &mut Interner) -> Self {
+        let [enforced, pending] = [&trace.enforced_policies, &trace.pending_policies]
+            .map(|hits| denied_by(hits.as_deref()?, names).map(Arc::new));
+        Self { enforced, pending }
+    }
+
+    /// The verdict on a flow with this action, and the policy that denies it.
+    pub(super) fn verdict(self, action: Action) -> (Verdict, Option<Arc<PolicyRef>>) {
+        match action {
+            Action::Allow if self.pending.is_some() => (Verdict::Audit, self.pending),
+            Action::Allow => (Verdict::Forwarded, None),
+            Action::Deny => (Verdict::Dropped, self.enforced),
+            Action::Pass | Action::Unknown => (Verdict::Unknown, None),
+        }
+    }
+}
+
 /// The first policy that denied the flow, in order of evaluation. If no rule matched before the end
 /// of a tier, the tier's default denied the flow; that counts for the policy that selected the pod.
-pub(super) fn denied_by(trace: &Trace<'_>, names: &mut Interner) -> Option<PolicyRef> {
-    let hits = trace.enforced_policies.iter().flatten();
+fn denied_by(hits: &[Hit<'_>], names: &mut Interner) -> Option<PolicyRef> {
     let denial = hits
+        .iter()
         .filter(|hit| hit.action.is_some_and(|action| action.0 == Action::Deny))
         .min_by_key(|hit| hit.policy_index.map_or(0, |index| index.0))?;
     let policy = match &denial.trigger {

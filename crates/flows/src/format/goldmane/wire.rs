@@ -85,12 +85,14 @@ pub(super) struct Service<'a> {
     pub(super) port: Option<Integer<u16>>,
 }
 
-/// `goldmane.PolicyTrace`, without the pending policies, which are not in force.
+/// `goldmane.PolicyTrace`.
 #[derive(Deserialize)]
 #[serde(expecting = "an object")]
 pub(super) struct Trace<'a> {
     #[serde(borrow, alias = "enforcedPolicies", alias = "enforced")]
     pub(super) enforced_policies: Option<Vec<Hit<'a>>>,
+    #[serde(borrow, alias = "pendingPolicies", alias = "pending")]
+    pub(super) pending_policies: Option<Vec<Hit<'a>>>,
 }
 
 /// `goldmane.PolicyHit`.

@@ -248,7 +248,7 @@ impl Decoder {
 }
 
 /// Adds names that are not in the list.
-fn add_names(names: &mut Vec<Arc<str>>, new: impl Iterator<Item = Arc<str>>) {
+pub(super) fn add_names(names: &mut Vec<Arc<str>>, new: impl Iterator<Item = Arc<str>>) {
     for name in new {
         if !names.contains(&name) {
             names.push(name);
@@ -268,7 +268,7 @@ fn cached<'a, W: serde::Deserialize<'a>, V>(
     })
 }
 
-fn policy_ref(policy: &wire::Named<'_>, names: &mut Interner) -> Option<PolicyRef> {
+pub(super) fn policy_ref(policy: &wire::Named<'_>, names: &mut Interner) -> Option<PolicyRef> {
     let name = Text::non_empty(policy.name.as_ref())?;
     Some(PolicyRef {
         kind: names.intern(policy_kind(policy).unwrap_or_default()),
@@ -283,7 +283,7 @@ fn policy_kind<'a>(policy: &'a wire::Named<'_>) -> Option<&'a str> {
     Text::non_empty(policy.kind.as_ref()).or_else(|| policy.labels.iter().flatten().find_map(label))
 }
 
-fn service_ref(service: &wire::Named<'_>, names: &mut Interner) -> Option<ServiceRef> {
+pub(super) fn service_ref(service: &wire::Named<'_>, names: &mut Interner) -> Option<ServiceRef> {
     let name = Text::non_empty(service.name.as_ref())?;
     let namespace = Text::non_empty(service.namespace.as_ref())?;
     Some(ServiceRef { namespace: names.intern(namespace), name: names.intern(name), port: None })

@@ -10,7 +10,7 @@ use super::enums::{FlowType, L7Type, LostOrigin, TrafficDirection};
 use crate::proto_json::{Address, EnumValue, Integer, OpenEnum, Text, Time};
 
 /// `observer.GetFlowsResponse` and `observer.ExportEvent`.
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 #[serde(expecting = "an object")]
 pub(super) struct Response<'a> {
     #[serde(borrow)]
@@ -37,7 +37,7 @@ pub(super) struct Response<'a> {
 }
 
 /// `flow.Flow`.
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 #[serde(expecting = "an object")]
 pub(super) struct Flow<'a> {
     pub(super) time: Option<Time>,
@@ -102,7 +102,7 @@ pub(super) struct Ip {
 }
 
 /// `flow.Layer4`.
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 #[serde(expecting = "an object")]
 pub(super) struct Layer4 {
     #[serde(rename = "TCP")]
@@ -159,8 +159,8 @@ pub(super) struct Ports {
 #[serde(expecting = "an object")]
 pub(super) struct Message {
     #[serde(rename = "type")]
-    kind: Option<Integer<u8>>,
-    code: Option<Integer<u8>>,
+    pub(super) kind: Option<Integer<u8>>,
+    pub(super) code: Option<Integer<u8>>,
 }
 
 impl Message {

@@ -47,7 +47,10 @@ impl Decoder {
         text: &str,
     ) -> Result<Option<Observation>, DecodeError> {
         let Some(stage) = stage(message) else { return Ok(None) };
-        error::parse(text).map(|line| Some(self.connection(stage, &line)))
+        let line = error::parse(text)?;
+        let mut connection = self.connection(stage, &line);
+        self.dry_runs.join(&mut connection, line.duration);
+        Ok(Some(connection))
     }
 
     fn connection(&mut self, stage: Stage, line: &Line<'_>) -> Observation {

@@ -22,7 +22,9 @@ impl Decoder {
         text: &str,
     ) -> Result<Option<Observation>, DecodeError> {
         let Some(verdict) = verdict(message) else { return Ok(None) };
-        error::parse(text).map(|line| Some(self.decision(message, verdict, &line)))
+        let decision = self.decision(message, verdict, &error::parse(text)?);
+        self.dry_runs.remember(&decision);
+        Ok(Some(decision))
     }
 
     fn decision(&mut self, message: &str, verdict: Verdict, line: &Line<'_>) -> Observation {

@@ -2,6 +2,7 @@
 //! convert them to nested objects.
 
 use serde::Deserialize;
+use serde_json::value::RawValue;
 
 use crate::proto_json::{Integer, Text, Time};
 
@@ -24,6 +25,7 @@ pub(super) struct Line<'a> {
     pub(super) error: Option<Text<'a>>,
     pub(super) bytes_sent: Option<Integer<u64>>,
     pub(super) bytes_recv: Option<Integer<u64>>,
+    pub(super) duration: Option<&'a RawValue>,
     pub(super) policy: Option<Text<'a>>,
     pub(super) source: Side<'a>,
     pub(super) destination: Side<'a>,
@@ -80,6 +82,8 @@ struct RawLine<'a> {
     bytes_sent: Option<Integer<u64>>,
     bytes_recv: Option<Integer<u64>>,
     #[serde(borrow)]
+    duration: Option<&'a RawValue>,
+    #[serde(borrow)]
     policy: Option<Text<'a>>,
     #[serde(borrow)]
     src: Option<Side<'a>>,
@@ -130,6 +134,7 @@ impl<'a> From<RawLine<'a>> for Line<'a> {
             error: line.error,
             bytes_sent: line.bytes_sent,
             bytes_recv: line.bytes_recv,
+            duration: line.duration,
             policy: line.policy,
             source: Side {
                 addr: line.src_addr.or(source.addr),

@@ -7,6 +7,12 @@ use tonic::transport::Identity;
 
 use super::authority::Authority;
 use super::*;
+use crate::grpc_server::MAX_HANDSHAKES;
+use crate::tls::{self, CertificateStore, ClientAuth, TlsError};
+
+fn read_tls(folder: &Path) -> Result<ServerTls, TlsError> {
+    ServerTls::server(CertificateStore::Folder(folder.into()), ClientAuth::Required)
+}
 
 /// A server with TLS, and the folder of its certificates.
 struct TlsServer {
@@ -18,7 +24,7 @@ impl TlsServer {
     async fn start(authority: &Authority) -> Self {
         let folder = tempfile::tempdir().unwrap();
         authority.write_server(folder.path());
-        let inner = Server::start(Some(Tls::read(folder.path()).unwrap())).await;
+        let inner = Server::start(Some(read_tls(folder.path()).unwrap())).await;
         Self { inner, folder }
     }
 
@@ -36,7 +42,7 @@ impl TlsServer {
                 acknowledged = agent.acknowledged() => return acknowledged.map(|_| ()),
                 delivery = self.inner.deliveries.recv() => match delivery.unwrap() {
                     Delivery::Receipt(receipt) => receipt.confirm(),
-                    Delivery::Record(_) => {}
+                    Delivery::Record(_) | Delivery::Interruption(_) => {}
                 },
             }
         }
@@ -94,16 +100,16 @@ async fn uses_new_certificates_from_a_channel() {
     let folder = tempfile::tempdir().unwrap();
     let certificates = |authority: &Authority| {
         authority.write_server(folder.path());
-        tls::Certificates::read(folder.path()).unwrap()
+        CertificateStore::Folder(folder.path().into()).read().unwrap()
     };
-    let (sender, changes) = tokio::sync::watch::channel(None);
-    let tls = Tls::follow(certificates(&old), changes).unwrap();
+    let (sender, changes) = tokio::sync::watch::channel(Ok(certificates(&old)));
+    let tls = ServerTls::server(CertificateStore::Channel(changes), ClientAuth::Required).unwrap();
     let (new_certificates, inner) = (certificates(&new), Server::start(Some(tls)).await);
     let mut server = TlsServer { inner, folder };
     server.report(&old, Some(old.client(None))).await.unwrap();
-    sender.send_replace(None);
+    sender.send(Err("deleted".to_owned())).unwrap();
     server.report(&old, Some(old.client(None))).await.unwrap();
-    sender.send_replace(Some(new_certificates));
+    sender.send(Ok(new_certificates)).unwrap();
     server.report(&new, Some(new.client(None))).await.unwrap();
     assert!(server.report(&old, Some(old.client(None))).await.is_err());
 }
@@ -114,7 +120,7 @@ async fn a_silent_client_does_not_block_others() {
     let mut server = TlsServer::start(&authority).await;
     let mut silent = Vec::new();
     for _ in 0..MAX_HANDSHAKES / 2 {
-        silent.push(TcpStream::connect(server.inner.address).await.unwrap());
+        silent.push(tokio::net::TcpStream::connect(server.inner.address).await.unwrap());
     }
     server.report(&authority, Some(authority.client(None))).await.unwrap();
 }
@@ -122,11 +128,11 @@ async fn a_silent_client_does_not_block_others() {
 #[test]
 fn errors_name_the_invalid_file() {
     let folder = tempfile::tempdir().unwrap();
-    let error = |folder: &Path| Tls::read(folder).err().unwrap().to_string();
+    let error = |folder: &Path| read_tls(folder).err().unwrap().to_string();
     assert!(error(folder.path()).starts_with("cannot read "), "{}", error(folder.path()));
     let (one, other) = (Authority::new(), Authority::new());
     one.write_server(folder.path());
-    assert!(Tls::read(folder.path()).is_ok());
+    assert!(read_tls(folder.path()).is_ok());
     for (file, what) in
         [("tls.crt", "certificate"), ("tls.key", "private key"), ("ca.crt", "certificate")]
     {

@@ -1,0 +1,152 @@
+//! Writes the state of the source to the `FlowSource` object, where kubectl shows it.
+
+use std::sync::{Arc, PoisonError, RwLock};
+use std::time::Duration;
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
+use netenf_api::{ConditionType, FlowSource, FlowSourceSpec, FlowSourceStatus, flow_source};
+use netenf_cluster::lease::Leadership;
+use netenf_cluster::writer::{Cause, WriteError, Writer};
+use netenf_flows::live::{Failure, FailureKind, State};
+use netenf_learn::{NodeState, without_cluster};
+use netenf_objects::Index;
+use netenf_objects::time::api_time;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep_until, timeout};
+
+use crate::clock::now_in_seconds;
+use crate::source::Source;
+use crate::status::{AgentStatus, SharedStatus, printable};
+
+/// The shortest time between two writes, however often the state changes.
+const MIN_PAUSE: Duration = Duration::from_secs(1);
+
+/// How often an unchanged status is written, which restores a deleted object.
+const REFRESH_INTERVAL: Duration = Duration::from_mins(5);
+
+/// Maximum number of listed nodes.
+const MAX_NODES: usize = 100;
+
+/// Keeps the `FlowSource` up to date while this replica leads.
+pub(crate) struct SourceReporter {
+    pub(crate) source: Arc<dyn Source>,
+    pub(crate) state: watch::Receiver<State>,
+    pub(crate) status: SharedStatus,
+    pub(crate) index: Arc<RwLock<Index>>,
+    pub(crate) writer: Writer,
+    pub(crate) leadership: Leadership,
+    /// The agent's namespace.
+    pub(crate) namespace: String,
+    /// Time between two writes of counts.
+    pub(crate) interval: Duration,
+}
+
+// === impl SourceReporter ===
+
+impl SourceReporter {
+    /// Reports until `ended` completes, and then that the source is stopped.
+    pub(crate) async fn run_until(mut self, ended: impl Future<Output = ()>) {
+        tokio::select! {
+            () = self.follow() => {}
+            () = ended => {}
+        }
+        self.write(self.to_status(ready_condition(&State::Idle, None, now_in_seconds()))).await;
+    }
+
+    async fn follow(&mut self) {
+        let (mut condition, mut written) = (None, None::<(FlowSourceStatus, Instant)>);
+        loop {
+            let (state, started) = (self.state.borrow_and_update().clone(), Instant::now());
+            let ready = ready_condition(&state, condition.take(), now_in_seconds());
+            let status = self.to_status(condition.insert(ready).clone());
+            written.take_if(|(old, time)| *old != status || time.elapsed() > REFRESH_INTERVAL);
+            if state != State::Idle && written.is_none() && self.write(status.clone()).await {
+                written = Some((status, started));
+            }
+            // Either the state changes, or counts are due.
+            let _ = timeout(self.interval, self.state.changed()).await;
+            sleep_until(started + MIN_PAUSE.min(self.interval)).await;
+        }
+    }
+
+    fn to_status(&self, ready: Condition) -> FlowSourceStatus {
+        let status = self.status.snapshot();
+        let number = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
+        let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
+        FlowSourceStatus {
+            provider: self.source.name().to_owned(),
+            endpoint: self.source.endpoint(),
+            conditions: vec![ready],
+            last_flow: status.last_observation.and_then(api_time),
+            received: number(status.funnel.received),
+            lost: number(status.funnel.lost),
+            repeated: number(status.counts.repeated),
+            future_times: number(status.counts.future_times),
+            unreadable: number(status.counts.unreadable),
+            unavailable_nodes: unavailable_nodes(&status, &index),
+            audited: status.audited.to_status(),
+            unreadable_sample: status.counts.unreadable_sample,
+        }
+    }
+
+    /// Returns whether the status was written.
+    async fn write(&self, status: FlowSourceStatus) -> bool {
+        if !self.leadership.is_held() {
+            return false;
+        }
+        let mut object = FlowSource::new(flow_source::NAME, FlowSourceSpec {});
+        (object.metadata.namespace, object.status) = (Some(self.namespace.clone()), Some(status));
+        let result = self.patch_or_create(&object).await;
+        if let Err(error) = &result {
+            tracing::warn!(
+                %error,
+                cause = %error.cause,
+                "cannot report the state of the source; install the CRDs and roles of this version"
+            );
+        }
+        result.is_ok()
+    }
+
+    async fn patch_or_create(&self, object: &FlowSource) -> Result<FlowSource, WriteError> {
+        match self.writer.patch_status(object).await {
+            Err(WriteError { cause: Cause::NotFound(_), .. }) => {
+                self.writer.create(object).await?;
+                self.writer.patch_status(object).await
+            }
+            written => written,
+        }
+    }
+}
+
+fn ready_condition(state: &State, before: Option<Condition>, now: Time) -> Condition {
+    let (status, reason, message) = match state {
+        State::Streaming => ("True", "Streaming", "the agent is ready to receive flows"),
+        State::Connecting => ("False", "Connecting", "the agent is connecting to the source"),
+        State::Idle | State::Ended => ("False", "Stopped", "the agent was stopped"),
+        State::Failed(Failure { kind, message }) => match kind {
+            FailureKind::Unreachable => ("False", "Unreachable", &**message),
+            FailureKind::Certificate => ("False", "Certificate", &**message),
+            FailureKind::Protocol => ("False", "Protocol", &**message),
+        },
+    };
+    let unchanged = before.filter(|before| before.status == status);
+    Condition {
+        type_: ConditionType::Ready.to_string(),
+        status: status.to_owned(),
+        reason: reason.to_owned(),
+        message: message.to_owned(),
+        last_transition_time: unchanged.map_or(now, |before| before.last_transition_time),
+        observed_generation: None,
+    }
+}
+
+/// The nodes that do not report. Hubble Relay reports a removed node as failed, so only the index
+/// shows that nothing is missing.
+fn unavailable_nodes(status: &AgentStatus, index: &Index) -> Vec<String> {
+    let exists = |name: &str| index.endpoint_of_node(without_cluster(name)).is_some();
+    let are_names_known = status.nodes.keys().any(|name| exists(name));
+    let nodes = status.nodes.iter().filter(|(name, node)| {
+        node.state != NodeState::Connected && (!are_names_known || exists(name))
+    });
+    nodes.take(MAX_NODES).map(|(name, _)| printable(name)).collect()
+}

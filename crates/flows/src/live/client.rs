@@ -1,0 +1,140 @@
+//! Keeps a stream open: reconnects after each failure, and when the certificates change.
+
+use std::convert::Infallible;
+use std::error::Error as _;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use backon::{BackoffBuilder as _, ExponentialBuilder};
+use bytes::Bytes;
+use rustls::ClientConfig;
+use tokio::task::block_in_place;
+use tokio::time::sleep;
+use tonic::{Code, Status, Streaming};
+
+use super::connection::{CHECK_NETWORK, Connection};
+use super::output::{Failure, FailureKind, Output, State};
+use super::target::Target;
+use crate::error::excerpt;
+use crate::tls::ClientTls;
+
+/// The pause after the first failure, and the longest one. Jitter adds up to as much again.
+const FIRST_PAUSE: Duration = Duration::from_millis(250);
+const LONGEST_PAUSE: Duration = Duration::from_millis(7_500);
+
+/// After an attempt that lasted so long, the pauses start anew.
+const STABLE_TIME: Duration = Duration::from_secs(30);
+
+/// How often the server and the certificates are checked.
+const CHECK_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The part of a client that depends on the server's API.
+pub(super) trait StreamReader {
+    /// The name of the server in messages.
+    const SERVER: &str;
+    /// The fix if the server does not have the API.
+    const WRONG_SERVER: &str;
+
+    /// Delivers flows from where the last call stopped, until the stream fails. Sets the state to
+    /// [`State::Streaming`]. May be cancelled at any point without losing a flow.
+    fn read(
+        &mut self,
+        connection: &Connection,
+    ) -> impl Future<Output = Result<Infallible, Status>> + Send;
+}
+
+struct Dialer {
+    target: Target,
+    /// `None` until valid certificates were read.
+    tls: Option<ClientTls>,
+}
+
+/// Reads from `target` until the receiver of `output` is closed.
+pub(super) async fn run<R: StreamReader>(mut reader: R, target: Target, output: &Output) {
+    let backoff = ExponentialBuilder::new()
+        .with_min_delay(FIRST_PAUSE)
+        .with_max_delay(LONGEST_PAUSE)
+        .with_jitter()
+        .without_max_times();
+    let server = format!("{} at {}", R::SERVER, target.address);
+    let (mut dialer, mut pauses) = (Dialer { target, tls: None }, backoff.build());
+    output.set_state(State::Connecting);
+    let attempts = async {
+        loop {
+            let started = Instant::now();
+            let Err(Failure { kind, message }) = dialer.attempt(&mut reader).await;
+            let message = format!("cannot read flows from {server}: {message}");
+            output.set_state(State::Failed(Failure { kind, message }));
+            if started.elapsed() >= STABLE_TIME {
+                pauses = backoff.build();
+            }
+            sleep(pauses.next().unwrap_or(LONGEST_PAUSE)).await;
+        }
+    };
+    tokio::select! {
+        () = attempts => {}
+        () = output.deliveries.closed() => {}
+    }
+}
+
+/// The next message of a stream that should never end.
+pub(super) async fn next_message(stream: &mut Streaming<Bytes>) -> Result<Bytes, Status> {
+    stream.message().await?.ok_or_else(|| Status::unavailable("the server ended the stream"))
+}
+
+// === impl Dialer ===
+
+impl Dialer {
+    async fn attempt<R: StreamReader>(&mut self, reader: &mut R) -> Result<Infallible, Failure> {
+        let tls = self.tls()?;
+        let mut connection = Connection::open(&self.target, tls).await?;
+        loop {
+            connection = tokio::select! {
+                result = reader.read(&connection) => return result.map_err(|it| failure::<R>(&it)),
+                replacement = self.supervise(&connection) => replacement?,
+            };
+        }
+    }
+
+    /// Fails when the server is silent. Returns a new connection once changed certificates work:
+    /// the server may get its part of a rotation later.
+    async fn supervise(&mut self, connection: &Connection) -> Result<Connection, Failure> {
+        let mut last_failure = None;
+        loop {
+            sleep(CHECK_INTERVAL).await;
+            connection.ping().await?;
+            let Some(tls) = self.tls()?.filter(|tls| !connection.uses(tls)) else { continue };
+            match Connection::open(&self.target, Some(tls)).await {
+                Ok(replacement) => return Ok(replacement),
+                Err(failure) if last_failure.as_ref() == Some(&failure) => {}
+                Err(failure) => tracing::warn!(
+                    error = last_failure.insert(failure).message,
+                    "the new certificates do not work; the open connection stays in use"
+                ),
+            }
+        }
+    }
+
+    fn tls(&mut self) -> Result<Option<Arc<ClientConfig>>, Failure> {
+        block_in_place(|| {
+            if let (None, Some(store)) = (&self.tls, &self.target.certificates) {
+                self.tls = Some(ClientTls::client(store.clone())?);
+            }
+            Ok(self.tls.as_mut().map(ClientTls::current))
+        })
+    }
+}
+
+fn failure<R: StreamReader>(status: &Status) -> Failure {
+    if status.source().is_some() {
+        return Failure::new(FailureKind::Unreachable, "the connection was lost", CHECK_NETWORK);
+    }
+    let (kind, fix) = match status.code() {
+        Code::Unavailable | Code::DeadlineExceeded | Code::Cancelled | Code::Aborted => {
+            (FailureKind::Unreachable, "see the server's log")
+        }
+        _ => (FailureKind::Protocol, R::WRONG_SERVER),
+    };
+    let cause = format!("{} (gRPC status {:?})", excerpt(status.message()), status.code());
+    Failure::new(kind, cause.trim_start(), fix)
+}

@@ -1,0 +1,155 @@
+//! The client of Hubble Relay, or of the Hubble server of one node (`observer.Observer/GetFlows`).
+
+use std::convert::Infallible;
+use std::pin::pin;
+use std::time::{Duration, SystemTime};
+
+use netenf_learn::{NodeState, Timestamp};
+use netenf_proto::flow::{EventTypeFilter, FlowFilter};
+use netenf_proto::observer::{GetFlowsRequest, ServerStatusRequest, ServerStatusResponse};
+use prost_types::FieldMask;
+use tonic::Status;
+
+use super::client::{self, StreamReader, next_message};
+use super::connection::Connection;
+use super::intake::{SeenRecords, correct_time};
+use super::output::{Output, State};
+use super::position::{Position, Start};
+use super::target::Target;
+use crate::hubble::Decoder;
+use crate::{Delivery, Record};
+use node_recovery::NodeRecovery;
+
+mod node_recovery;
+
+/// The types of Cilium's monitor events that report no connection: debug messages, debug captures,
+/// and system calls on sockets.
+const UNUSED_EVENT_TYPES: [i32; 3] = [2, 3, 7];
+
+/// The reserved identity of Cilium's health checks.
+const HEALTH_IDENTITY: u32 = 4;
+
+/// The most deliveries for one message: an interruption, a node's recovery, and the record.
+const MAX_DELIVERIES: usize = 3;
+
+struct Reader<'a> {
+    output: &'a Output,
+    decoder: Decoder,
+    seen: SeenRecords,
+    position: Position,
+    recovery: NodeRecovery,
+}
+
+/// Delivers the flows of `target` until the receiver of `output` is closed.
+pub async fn follow(target: Target, start: Start, output: &Output) {
+    let reader = Reader {
+        output,
+        decoder: Decoder::default(),
+        seen: SeenRecords::default(),
+        position: Position::new(start),
+        recovery: NodeRecovery::default(),
+    };
+    client::run(reader, target, output).await;
+}
+
+// === impl Reader ===
+
+impl StreamReader for Reader<'_> {
+    const SERVER: &'static str = "Hubble";
+    const WRONG_SERVER: &'static str =
+        "set --provider-endpoint to Hubble Relay, and --provider-name to the cluster's provider";
+
+    async fn read(&mut self, connection: &Connection) -> Result<Infallible, Status> {
+        let request = request(self.position.open(SystemTime::now().into()));
+        let mut opening = pin!(connection.stream("/observer.Observer/GetFlows", &request));
+        // A node without flows sends nothing, not even headers.
+        let mut stream = tokio::select! {
+            stream = &mut opening => stream?,
+            true = has_nodes(connection) => {
+                self.output.set_state(State::Streaming);
+                opening.await?
+            }
+        };
+        let mut is_streaming = false;
+        loop {
+            let message = match next_message(&mut stream).await {
+                Err(status) if !is_streaming && status.code() == tonic::Code::Unavailable => {
+                    return Err(Status::unavailable("Hubble Relay is connected to no node"));
+                }
+                message => message?,
+            };
+            match self.decoder.decode_message(&message) {
+                Ok(record) => {
+                    if !is_streaming && shows_connected_node(&record) {
+                        is_streaming = true;
+                        self.output.set_state(State::Streaming);
+                    }
+                    self.deliver(record, &message).await;
+                }
+                Err(error) if self.seen.insert(&*message, self.output) => {
+                    self.output.count_unreadable(&error);
+                }
+                Err(_) => {}
+            }
+        }
+    }
+}
+
+impl Reader<'_> {
+    async fn deliver(&mut self, mut record: Record, message: &[u8]) {
+        let mut send = self.output.reserve(MAX_DELIVERIES).await;
+        let now = SystemTime::now().into();
+        let recovered = match &mut record {
+            Record::Flow(flow) => {
+                let time = correct_time(flow, now, self.output);
+                if let Some(missed) = self.position.advance(flow.node.as_ref(), time, now) {
+                    send(Delivery::Interruption(missed));
+                }
+                flow.node.as_ref().and_then(|node| self.recovery.add_flow(node, time))
+            }
+            Record::NodeStatus(status) => self.recovery.add_status(status),
+            Record::Lost(_) => None,
+        };
+        if self.seen.insert(message, self.output) {
+            send(record.into());
+        }
+        if let Some(status) = recovered {
+            send(Record::NodeStatus(status).into());
+        }
+    }
+}
+
+/// Whether the server is a node, or a Relay that is connected to one.
+async fn has_nodes(connection: &Connection) -> bool {
+    let status = connection.call("/observer.Observer/ServerStatus", &ServerStatusRequest {}).await;
+    status.is_ok_and(|status: ServerStatusResponse| status.num_connected_nodes != Some(0))
+}
+
+fn shows_connected_node(record: &Record) -> bool {
+    match record {
+        Record::Flow(_) | Record::Lost(_) => true,
+        Record::NodeStatus(status) => status.state == NodeState::Connected,
+    }
+}
+
+/// Asks for all that the learner uses. That includes replies, which show whether an attempt was
+/// answered, and flows of excluded namespaces, whose policies are monitored too.
+fn request(since: Timestamp) -> GetFlowsRequest {
+    let event_type = |r#type| EventTypeFilter { r#type, ..EventTypeFilter::default() };
+    let since = Duration::from_nanos(since.0.try_into().unwrap_or_default());
+    let paths = Decoder::FIELDS.iter().map(|&field| field.to_owned()).collect();
+    GetFlowsRequest {
+        follow: true,
+        since: Some((SystemTime::UNIX_EPOCH + since).into()),
+        blacklist: vec![
+            FlowFilter {
+                event_type: UNUSED_EVENT_TYPES.map(event_type).into(),
+                ..FlowFilter::default()
+            },
+            FlowFilter { source_identity: vec![HEALTH_IDENTITY], ..FlowFilter::default() },
+            FlowFilter { destination_identity: vec![HEALTH_IDENTITY], ..FlowFilter::default() },
+        ],
+        field_mask: Some(FieldMask { paths }),
+        ..GetFlowsRequest::default()
+    }
+}

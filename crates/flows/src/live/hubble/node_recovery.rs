@@ -1,0 +1,78 @@
+//! Notices that a node reports again. Hubble Relay announces only that a node has failed, and does
+//! so up to ten seconds late.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use foldhash::fast::RandomState;
+use netenf_learn::{NodeState, NodeStatus, Timestamp, without_cluster};
+
+/// The most nodes that are tracked: twice the size limit of a Kubernetes cluster.
+const MAX_NODES: usize = 10_000;
+
+/// The nodes by their name without the cluster, which flows and status events spell differently.
+#[derive(Debug, Default)]
+pub(super) struct NodeRecovery {
+    nodes: HashMap<Box<str>, Node, RandomState>,
+}
+
+#[derive(Debug, Default)]
+struct Node {
+    last_flow: Option<Timestamp>,
+    /// The node's name in the event that reported its failure, and the time of that.
+    failure: Option<(Arc<str>, Option<Timestamp>)>,
+}
+
+// === impl NodeRecovery ===
+
+impl NodeRecovery {
+    /// Returns the node's new status, if this is its first flow after a failure.
+    pub(super) fn add_flow(&mut self, name: &str, time: Timestamp) -> Option<NodeStatus> {
+        let node = match self.nodes.get_mut(without_cluster(name)) {
+            Some(node) => node,
+            None => self.entry(name),
+        };
+        node.last_flow = Some(time);
+        node.take_recovery().map(|name| connected(vec![name], time))
+    }
+
+    /// Returns the new status of those failed nodes that have already sent later flows.
+    pub(super) fn add_status(&mut self, status: &NodeStatus) -> Option<NodeStatus> {
+        let (mut recovered, mut time) = (Vec::new(), None);
+        for name in &status.nodes {
+            let node = self.entry(name);
+            let has_failed = status.state != NodeState::Connected;
+            node.failure = has_failed.then(|| (Arc::clone(name), status.time));
+            if let Some(name) = node.take_recovery() {
+                recovered.push(name);
+                time = time.max(node.last_flow);
+            }
+        }
+        time.map(|time| connected(recovered, time))
+    }
+
+    fn entry(&mut self, name: &str) -> &mut Node {
+        if self.nodes.len() >= MAX_NODES {
+            // Nodes that were removed from the cluster have the oldest flows.
+            let oldest = self.nodes.values().map(|node| node.last_flow).min().flatten();
+            self.nodes.retain(|_, node| node.last_flow > oldest);
+        }
+        self.nodes.entry(without_cluster(name).into()).or_default()
+    }
+}
+
+// === impl Node ===
+
+impl Node {
+    fn take_recovery(&mut self) -> Option<Arc<str>> {
+        self.failure.take_if(|(_, time)| *time < self.last_flow).map(|(name, _)| name)
+    }
+}
+
+fn connected(nodes: Vec<Arc<str>>, time: Timestamp) -> NodeStatus {
+    let state = NodeState::Connected;
+    NodeStatus { state, nodes, message: None, version: None, time: Some(time) }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,66 @@
+//! The checks of each live record: whether it arrived before, and whether its time is possible.
+
+use std::collections::HashSet;
+use std::hash::{BuildHasher as _, Hash};
+use std::time::Duration;
+
+use foldhash::quality::RandomState;
+use netenf_learn::{Observation, Timestamp};
+
+use super::output::Output;
+
+/// At least this many of the latest records are recognized, and at most twice as many: the buffers
+/// of 100 Hubble nodes. It just fits a hash table of 4.5 MiB.
+const REMEMBERED: usize = 450_000;
+
+/// How far the clock of a node may be ahead.
+const CLOCK_TOLERANCE: Duration = Duration::from_secs(5);
+
+/// The hashes of the latest records.
+#[derive(Default)]
+pub(super) struct SeenRecords {
+    hasher: RandomState,
+    newer: HashSet<u64, RandomState>,
+    older: HashSet<u64, RandomState>,
+}
+
+// === impl SeenRecords ===
+
+impl SeenRecords {
+    /// Remembers a record. Returns false, and counts it, if it arrived before.
+    pub(super) fn insert(&mut self, record: impl Hash, output: &Output) -> bool {
+        if self.newer.len() >= REMEMBERED {
+            std::mem::swap(&mut self.newer, &mut self.older);
+            self.newer.clear();
+        }
+        let hash = self.hasher.hash_one(record);
+        let is_new = !self.older.contains(&hash) && self.newer.insert(hash);
+        if !is_new {
+            output.counts.send_modify(|counts| counts.repeated += 1);
+        }
+        is_new
+    }
+}
+
+/// Replaces a missing time, or one in the future, with `now`. Returns the flow's time.
+///
+/// A time in the future would lengthen the learning window, and the next leader would skip all
+/// flows until then.
+pub(super) fn correct_time(flow: &mut Observation, now: Timestamp, output: &Output) -> Timestamp {
+    if let Some(time) = flow.time.take_if(|time| time.minus(CLOCK_TOLERANCE) > now) {
+        output.counts.send_modify(|counts| {
+            counts.future_times += 1;
+            if counts.future_times.is_power_of_two() {
+                tracing::warn!(
+                    node = flow.node.as_deref(),
+                    seconds_ahead = time.distance(now).as_secs(),
+                    "the time of a flow is in the future; synchronize the clocks of the nodes"
+                );
+            }
+        });
+    }
+    *flow.time.get_or_insert(now)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,189 @@
+//! The receiver of ztunnel's log lines, which log shippers send as OTLP logs over gRPC.
+//!
+//! A request is answered when its flows are queued for the learner, so a slow learner slows the
+//! shippers down and loses nothing.
+
+use std::io;
+use std::sync::Arc;
+use std::time::{Duration, Instant, SystemTime};
+
+use netenf_learn::Observation;
+use opentelemetry_proto::tonic::collector::logs::v1::logs_service_server::{
+    LogsService, LogsServiceServer,
+};
+use opentelemetry_proto::tonic::collector::logs::v1::{
+    ExportLogsPartialSuccess, ExportLogsServiceRequest, ExportLogsServiceResponse,
+};
+use tokio::net::TcpListener;
+use tokio::sync::{Mutex, watch};
+use tonic::codec::CompressionEncoding;
+use tonic::service::LayerExt as _;
+use tonic::{Request, Response, Status};
+use tower::limit::GlobalConcurrencyLimitLayer;
+
+use super::intake::{SeenRecords, correct_time};
+use super::output::{Failure, FailureKind, Output, State};
+use crate::error::excerpt;
+use crate::tls::ServerTls;
+use crate::{Decode, Record, grpc_server, ztunnel};
+use log_line::LogLine;
+
+mod log_line;
+
+/// The longest request after decompression, in bytes. The OpenTelemetry Collector's default batch
+/// of 8,192 lines fits.
+const MAX_REQUEST: usize = 16 << 20;
+
+/// The most requests that are read at a time, of all shippers together.
+const MAX_REQUESTS: u32 = 8;
+
+/// The time limit of a request, so that a shipper that hangs does not block the others.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Failed handshakes and refused records are a failure of the source only if no line was accepted
+/// for so long: one wrong client does not make the agent unready.
+const ACCEPTED_RECENTLY: Duration = Duration::from_mins(1);
+
+struct Receiver {
+    output: Output,
+    /// The namespace of ztunnel.
+    namespace: String,
+    lines: Mutex<LineDecoder>,
+    last_accepted: watch::Sender<Option<Instant>>,
+}
+
+struct LineDecoder {
+    decoder: Box<dyn Decode>,
+    seen: SeenRecords,
+}
+
+/// Accepts the lines of the pods in `namespace`, until the receiver of `output` is closed.
+///
+/// # Errors
+/// If the server fails.
+pub async fn serve(
+    listener: TcpListener,
+    tls: Option<ServerTls>,
+    namespace: &str,
+    output: &Output,
+) -> Result<(), tonic::transport::Error> {
+    let receiver = Arc::new(Receiver::new(namespace, output));
+    let service = LogsServiceServer::from_arc(Arc::clone(&receiver))
+        .accept_compressed(CompressionEncoding::Gzip)
+        .max_decoding_message_size(MAX_REQUEST);
+    let service = GlobalConcurrencyLimitLayer::new(MAX_REQUESTS as usize).named_layer(service);
+    let router = grpc_server::builder(MAX_REQUESTS).timeout(REQUEST_TIMEOUT).add_service(service);
+    let on_refusal = move |error: &io::Error| receiver.report_handshake(error);
+    grpc_server::serve(router, listener, tls, on_refusal, output.deliveries.closed()).await
+}
+
+// === impl Receiver ===
+
+#[tonic::async_trait]
+impl LogsService for Receiver {
+    async fn export(
+        &self,
+        request: Request<ExportLogsServiceRequest>,
+    ) -> Result<Response<ExportLogsServiceResponse>, Status> {
+        let mut decoder = self.lines.lock().await;
+        let (mut rejected, mut is_any_accepted) = (ExportLogsPartialSuccess::default(), false);
+        for line in LogLine::all(request.get_ref()) {
+            let Ok(permit) = self.output.deliveries.reserve().await else {
+                return Err(Status::unavailable("this replica no longer leads"));
+            };
+            let origin = line.check_namespace(&self.namespace);
+            match origin.and_then(|()| decoder.decode(&line, &self.output)) {
+                Ok(flow) => {
+                    is_any_accepted = true;
+                    if let Some(flow) = flow {
+                        permit.send(Record::Flow(flow).into());
+                    }
+                }
+                Err(cause) => {
+                    self.output.count_unreadable(&cause);
+                    rejected.rejected_log_records += 1;
+                    rejected.error_message = cause;
+                }
+            }
+        }
+        if is_any_accepted {
+            self.last_accepted.send_replace(Some(Instant::now()));
+            self.output.set_state(State::Streaming);
+        } else if rejected.rejected_log_records > 0 {
+            let cause = "no record of the log shippers can be used";
+            let fix = "see unreadableSample in the status of the FlowSource";
+            self.report(Failure::new(FailureKind::Protocol, cause, fix));
+        }
+        let partial_success = (rejected.rejected_log_records > 0).then_some(rejected);
+        Ok(Response::new(ExportLogsServiceResponse { partial_success }))
+    }
+}
+
+impl Receiver {
+    fn new(namespace: &str, output: &Output) -> Self {
+        let lines =
+            LineDecoder { decoder: ztunnel::FORMAT.decoder(), seen: SeenRecords::default() };
+        Self {
+            output: output.clone(),
+            namespace: namespace.to_owned(),
+            lines: Mutex::new(lines),
+            last_accepted: watch::Sender::new(None),
+        }
+    }
+
+    fn report_handshake(&self, error: &io::Error) {
+        // Other errors are those of clients that only check whether the port is open.
+        let Some(error) = error.get_ref().and_then(|inner| inner.downcast_ref()) else { return };
+        let (kind, fix) = match error {
+            rustls::Error::NoCertificatesPresented | rustls::Error::InvalidCertificate(_) => (
+                FailureKind::Certificate,
+                "give the shipper a valid client certificate of the CA in the agent's ca.crt",
+            ),
+            rustls::Error::AlertReceived(_) => (
+                FailureKind::Certificate,
+                "give the shipper the CA of the agent's certificate, and a name in that certificate",
+            ),
+            _ => (FailureKind::Protocol, "configure the shipper for OTLP over gRPC with TLS"),
+        };
+        let cause = format!("the TLS handshake with a log shipper failed: {error}");
+        self.report(Failure::new(kind, cause, fix));
+    }
+
+    fn report(&self, failure: Failure) {
+        if self.last_accepted.borrow().is_none_or(|time| time.elapsed() > ACCEPTED_RECENTLY) {
+            self.output.set_state(State::Failed(failure));
+        }
+    }
+}
+
+// === impl LineDecoder ===
+
+impl LineDecoder {
+    /// The flow in a line; `None` if the line arrived before, or is not about a connection.
+    fn decode(
+        &mut self,
+        line: &LogLine<'_>,
+        output: &Output,
+    ) -> Result<Option<Observation>, String> {
+        let json = line.to_json();
+        let record = self
+            .decoder
+            .decode(&json)
+            .map_err(|error| format!("{error}: {}", excerpt(&String::from_utf8_lossy(&json))))?;
+        let Some(Record::Flow(mut flow)) = record else {
+            return match ztunnel::message_about_connection(&json) {
+                Some(message) => Err(format!("unknown message of ztunnel: {}", excerpt(&message))),
+                None => Ok(None),
+            };
+        };
+        flow.time = flow.time.or_else(|| line.time());
+        if !self.seen.insert((&json, flow.time), output) {
+            return Ok(None);
+        }
+        correct_time(&mut flow, SystemTime::now().into(), output);
+        Ok(Some(flow))
+    }
+}
+
+#[cfg(test)]
+mod tests;

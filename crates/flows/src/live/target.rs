@@ -1,0 +1,56 @@
+//! The server that a client connects to.
+
+use std::fmt;
+use std::str::FromStr;
+
+use rustls::pki_types::ServerName;
+
+use crate::tls::CertificateStore;
+
+/// A server, and how the connection to it is secured.
+#[derive(Debug, Clone)]
+pub struct Target {
+    /// Its address.
+    pub address: HostPort,
+    /// The name in its certificate, if that is not the host of the address.
+    pub server_name: Option<ServerName<'static>>,
+    /// The authorities and the client certificate; `None` turns TLS off.
+    pub certificates: Option<CertificateStore>,
+}
+
+/// A host name or an IP address, with a port.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct HostPort {
+    pub(super) host: ServerName<'static>,
+    pub(super) port: u16,
+}
+
+// === impl HostPort ===
+
+impl FromStr for HostPort {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        const FORM: &str = "use HOST:PORT, with an IPv6 address in brackets";
+        if text.contains("://") {
+            return Err("use HOST:PORT without a scheme; the flags --provider-tls-… turn TLS on");
+        }
+        let (host, port) = text.trim().rsplit_once(':').ok_or(FORM)?;
+        let host = match host.strip_prefix('[') {
+            Some(address) => address.strip_suffix(']'),
+            None => Some(host).filter(|host| !host.contains(':')),
+        };
+        let host = host.and_then(|host| host.to_owned().try_into().ok()).ok_or(FORM)?;
+        let port = port.parse().ok().filter(|port| *port != 0);
+        Ok(Self { host, port: port.ok_or("use a port from 1 to 65535")? })
+    }
+}
+
+impl fmt::Display for HostPort {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match (self.host.to_str(), self.port) {
+            (host, port) if host.contains(':') => write!(formatter, "[{host}]:{port}"),
+            (host, port) => write!(formatter, "{host}:{port}"),
+        }
+    }
+}
