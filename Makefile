@@ -5,9 +5,13 @@ SHELL := bash
 CARGO := cargo
 export NO_COLOR ?= 1
 
+ALL := --workspace --exclude netenf-fuzz
 PURE := netenf-policy netenf-api netenf-learn netenf-objects netenf-proposals netenf-analysis netenf-reconcile
 
-.PHONY: help deps build demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster fuzz generate bench bench-agent doc clean
+HOST = $(shell rustc --print host-tuple)
+CA_BUNDLE ?= $(firstword $(wildcard /etc/pki/tls/certs/ca-bundle.crt) /etc/ssl/certs/ca-certificates.crt)
+
+.PHONY: help deps build static-agent image demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -18,6 +22,18 @@ deps: ## Check the tools that building and testing need, and fetch crates
 
 build: deps ## Build the command line and the agent (debug)
 	$(CARGO) build --locked -p kubectl-netenf -p netenf-agent
+
+# Static programs resolve host names without shared libraries since glibc 2.34. --target keeps the flags away from
+# procedural macros, and the remapped paths keep the user's home folder out of the program.
+static-agent: ## Build the agent for the image: target/image/netenf-agent
+	@{ echo 'glibc 2.34'; getconf GNU_LIBC_VERSION; } | sort -CV || { echo "error: this needs Linux with glibc 2.34 or newer; use the Dockerfile" >&2; exit 3; }
+	crates=$${CARGO_HOME:-$$HOME/.cargo}; SOURCE_DATE_EPOCH=0 CFLAGS="-ffile-prefix-map=$$crates=/cargo" \
+	  RUSTFLAGS="-C target-feature=+crt-static -C strip=symbols --remap-path-prefix=$$crates=/cargo" \
+	  $(CARGO) build --locked --release -p netenf-agent --target $(HOST) --target-dir target
+	install -D target/$(HOST)/release/netenf-agent target/image/netenf-agent
+
+image: static-agent ## Build the agent's image without Docker: the OCI archive target/image/netenf-agent.tar
+	$(CARGO) run --locked --quiet -p xtask -- image target/image/netenf-agent $(CA_BUNDLE) target/image/netenf-agent.tar
 
 demo: deps ## Learn from a recording in this repository, review, promote: no cluster needed
 	@echo 'Building kubectl-netenf; the first time this takes a few minutes'
@@ -33,7 +49,12 @@ lint: ## Format check, clippy, documentation, and each pure crate on its own
 	RUSTDOCFLAGS="-D warnings" $(CARGO) doc --locked --workspace --no-deps --quiet
 	@for crate in $(PURE); do $(CARGO) check --locked --quiet -p $$crate; done
 
-test: deps lint test-unit test-cli test-fuzz test-interop test-cluster ## Everything that CI runs
+# One selection of packages for all tests: each other one enables other features, and compiles the dependencies again.
+test: deps lint ## Everything that CI runs
+	$(CARGO) build --locked $(ALL) --bins --tests
+	$(CARGO) test --locked $(ALL)
+	$(CARGO) test --locked $(ALL) --test collector
+	$(MAKE) test-fuzz
 
 test-unit: ## Unit, property, snapshot, drift and tidy tests: no network, no privileges
 	$(CARGO) test --locked --workspace --exclude kubectl-netenf --exclude netenf-cluster-tests
@@ -51,6 +72,9 @@ test-interop: ## Genuine Kubernetes code, kubectl, kube-network-policies and an 
 test-cluster: ## Against a genuine API server (etcd and Kubernetes are built from Go modules once: about 15 minutes)
 	$(CARGO) build --locked -p netenf-agent -p kubectl-netenf
 	$(CARGO) test --locked -p netenf-cluster-tests
+
+test-image: image build ## The tests of the Helm chart with the agent of the image; not part of `make test`
+	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked -p netenf-cluster-tests --test chart
 
 fuzz: ## Fuzz every parser for ten minutes each, or for SECONDS_EACH
 	bash fuzz/run.sh continue -max_total_time=$${SECONDS_EACH:-600}
@@ -74,10 +98,15 @@ bench: deps ## Benchmarks beside their peers; see docs/performance.md
 	$(CARGO) run --locked --quiet -p xtask -- bench engine
 	$(CARGO) run --locked --quiet -p xtask -- bench objects
 	$(MAKE) bench-agent
+	$(MAKE) bench-sources
 
 bench-agent: deps ## The agent at 10,000 pods and 100,000 edges on a genuine API server; about five minutes
 	$(CARGO) build --locked --release -p netenf-agent
 	$(CARGO) test --locked --release -p netenf-cluster-tests -- --ignored --nocapture scale::figures
+
+bench-sources: deps ## Flows a second from Hubble, Goldmane and OTLP, beside the hubble CLI; about three minutes
+	[ -n "$${NETENF_BENCH_AGENT:-}" ] || $(CARGO) build --locked --release -p netenf-agent
+	$(CARGO) test --locked $(ALL) --test cluster -- --ignored --nocapture live::benchmark
 
 doc: ## Build the documentation of the crates
 	$(CARGO) doc --locked --workspace --no-deps

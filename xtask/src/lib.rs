@@ -6,7 +6,9 @@
 use std::path::{Path, PathBuf};
 
 pub mod bench;
+pub mod chart;
 pub mod crds;
+pub mod image;
 pub mod protos;
 pub mod tidy;
 
@@ -30,6 +32,7 @@ pub fn root() -> &'static Path {
 /// Generates all files, without writing them.
 pub fn generate() -> anyhow::Result<Vec<Generated>> {
     let mut files = crds::generate()?;
+    files.extend(chart::generate(&files)?);
     files.extend(protos::generate()?);
     Ok(files)
 }

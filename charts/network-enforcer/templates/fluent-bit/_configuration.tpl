@@ -1,0 +1,61 @@
+{{- define "netenf.fluentBit.configuration" -}}
+{{- $settings := include "netenf.settings" . | fromYaml }}
+{{- $tls := .Values.controller.provider.tls -}}
+service:
+  flush: 1
+  log_level: warn
+  # Retry after 1 to 5 seconds: a connection may have reached a replica that stands by.
+  scheduler.base: 1
+  scheduler.cap: 5
+  storage.path: /var/lib/fluent-bit/chunks
+  # A chunk has up to 2 MB. The others wait on the disk.
+  storage.max_chunks_up: 32
+  storage.backlog.mem_limit: 16M
+  storage.delete_irrecoverable_chunks: "on"
+pipeline:
+  inputs:
+  - name: tail
+    tag: ztunnel
+    # POD_NAMESPACE_CONTAINER-ID.log. Names cannot contain "_", so no other namespace matches.
+    path: {{ printf "/var/log/containers/*ztunnel*_%s_*.log" .Values.istio.ztunnelNamespace | quote }}
+    path_key: path
+    # Joins lines that the container runtime has split.
+    multiline.parser: docker, cri
+    db: /var/lib/fluent-bit/offsets.db
+    read_from_head: "on"
+    refresh_interval: 5
+    rotate_wait: 30
+    buffer_max_size: 256k
+    skip_long_lines: "on"
+    storage.type: filesystem
+  filters:
+  - name: lua
+    match: ztunnel
+    script: /etc/fluent-bit/config/ztunnel.lua
+    call: select_line
+  outputs:
+  - name: opentelemetry
+    match: ztunnel
+    host: {{ include "netenf.host" (list . "istio-otlp") | quote }}
+    port: {{ $settings.otlpPort }}
+    grpc: "on"
+    # The line becomes the body, and the other keys become attributes.
+    logs_body_key: $log
+    logs_body_key_attributes: "on"
+    retry_limit: no_limits
+    storage.total_limit_size: {{ quote .Values.fluentBit.bufferSize }}
+    net.io_timeout: 30s
+    {{- if ne $settings.tlsMode "insecure" }}
+    tls: "on"
+    tls.verify: "on"
+    tls.verify_hostname: "on"
+    {{- with $tls.serverName }}
+    tls.vhost: {{ quote . }}
+    {{- end }}
+    tls.ca_file: /etc/fluent-bit/certs/ca.crt
+    {{- if eq $tls.clientAuth "require" }}
+    tls.crt_file: /etc/fluent-bit/certs/tls.crt
+    tls.key_file: /etc/fluent-bit/certs/tls.key
+    {{- end }}
+    {{- end }}
+{{- end }}

@@ -1,0 +1,82 @@
+{{- if .Values.rbac.userRoles }}
+{{- range $role := list "viewer" "reviewer" "promoter" }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+{{ include "netenf.clusterMetadata" (list $ $role) }}
+rules:
+- apiGroups: [networkenforcer.kubewarden.io]
+  resources: [flowsources, workloadnetworkpolicies, workloadnetworkpolicyproposals]
+  verbs: [get, list, watch]
+{{- if eq $role "reviewer" }}
+- apiGroups: [networkenforcer.kubewarden.io]
+  resources: [workloadnetworkpolicyproposals]
+  verbs: [update, patch, delete]
+- apiGroups: [networkenforcer.kubewarden.io]
+  resources: [workloadnetworkpolicies]
+  verbs: [update, patch]
+{{- else if eq $role "promoter" }}
+- apiGroups: [networkenforcer.kubewarden.io]
+  resources: [workloadnetworkpolicies, workloadnetworkpolicyproposals]
+  verbs: [create, update, patch, delete]
+{{- end }}
+{{- end }}
+{{- $policy := list . "promotion-rights" }}
+{{- $hint := print "ask for the ClusterRole " (include "netenf.name" (list . "promoter")) }}
+---
+# To RBAC, reviewing and promoting are both updates. This policy allows the updates that promote, or
+# that change what is enforced, only to users who may create policies in the namespace.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+{{ include "netenf.clusterMetadata" $policy }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [networkenforcer.kubewarden.io]
+      apiVersions: [v1alpha1]
+      resources: [workloadnetworkpolicyproposals]
+      operations: [CREATE, UPDATE]
+    - apiGroups: [networkenforcer.kubewarden.io]
+      apiVersions: [v1alpha1]
+      resources: [workloadnetworkpolicies]
+      operations: [UPDATE]
+  matchConditions:
+  - name: may-not-create-policies
+    expression: >-
+      !authorizer.group('networkenforcer.kubewarden.io').resource('workloadnetworkpolicies')
+      .namespace(request.namespace).check('create').allowed()
+  variables:
+  - name: isPolicy
+    expression: request.resource.resource == 'workloadnetworkpolicies'
+  - name: label
+    expression: object.metadata.?labels[?'networkenforcer.kubewarden.io/promote'].orValue('')
+  validations:
+  # The spec of a proposal with the label is about to become a policy, so it must stay as it is.
+  - expression: >-
+      variables.isPolicy || variables.label == '' ||
+      (oldObject != null && object.spec == oldObject.spec &&
+      variables.label == oldObject.metadata.?labels[?'networkenforcer.kubewarden.io/promote'].orValue(''))
+    reason: Forbidden
+    message: {{ print "promoting a proposal, or changing a promoted one, needs the right to create workloadnetworkpolicies: " $hint | quote }}
+  - expression: >-
+      !variables.isPolicy || object.spec == oldObject.spec ||
+      [object, oldObject].all(it, dyn(it.spec).?mode.orValue('monitor') == 'monitor')
+    reason: Forbidden
+    message: {{ print "changing the mode, or the rules in protect mode, needs the right to create workloadnetworkpolicies: " $hint | quote }}
+  # Kubernetes deletes a policy whose owner does not exist.
+  - expression: >-
+      !variables.isPolicy ||
+      dyn(object.metadata).?ownerReferences == dyn(oldObject.metadata).?ownerReferences ||
+      authorizer.group('networkenforcer.kubewarden.io').resource('workloadnetworkpolicies')
+      .namespace(request.namespace).name(request.name).check('delete').allowed()
+    reason: Forbidden
+    message: {{ print "changing the owner of a policy needs the right to delete it: " $hint | quote }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+{{ include "netenf.clusterMetadata" $policy }}
+spec:
+  policyName: {{ include "netenf.name" $policy | quote }}
+  validationActions: [Deny]
+{{- end }}

@@ -1,0 +1,67 @@
+{{- /* Refuses combinations of values that cannot work. Single values are checked by values.schema.json. */}}
+{{- $settings := include "netenf.settings" . | fromYaml }}
+{{- $provider := .Values.controller.provider }}
+{{- $tls := $provider.tls }}
+{{- $mode := $settings.tlsMode }}
+
+{{- if not .Values.controller.image.repository }}
+  {{- fail "controller.image.repository is empty: build the image with `make image`, push it, and set its repository" }}
+{{- end }}
+
+{{- with toString $provider.endpoint }}
+  {{- $isInRange := le (regexFind "[0-9]+$" . | int) 65535 }}
+  {{- if $settings.isIstio }}
+    {{- if or (not (and $isInRange (regexMatch "^[1-9][0-9]{0,4}$" .))) (has . (list "8081" "8443" "9443")) }}
+      {{- fail (printf "controller.provider.endpoint is %q: for istio, set a port other than 8081, 8443 and 9443" .) }}
+    {{- end }}
+  {{- else if not (and $isInRange (regexMatch "^[^/\\s]+:[1-9][0-9]{0,4}$" .)) }}
+    {{- fail (printf "controller.provider.endpoint is %q: for %s, set HOST:PORT" . $provider.name) }}
+  {{- end }}
+{{- end }}
+
+{{- if and (eq $mode "insecure") (eq $provider.name "calico") }}
+  {{- fail "Goldmane needs mutual TLS: set controller.provider.tls.mode to existingSecret or issuer" }}
+{{- end }}
+{{- if and (eq $mode "insecure") $tls.serverName }}
+  {{- fail "controller.provider.tls.serverName is not used without TLS: remove it, or name a Secret or an issuer" }}
+{{- end }}
+{{- range $key, $neededMode := dict "existingSecret" "existingSecret" "issuerRef" "issuer" }}
+  {{- $reference := get $tls $key }}
+  {{- if and (or $reference.name $reference.namespace $reference.caBundleConfigMap) (ne $mode $neededMode) }}
+    {{- fail (printf "controller.provider.tls.%s is not used in the mode %s: remove it, or set the mode %s" $key $mode $neededMode) }}
+  {{- end }}
+{{- end }}
+{{- if and (eq $mode "existingSecret") (not $settings.secretName) }}
+  {{- fail "controller.provider.tls.existingSecret.name is empty: name the Secret with the certificates" }}
+{{- end }}
+{{- if and (eq $mode "issuer") (not $settings.isIstio) (not $tls.issuerRef.name) }}
+  {{- fail (printf "controller.provider.tls.issuerRef.name is empty: name the issuer of the certificates of %s" $provider.name) }}
+{{- end }}
+{{- if and (eq $tls.clientAuth "none") (not $settings.isIstio) }}
+  {{- fail "controller.provider.tls.clientAuth is only for istio: remove it" }}
+{{- end }}
+{{- if and (eq $mode "existingSecret") $settings.hasFluentBit (not .Values.fluentBit.certificateSecret) }}
+  {{- fail "fluentBit.certificateSecret is empty: name the Secret with the certificates for Fluent Bit" }}
+{{- end }}
+{{- if and $settings.isIstio (not $settings.hasFluentBit) .Values.networkPolicy.enabled (not .Values.networkPolicy.logShippersFrom) }}
+  {{- fail "no pod may send logs to the agent: select your log shipper in networkPolicy.logShippersFrom" }}
+{{- end }}
+
+{{- if eq .Values.telemetry.collectorStrategy "external" }}
+  {{- with .Values.telemetry.externalCollector }}
+    {{- if not .endpoint }}
+      {{- fail "telemetry.externalCollector.endpoint is empty: set it to https://HOST:PORT" }}
+    {{- end }}
+    {{- if and (hasPrefix "http://" .endpoint) (or .otelCollectorCertificateSecret .otelCollectorClientCertificateSecret) }}
+      {{- fail "telemetry.externalCollector.endpoint is plain text: use https://, or remove the certificates" }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- if and .Values.metrics.certificateSecret (not .Values.metrics.secure) }}
+  {{- fail "metrics.certificateSecret is not used without TLS: remove it, or set metrics.secure" }}
+{{- end }}
+
+{{- /* lookup finds nothing in `helm template`, which does not know the APIs of the cluster. */}}
+{{- if and $settings.needsCertManager (not (.Capabilities.APIVersions.Has "cert-manager.io/v1")) (lookup "v1" "Namespace" "" "kube-system") }}
+  {{- fail "cert-manager is missing: install it and its CSI driver, or use a telemetry.collectorStrategy other than default and a controller.provider.tls.mode other than issuer" }}
+{{- end }}
