@@ -1,0 +1,131 @@
+//! The commands of `docs/install.md` lead from an empty cluster to a protected workload.
+
+use netenf_testkit::binary::peer_program;
+use netenf_testkit::goldmane::Goldmane;
+use netenf_testkit::hubble::{Hubble, Options, Tls};
+use netenf_testkit::pki::Pki;
+use rstest::rstest;
+use serde_json::json;
+
+use crate::cluster::Cluster;
+use crate::fluent_bit::FluentBit;
+use crate::pod::Pod;
+use crate::sandbox::sandboxed;
+use crate::{network, shop, wait};
+
+#[test]
+fn cilium() {
+    sandboxed(|| {
+        let (cluster, hubble) = (Cluster::start(), shop::start_hubble());
+        protect(&cluster, "Cilium", || hubble.node(0).send(&[shop::hubble_flow(5432)]).unwrap());
+        assert_network_policy(&cluster);
+    });
+}
+
+#[test]
+fn cilium_with_tls() {
+    sandboxed(|| {
+        let (cluster, pki) = (Cluster::start(), Pki::create().unwrap());
+        let hubble =
+            Hubble::start(&Options { tls: Tls::Mutual(&pki), ..Options::default() }).unwrap();
+        network::expose("hubble-relay.kube-system", 443, hubble.address());
+        cluster.create_secret("kube-system", "hubble-relay-client-certs", &pki.client());
+        protect(&cluster, "Relay with TLS", || {
+            hubble.node(0).send(&[shop::hubble_flow(5432)]).unwrap()
+        });
+        assert_network_policy(&cluster);
+    });
+}
+
+#[rstest]
+#[case::certificates_of_calico("Calico")]
+#[case::mounted_secret("Your own client certificate")]
+fn calico(#[case] heading: &str) {
+    sandboxed(|| {
+        let (cluster, pki) = (Cluster::start(), Pki::create().unwrap());
+        let goldmane = Goldmane::start(&pki).unwrap();
+        network::expose("goldmane.calico-system", 7443, &goldmane.address());
+        std::os::unix::fs::symlink(pki.client(), cluster.plane.folder().join("certificates"))
+            .unwrap();
+        cluster.shell(
+            r#"cd "$CERTIFICATES"
+            kubectl create namespace calico-system
+            kubectl -n calico-system create secret tls goldmane-key-pair --cert=tls.crt --key=tls.key
+            kubectl -n calico-system create configmap goldmane-ca-bundle --from-file=tigera-ca-bundle.crt=ca.crt"#,
+        );
+        protect(&cluster, heading, || goldmane.send(&[shop::goldmane_flow()]).unwrap());
+        assert_network_policy(&cluster);
+    });
+}
+
+#[test]
+fn istio() {
+    sandboxed(|| {
+        let cluster = Cluster::start();
+        let data = peer_program("kube-validate").with_file_name("data");
+        cluster.define(&data.join("customresourcedefinitions.gen.yaml"));
+        protect(&cluster, "Istio", || {
+            let fluent_bit = FluentBit::create(&cluster);
+            fluent_bit.write_log("istio-system", &[shop::ztunnel_line(5432)]);
+            fluent_bit.write_log("not-istio-system", &[shop::ztunnel_line(22)]);
+            assert_eq!(fluent_bit.flush().unwrap(), 1);
+        });
+        let policy = cluster.get("-n=shop authorizationpolicy/deployment-db-ingress");
+        assert!(policy["metadata"]["annotations"]["istio.io/dry-run"].is_null());
+        let rule = json!({
+            "from": [{"source": {"principals": ["cluster.local/ns/shop/sa/web"]}}],
+            "to": [{"operation": {"ports": ["5432"]}}],
+        });
+        assert_eq!(policy["spec"]["rules"], json!([rule]));
+    });
+}
+
+#[rstest]
+#[case::plain_text("controller.provider.tls.mode=insecure controller.provider.endpoint=14317")]
+#[case::no_client_certificate(
+    "controller.provider.tls.clientAuth=none learning.maxProposals=1000000"
+)]
+#[case::secrets(
+    "controller.provider.tls.existingSecret.name=server fluentBit.certificateSecret=client \
+     controller.provider.tls.serverName=localhost"
+)]
+fn fluent_bit_and_the_agent_agree_on_other_settings(#[case] values: &str) {
+    sandboxed(|| {
+        let (cluster, pki) = (Cluster::start(), Pki::create().unwrap());
+        cluster.install(&format!("istio.ztunnelNamespace=mesh {values}")).unwrap();
+        cluster.create_secret("netenf", "server", &pki.server());
+        cluster.create_secret("netenf", "client", &pki.client());
+        shop::create(&cluster);
+        let (_agent, fluent_bit) = (Pod::agent(&cluster), FluentBit::create(&cluster));
+        fluent_bit.write_log("mesh", &[shop::ztunnel_line(5432)]);
+        wait("the agent accepts logs", || fluent_bit.flush().is_ok());
+        cluster.kubectl("-n=shop wait --for=create wnpp/deployment-db-ingress --timeout=2m");
+    });
+}
+
+/// Installs as the section `heading` says, runs the commands in Helm's notes, and protects `db`.
+fn protect(cluster: &Cluster, heading: &str, send_traffic: impl FnOnce()) {
+    shop::create(cluster);
+    let notes = cluster.follow(heading);
+    let mut agent = Pod::agent(cluster);
+    let is_command = |line: &&str| line.starts_with("  kubectl ") && !line.contains("NAMESPACE");
+    let output = cluster.shell(&notes.split_inclusive('\n').filter(is_command).collect::<String>());
+    assert!(output.contains("condition met"), "{notes}");
+    agent.await_probe("readinessProbe");
+    send_traffic();
+    cluster.follow("Protect a workload");
+    assert!(!agent.log().to_lowercase().contains("forbidden"));
+    agent.stop();
+}
+
+fn assert_network_policy(cluster: &Cluster) {
+    let web = json!({
+        "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "shop"}},
+        "podSelector": {"matchLabels": {"app": "web"}},
+    });
+    let expected = json!({
+        "podSelector": {"matchLabels": {"app": "db"}}, "policyTypes": ["Ingress"],
+        "ingress": [{"from": [web], "ports": [{"port": 5432, "protocol": "TCP"}]}],
+    });
+    assert_eq!(cluster.get("-n=shop networkpolicy/deployment-db-ingress")["spec"], expected);
+}

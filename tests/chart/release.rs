@@ -1,0 +1,125 @@
+//! Installing, upgrading and uninstalling on a real API server.
+
+use std::process::Command;
+
+use serde_json::{Value, json};
+
+use crate::cluster::Cluster;
+use crate::helm::{self, CHART};
+use crate::{documents, items, read, repository, run, text};
+
+/// What the release before the chart installed and stored.
+const EARLIER: &str = "tests/compat/8909e62/cluster";
+
+#[test]
+fn a_release_can_change_its_provider_collector_and_replicas() {
+    let cluster = Cluster::start();
+    // These combinations have each value at least once.
+    for values in helm::combinations().iter().step_by(3).chain(helm::combinations().last()) {
+        let values = format!("{values} crds.enabled=false metrics.serviceMonitor.enabled=true");
+        cluster.install(&values).unwrap_or_else(|error| panic!("{values}: {error}"));
+    }
+    assert_eq!(
+        cluster.kubectl("get -n=netenf -o=name deployments,daemonsets,issuers,certificates"),
+        "deployment.apps/network-enforcer-controller-manager\n"
+    );
+}
+
+#[test]
+fn reports_what_is_missing_in_the_cluster() {
+    let cluster = Cluster::empty();
+    let error = cluster.install("").unwrap_err().to_string();
+    assert!(error.contains("cert-manager is missing"), "{error}");
+    let values = "controller.provider.name=calico telemetry.collectorStrategy=none";
+    let notes = cluster.install(values).unwrap();
+    assert!(notes.contains("netenf/net-enf-goldmane-client-certs was not found"), "{notes}");
+    cluster.kubectl("-n=netenf create secret generic net-enf-goldmane-client-certs");
+    assert!(!cluster.install(values).unwrap().contains("WARNING"));
+}
+
+#[test]
+fn names_that_look_like_numbers_or_are_long_are_valid() {
+    let cluster = Cluster::start();
+    cluster.kubectl("create namespace 123");
+    cluster.shell(&format!(
+        "helm install 456 {CHART} -n 123 --set controller.image.repository=$IMAGE \
+         --set-string fullnameOverride={},nameOverride=true,controller.image.tag=1.10 \
+         --set-string controller.podLabels.a=1,controller.priorityClassName=null \
+         --set-string controller.provider.tls.existingSecret.name=007,fluentBit.certificateSecret=no \
+         --set-string controller.provider.tls.existingSecret.caBundleConfigMap=1e3",
+        "a".repeat(63)
+    ));
+}
+
+#[test]
+fn takes_over_an_installation_by_kubectl() {
+    let cluster = Cluster::start();
+    cluster.shell(&format!(
+        "kubectl create namespace netenf; kubectl apply -f {EARLIER}/crds -f {EARLIER}/rbac.yaml"
+    ));
+    let before = create_earlier_objects(&cluster);
+    cluster.follow("Move from kubectl to Helm");
+    assert_current_definitions(&cluster);
+    assert_eq!(stored_objects(&cluster), before);
+    assert!(!cluster.kubectl("get clusterroles,clusterrolebindings").contains("netenf-agent"));
+}
+
+#[test]
+fn objects_survive_an_upgrade_an_uninstall_and_a_new_install() {
+    let cluster = Cluster::start();
+    // No earlier chart exists: this is today's, with the earlier definitions and rights.
+    let chart = cluster.plane.folder().join("chart").display().to_string();
+    let script = format!(
+        "cp -r {CHART} $0; rm -r $0/generated/crds; cp -r {EARLIER}/crds {EARLIER}/rbac.yaml $0/generated
+         sed -i -E 's/^(version|appVersion):.*/\\1: 0.0.1/' $0/Chart.yaml"
+    );
+    run(Command::new("sh").args(["-ec", &script, &chart]).current_dir(repository())).unwrap();
+    cluster.install_from(&chart, "").unwrap();
+    let before = create_earlier_objects(&cluster);
+
+    cluster.follow("Upgrade");
+    assert_current_definitions(&cluster);
+    let image = format!("{}:{}", helm::IMAGE, env!("CARGO_PKG_VERSION"));
+    assert!(cluster.kubectl("get deployments -n=netenf -o=wide").contains(&image));
+
+    cluster.follow("Uninstall");
+    let left = "get all,clusterroles,validatingadmissionpolicies,networkpolicies -n=netenf -o=name";
+    assert!(!cluster.kubectl(left).contains("network-enforcer"));
+    assert_current_definitions(&cluster);
+
+    cluster.follow("Cilium");
+    assert_eq!(stored_objects(&cluster), before);
+}
+
+fn create_earlier_objects(cluster: &Cluster) -> Vec<Value> {
+    cluster.kubectl("wait --for=condition=Established crd --all");
+    cluster.shell("kubectl create namespace shop; kubectl create namespace monitoring");
+    let mut list = documents(&read(format!("{EARLIER}/objects.yaml"))).remove(0);
+    let objects = list["items"].as_array_mut().unwrap();
+    objects.retain(|object| object["kind"] != "NetworkPolicy");
+    for metadata in objects.iter_mut().map(|object| &mut object["metadata"]) {
+        *metadata = json!({"name": metadata["name"], "namespace": metadata["namespace"]});
+    }
+    cluster.apply(&list);
+    let status = ["apply", "--server-side", "--subresource=status", "-f=-"];
+    cluster.plane.admin().kubectl_with_input(&list.to_string(), &status).unwrap();
+    let stored = stored_objects(cluster);
+    assert_eq!(stored.len(), 7);
+    stored
+}
+
+fn stored_objects(cluster: &Cluster) -> Vec<Value> {
+    items(&cluster.get("wnp,wnpp --all-namespaces")["items"]).cloned().collect()
+}
+
+fn assert_current_definitions(cluster: &Cluster) {
+    for file in repository().join("crds").read_dir().unwrap() {
+        let expected = &documents(&read(file.unwrap().path()))[0];
+        let name = text(&expected["metadata"]["name"]);
+        let stored = cluster.get(&format!("crd/{name}"));
+        assert!(stored["metadata"]["deletionTimestamp"].is_null());
+        // The API server stores 1.0 as 1.
+        let schema = |it: &Value| it["spec"]["versions"][0]["schema"].to_string().replace(".0", "");
+        assert!(schema(&stored) == schema(expected), "{name} differs from its file");
+    }
+}
