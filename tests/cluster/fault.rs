@@ -19,7 +19,7 @@ mod killed_agent;
 mod late_crds;
 mod leader_change;
 mod outage;
-mod snapshot;
+pub(crate) mod snapshot;
 mod too_many_requests;
 
 /// The account of the agent in the shared control plane.

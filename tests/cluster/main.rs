@@ -26,6 +26,7 @@ mod kubectl;
 mod lease;
 mod lifecycle;
 mod lifecycle_table;
+mod live;
 mod long_names;
 mod metrics;
 mod namespace;

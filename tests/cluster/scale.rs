@@ -27,8 +27,8 @@ use crate::agent::{Agent, account};
 use crate::{connect, eventually, plane};
 
 mod feed;
-mod usage;
-mod workloads;
+pub(crate) mod usage;
+pub(crate) mod workloads;
 mod write_counter;
 
 /// Time limit for slow machines.

@@ -219,7 +219,7 @@ impl Node {
         self.request("POST /tick", "").map(drop)
     }
 
-    /// The calls of `GetFlows` since the node's start, each as `{"request", "metadata"}`.
+    /// The calls of `GetFlows` since the node's start, each as `{"fields", "metadata"}`.
     pub fn calls(&self) -> anyhow::Result<Vec<Value>> {
         let lines = self.request("GET /calls", "")?;
         Ok(lines.lines().map(serde_json::from_str).collect::<Result<_, _>>()?)

@@ -65,7 +65,8 @@ fn normalize(mut object: Value, namespace: &str, left_out: &[&str]) -> Value {
     serde_json::from_str(&text).unwrap()
 }
 
-fn strip(value: &mut Value, left_out: &[&str]) {
+/// Removes the fields that differ between runs, and those in `left_out`.
+pub(crate) fn strip(value: &mut Value, left_out: &[&str]) {
     match value {
         Value::Object(fields) => {
             let is_removed =
@@ -79,7 +80,7 @@ fn strip(value: &mut Value, left_out: &[&str]) {
 }
 
 /// The differences between two values, each with its path.
-pub(super) fn differences(path: &str, one: &Value, other: &Value) -> Vec<String> {
+pub(crate) fn differences(path: &str, one: &Value, other: &Value) -> Vec<String> {
     match (one, other) {
         (Value::Object(ones), Value::Object(others)) => {
             let mut names: Vec<&String> = ones.keys().chain(others.keys()).collect();

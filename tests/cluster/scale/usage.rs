@@ -5,15 +5,15 @@ use std::time::Duration;
 
 /// Memory in MB, and processor time.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Usage {
-    pub(super) memory: f64,
+pub(crate) struct Usage {
+    pub(crate) memory: f64,
     /// The maximum memory since the start of the process.
-    pub(super) peak: f64,
-    pub(super) processor: Duration,
+    pub(crate) peak: f64,
+    pub(crate) processor: Duration,
 }
 
 impl Usage {
-    pub(super) fn of(process: u32) -> Self {
+    pub(crate) fn of(process: u32) -> Self {
         let status = fs::read_to_string(format!("/proc/{process}/status")).unwrap();
         let megabytes = |name: &str| {
             let line = status.lines().find(|line| line.starts_with(name)).unwrap();

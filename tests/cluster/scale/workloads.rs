@@ -16,7 +16,7 @@ use tokio::task::JoinSet;
 const WORKERS: usize = 16;
 
 /// Creates all objects, and returns the number of pods.
-pub(super) async fn create(client: &Client, cluster: &GeneratedCluster) -> usize {
+pub(crate) async fn create(client: &Client, cluster: &GeneratedCluster) -> usize {
     let namespaces: BTreeSet<&str> =
         cluster.workloads.iter().map(|workload| workload.namespace.as_str()).collect();
     for name in namespaces.iter().filter(|name| **name != "kube-system") {

@@ -23,7 +23,7 @@ func (l *callLog) record(ctx context.Context, request *observerpb.GetFlowsReques
 	headers, _ := metadata.FromIncomingContext(ctx)
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	l.calls = append(l.calls, map[string]any{"request": request, "metadata": headers})
+	l.calls = append(l.calls, map[string]any{"fields": request.GetFieldMask().GetPaths(), "metadata": headers})
 	return ctx, nil
 }
 

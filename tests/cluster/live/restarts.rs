@@ -1,0 +1,71 @@
+//! Each connection is counted once, whichever side ends in the middle of a stream.
+
+use rstest::rstest;
+
+use super::api::await_that;
+use super::scenario::Scenario;
+use super::source::Provider::{self, Calico, Cilium, Istio};
+use super::source::Source;
+
+#[rstest]
+fn counts_exactly_when_the_peer_is_killed(#[values(Cilium, Calico, Istio)] provider: Provider) {
+    let (scenario, mut source) = (Scenario::create(), Source::start(provider));
+    let agent = scenario.start("one", &source.arguments());
+    source.connect(&scenario.flows, &[80, 80, 81]);
+    scenario.await_counts(&[(80, 2), (81, 1)]);
+
+    // These flows are on their way when the peer ends.
+    source.connect(&scenario.flows, &[80; 500]);
+    source.kill();
+    if provider != Istio {
+        scenario.await_reason(&agent, "Unreachable");
+    }
+    source.connect(&scenario.flows, &[80, 81, 82]);
+    source.restart();
+
+    scenario.await_counts(&[(80, 503), (81, 2), (82, 1)]);
+    scenario.await_reason(&agent, "Streaming");
+    assert!(!scenario.has_gap("Interrupted"), "nothing was lost");
+    if provider != Istio {
+        await_that("the overlap is counted", || scenario.counter("repeated") > 0);
+    }
+}
+
+#[rstest]
+fn counts_exactly_when_the_agent_is_stopped(#[values(Cilium, Calico, Istio)] provider: Provider) {
+    let (scenario, source) = (Scenario::create(), Source::start(provider));
+    let agent = scenario.start("one", &source.arguments());
+    source.connect(&scenario.flows, &[80, 80, 81]);
+    scenario.await_counts(&[(80, 2), (81, 1)]);
+
+    source.connect(&scenario.flows, &[80; 500]);
+    agent.stop();
+    assert_eq!(scenario.ready()["reason"], "Stopped");
+    source.connect(&scenario.flows, &[80, 81, 82]);
+    let _agent = scenario.start("two", &source.arguments());
+
+    scenario.await_counts(&[(80, 503), (81, 2), (82, 1)]);
+    assert!(!scenario.has_gap("Interrupted"), "nothing was lost");
+}
+
+/// A log shipper does not send accepted lines again, so only the servers have flows on their way.
+#[rstest]
+#[case::cilium(Cilium, 500)]
+#[case::calico(Calico, 500)]
+#[case::istio(Istio, 0)]
+fn counts_exactly_when_the_agent_is_killed(#[case] provider: Provider, #[case] on_the_way: u16) {
+    let (scenario, source) = (Scenario::create(), Source::start(provider));
+    let agent = scenario.start("one", &source.arguments());
+    source.connect(&scenario.flows, &[80, 80, 81]);
+    scenario.await_counts(&[(80, 2), (81, 1)]);
+
+    source.connect(&scenario.flows, &vec![80; on_the_way.into()]);
+    drop(agent);
+    source.connect(&scenario.flows, &[80, 81, 82]);
+    // The next leader would wait 15 seconds for the Lease to expire.
+    let released = serde_json::json!({"spec": {"holderIdentity": null}});
+    scenario.agent_kubectl().patch("lease/netenf-controller", &released);
+    let _agent = scenario.start("two", &source.arguments());
+
+    scenario.await_counts(&[(80, 3 + u64::from(on_the_way)), (81, 2), (82, 1)]);
+}
