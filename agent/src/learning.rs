@@ -41,6 +41,7 @@ pub(crate) use metrics::Metrics;
 
 mod flush_task;
 mod metrics;
+mod overlap;
 mod term;
 
 /// Maximum number of records that are taken from the source at once.
@@ -219,18 +220,17 @@ impl Learning {
 
     /// Adds the counts that the leader before saved to the objects.
     async fn restore_counts(&self) -> RestoredCounts {
-        match &self.count_store {
-            Some(store) => match timeout(RESTORE_TIME, store.restore()).await {
-                Ok(restored) => restored,
-                Err(_) => {
-                    tracing::warn!(
-                        "restoring saved counts takes too long; learning without the others"
-                    );
-                    RestoredCounts::default()
-                }
-            },
-            None => RestoredCounts::default(),
+        let Some(store) = &self.count_store else { return RestoredCounts::default() };
+        let restored = timeout(RESTORE_TIME, store.restore()).await.unwrap_or_else(|_| {
+            tracing::warn!("restoring saved counts takes too long; learning without the others");
+            RestoredCounts::default()
+        });
+        if self.source.history() == History::None && restored.incomplete_since.is_none() {
+            // From now on, the next leader has to record a gap if this one is killed.
+            let (collected, objects) = (now(), Vec::new());
+            store.save(&SavedCounts { collected, until: None, is_final: false, objects }).await;
         }
+        restored
     }
 
     /// Starts to save the counts that wait, if there are new ones and the last ones are saved.

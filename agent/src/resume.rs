@@ -66,6 +66,12 @@ impl Resume {
         Self { written_until, checkpoints, later_objects, existing: cache.keys() }
     }
 
+    /// The first and the last checkpoint; `None` if no earlier leader wrote anything.
+    pub(crate) fn span(&self) -> Option<(Timestamp, Timestamp)> {
+        let (first, last) = (self.checkpoints.first()?, self.checkpoints.last()?);
+        (*last > Timestamp(0)).then_some((*first, *last))
+    }
+
     /// Removes and returns the next checkpoint, if it is before `time`.
     pub(crate) fn next_passed(&mut self, time: Option<Timestamp>) -> Option<Timestamp> {
         let next = *self.checkpoints.first()?;

@@ -3,20 +3,23 @@
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
-use netenf_api::{ConditionType, FlowSource, FlowSourceSpec, FlowSourceStatus, flow_source};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+use netenf_api::{FlowSource, FlowSourceSpec, FlowSourceStatus, flow_source};
 use netenf_cluster::lease::Leadership;
 use netenf_cluster::writer::{Cause, WriteError, Writer};
-use netenf_flows::live::{Failure, FailureKind, State};
+use netenf_flows::live::State;
 use netenf_learn::{NodeState, without_cluster};
 use netenf_objects::Index;
 use netenf_objects::time::api_time;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
 
-use crate::clock::now_in_seconds;
+use crate::clock::now;
 use crate::source::Source;
 use crate::status::{AgentStatus, SharedStatus, printable};
+use condition::conditions;
+
+mod condition;
 
 /// The shortest time between two writes, however often the state changes.
 const MIN_PAUSE: Duration = Duration::from_secs(1);
@@ -50,15 +53,15 @@ impl SourceReporter {
             () = self.follow() => {}
             () = ended => {}
         }
-        self.write(self.to_status(ready_condition(&State::Idle, None, now_in_seconds()))).await;
+        self.write(self.to_status(&State::Idle, &[])).await;
     }
 
     async fn follow(&mut self) {
-        let (mut condition, mut written) = (None, None::<(FlowSourceStatus, Instant)>);
+        let (mut conditions, mut written) = (Vec::new(), None::<(FlowSourceStatus, Instant)>);
         loop {
             let (state, started) = (self.state.borrow_and_update().clone(), Instant::now());
-            let ready = ready_condition(&state, condition.take(), now_in_seconds());
-            let status = self.to_status(condition.insert(ready).clone());
+            let status = self.to_status(&state, &conditions);
+            conditions.clone_from(&status.conditions);
             written.take_if(|(old, time)| *old != status || time.elapsed() > REFRESH_INTERVAL);
             if state != State::Idle && written.is_none() && self.write(status.clone()).await {
                 written = Some((status, started));
@@ -69,14 +72,14 @@ impl SourceReporter {
         }
     }
 
-    fn to_status(&self, ready: Condition) -> FlowSourceStatus {
+    fn to_status(&self, state: &State, before: &[Condition]) -> FlowSourceStatus {
         let status = self.status.snapshot();
         let number = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
         let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
         FlowSourceStatus {
             provider: self.source.name().to_owned(),
             endpoint: self.source.endpoint(),
-            conditions: vec![ready],
+            conditions: conditions(state, status.last_observation, before, now()),
             last_flow: status.last_observation.and_then(api_time),
             received: number(status.funnel.received),
             lost: number(status.funnel.lost),
@@ -115,28 +118,6 @@ impl SourceReporter {
             }
             written => written,
         }
-    }
-}
-
-fn ready_condition(state: &State, before: Option<Condition>, now: Time) -> Condition {
-    let (status, reason, message) = match state {
-        State::Streaming => ("True", "Streaming", "the agent is ready to receive flows"),
-        State::Connecting => ("False", "Connecting", "the agent is connecting to the source"),
-        State::Idle | State::Ended => ("False", "Stopped", "the agent was stopped"),
-        State::Failed(Failure { kind, message }) => match kind {
-            FailureKind::Unreachable => ("False", "Unreachable", &**message),
-            FailureKind::Certificate => ("False", "Certificate", &**message),
-            FailureKind::Protocol => ("False", "Protocol", &**message),
-        },
-    };
-    let unchanged = before.filter(|before| before.status == status);
-    Condition {
-        type_: ConditionType::Ready.to_string(),
-        status: status.to_owned(),
-        reason: reason.to_owned(),
-        message: message.to_owned(),
-        last_transition_time: unchanged.map_or(now, |before| before.last_transition_time),
-        observed_generation: None,
     }
 }
 

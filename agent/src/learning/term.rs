@@ -4,22 +4,21 @@
 use std::collections::VecDeque;
 use std::mem;
 use std::sync::{Arc, RwLock};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
+use netenf_api::{Violation, WorkloadNetworkPolicy};
 use netenf_flows::{Delivery, Receipt, Record};
-use netenf_learn::{Learner, Timestamp, Verdict};
+use netenf_learn::{Learner, Observation, Timestamp, Verdict};
 use netenf_objects::Index;
 
 use super::Learning;
 use super::flush_task::{FinishedFlush, FlushTask, evaluate, key_of};
+use super::overlap::Overlap;
 use crate::pending_changes::Flush;
 use crate::resume::Resume;
 use crate::saved_counts::SavedCounts;
 use crate::source::History;
 use crate::violations::ViolationTracker;
-
-/// How long a server may pause within its history. Hubble Relay holds flows back for a second.
-const SERVER_DELAY: Duration = Duration::from_secs(3);
 
 /// What was learned in this term.
 pub(super) struct Term {
@@ -30,8 +29,8 @@ pub(super) struct Term {
     pub(super) resume: Resume,
     /// Whether a record arrived since the last flush.
     pub(super) has_news: bool,
-    /// When the last flow arrived that an earlier leader may have learned.
-    last_known_flow: Option<Instant>,
+    /// `None` once a server repeats no more flows, and for other sources.
+    overlap: Option<Overlap>,
     /// Receipts of node agents' reports that arrived since the last flush.
     received: Vec<Receipt>,
     /// Receipts of flushed reports, each with the number of flushes that have to be written first.
@@ -57,9 +56,12 @@ impl Term {
             learning: Arc::clone(learning),
             learner: Learner::new(learning.config.clone(), Arc::clone(&learning.index)),
             violations: ViolationTracker::default(),
+            overlap: resume
+                .span()
+                .filter(|_| learning.source.history() == History::Recent)
+                .map(Overlap::new),
             resume,
             has_news: false,
-            last_known_flow: None,
             received: Vec::new(),
             flushed: VecDeque::new(),
             violations_released: Instant::now(),
@@ -84,19 +86,15 @@ impl Term {
     pub(super) fn add_record(&mut self, record: Record) {
         self.has_news = true;
         match record {
-            Record::Flow(observation) => {
-                while let Some(checkpoint) = self.resume.next_passed(observation.time) {
-                    tokio::task::block_in_place(|| self.pass_checkpoint(checkpoint));
+            Record::Flow(observation) => match &mut self.overlap {
+                None => self.add_flow(observation),
+                Some(overlap) => {
+                    if let Some(known) = overlap.hold(observation, Instant::now()) {
+                        self.add_flow(known);
+                    }
+                    self.end_overlap_if_over();
                 }
-                if observation.verdict == Verdict::Audit {
-                    self.learning.status.add_audited(&observation);
-                }
-                if !self.resume.is_over() {
-                    self.last_known_flow = Some(Instant::now());
-                }
-                let skipped = self.learner.try_observe(&observation).err();
-                self.learning.flow_buffer.add_observation(observation, skipped);
-            }
+            },
             Record::Lost(lost) => {
                 self.learner.add_loss(&lost);
                 self.learning.status.add_loss(&lost);
@@ -106,6 +104,24 @@ impl Term {
                 self.learner.update_nodes(&status);
                 self.learning.status.update_nodes(&status);
             }
+        }
+    }
+
+    fn add_flow(&mut self, observation: Observation) {
+        while let Some(checkpoint) = self.resume.next_passed(observation.time) {
+            tokio::task::block_in_place(|| self.pass_checkpoint(checkpoint));
+        }
+        if observation.verdict == Verdict::Audit {
+            self.learning.status.add_audited(&observation);
+        }
+        let skipped = self.learner.try_observe(&observation).err();
+        self.learning.flow_buffer.add_observation(observation, skipped);
+    }
+
+    fn end_overlap_if_over(&mut self) {
+        if let Some(overlap) = self.overlap.take_if(|overlap| overlap.is_over(Instant::now())) {
+            self.has_news = true;
+            overlap.finish().into_iter().for_each(|flow| self.add_flow(flow));
         }
     }
 
@@ -131,8 +147,14 @@ impl Term {
                 cache.pending.assume_written(key, &proposal);
             }
         }
-        for (key, violations) in violations {
-            if !self.resume.is_evaluated(&key, checkpoint) {
+        let may_be_late = self.learning.source.history() == History::Recent;
+        for (key, mut violations) in violations {
+            if self.resume.is_evaluated(&key, checkpoint) {
+                // A server's flow before the checkpoint may not have reached the earlier leader.
+                let policy = cache.policies.get(&key).filter(|_| may_be_late);
+                violations.retain(|found| policy.is_some_and(|policy| !lists(policy, found)));
+            }
+            if !violations.is_empty() {
                 cache.pending.add_violations(key, violations);
             }
         }
@@ -146,14 +168,15 @@ impl Term {
     /// describe what the objects count. A flush without new records, or the end of the source, shows
     /// that no more of them follow.
     pub(super) fn start_flush(&mut self, has_ended: bool, flush: Flush) -> Option<FlushTask> {
+        self.end_overlap_if_over();
         let mut has_news = mem::take(&mut self.has_news);
-        if has_ended || (!has_news && !self.expects_known_flows()) {
+        if has_ended || (!has_news && self.overlap.is_none()) {
             while let Some(checkpoint) = self.resume.next_remaining() {
                 self.pass_checkpoint(checkpoint);
                 has_news = true;
             }
         }
-        if !self.resume.is_over() && self.last_known_flow.is_some() {
+        if self.is_catching_up() {
             return None;
         }
         self.has_new_counts |= has_news;
@@ -168,12 +191,9 @@ impl Term {
         None
     }
 
-    /// Whether a server may still send flows that an earlier leader learned, although it is silent:
-    /// it cannot be reached, or has not begun yet.
-    fn expects_known_flows(&self) -> bool {
-        self.learning.source.history() == History::Recent
-            && (self.learning.source_states.borrow().problem().is_some()
-                || self.last_known_flow.is_none_or(|arrival| arrival.elapsed() < SERVER_DELAY))
+    /// Whether flows are arriving that an earlier leader learned.
+    fn is_catching_up(&self) -> bool {
+        !self.resume.is_over() && self.overlap.as_ref().is_none_or(Overlap::has_begun)
     }
 
     /// Takes over what the next flush needs, and acknowledges the reports that are written.
@@ -195,7 +215,7 @@ impl Term {
     /// Queues everything that is not written, including counts. Returns false if this is not possible
     /// yet, since flows arrive that an earlier leader learned.
     pub(super) fn finish(&mut self) -> bool {
-        if !self.resume.is_over() && self.last_known_flow.is_some() {
+        if self.is_catching_up() {
             return false;
         }
         let finished = self.flush_task(Flush::Final, false).run();
@@ -255,4 +275,12 @@ impl Term {
             receipt.confirm();
         }
     }
+}
+
+/// Whether the policy's status has the violation, acknowledged or not.
+fn lists(policy: &WorkloadNetworkPolicy, violation: &Violation) -> bool {
+    policy.status.as_ref().is_some_and(|status| {
+        let acknowledged = status.acknowledged_violations.iter().map(|it| &it.violation);
+        status.violations.iter().chain(acknowledged).any(|listed| listed.id == violation.id)
+    })
 }

@@ -18,7 +18,7 @@ use crate::compressed::Compressed;
 use crate::object_cache::ObjectCache;
 use crate::pending_changes::DraftOutcome;
 use crate::reconciler::{Plan, plan_learned};
-use crate::source::Recording;
+use crate::source::{Client, Recording, Server};
 use crate::test_flow::opened_connection;
 
 const SOURCE: &str = "replay:/recording";
@@ -495,4 +495,20 @@ fn the_first_counts_of_a_new_leader_are_saved_too() {
     learn(&mut server, &[connect(1200), connect(1201)]);
     assert!(Agent::start(&server).restore_counts(&mut server).is_ok());
     assert_eq!(server.counts()["deployment-db-ingress api:1"], 5);
+}
+
+/// All flows of one of Goldmane's windows have the same time.
+#[test]
+fn a_violation_that_did_not_reach_the_leader_before_is_not_lost() {
+    let window = ["cache", "api"].map(|to| opened_connection("web", to, 1, 1000));
+    let mut server = learn(&window[..1], &[], Flush::Final);
+    let mut agent = Agent::start(&server);
+    Arc::get_mut(&mut agent.learning).unwrap().source = Arc::new(Client {
+        server: Server::Goldmane,
+        address: "127.0.0.1:7443".parse().unwrap(),
+        server_name: None,
+        certificates: None,
+    });
+    assert!(agent.learn(&mut server, &window, &[], Flush::Final).is_ok());
+    assert_eq!(server.counts(), learn(&window, &[], Flush::Final).counts());
 }

@@ -6,11 +6,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use backon::{BackoffBuilder as _, ExponentialBuilder};
-use bytes::Bytes;
 use rustls::ClientConfig;
 use tokio::task::block_in_place;
 use tokio::time::sleep;
-use tonic::{Code, Status, Streaming};
+use tonic::{Code, Status};
 
 use super::connection::{CHECK_NETWORK, Connection};
 use super::output::{Failure, FailureKind, Output, State};
@@ -75,11 +74,6 @@ pub(super) async fn run<R: StreamReader>(mut reader: R, target: Target, output: 
         () = attempts => {}
         () = output.deliveries.closed() => {}
     }
-}
-
-/// The next message of a stream that should never end.
-pub(super) async fn next_message(stream: &mut Streaming<Bytes>) -> Result<Bytes, Status> {
-    stream.message().await?.ok_or_else(|| Status::unavailable("the server ended the stream"))
 }
 
 // === impl Dialer ===

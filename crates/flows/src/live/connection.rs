@@ -136,7 +136,7 @@ impl Connection {
         let answer = timeout(CALL_TIMEOUT, answer).await;
         let answer = answer.map_err(|_| Status::deadline_exceeded("no answer in time"))??;
         let answer = answer.ok_or_else(|| Status::internal("the answer is missing"))?;
-        Answer::decode(answer).map_err(|error| Status::internal(error.to_string()))
+        Answer::decode(answer).map_err(|error| Status::data_loss(error.to_string()))
     }
 
     /// Calls a method that streams its answers. Servers in Go send the headers, which this awaits,

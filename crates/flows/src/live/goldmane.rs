@@ -4,16 +4,17 @@
 //! then equal those of the stream, and can be recognized when they arrive twice.
 
 use std::convert::Infallible;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use netenf_learn::Timestamp;
 use netenf_proto::goldmane::{
     Flow, FlowListRequest, FlowListResult, FlowResult, FlowStreamRequest,
 };
 use prost::Message;
+use tokio::time::timeout;
 use tonic::{Code, Status};
 
-use super::client::{self, StreamReader, next_message};
+use super::client::{self, StreamReader};
 use super::connection::Connection;
 use super::intake::{SeenRecords, correct_time};
 use super::output::{Output, State};
@@ -32,6 +33,10 @@ const HISTORY: i64 = 59 * 60;
 /// Nodes may still add to the windows of the last so many seconds. Only the stream waits for that.
 const INCOMPLETE: i64 = 4 * WINDOW;
 
+/// How many seconds of flows the nodes send again to a restarted Goldmane, and how long they get.
+const RESENT: i64 = 6 * 60;
+const RESEND_DELAY: Duration = Duration::from_mins(1);
+
 /// The most deliveries for one flow: an interruption, and the flow.
 const MAX_DELIVERIES: usize = 2;
 
@@ -40,12 +45,14 @@ struct Reader<'a> {
     decoder: Decoder,
     seen: SeenRecords,
     position: Position,
+    was_connected: bool,
 }
 
 /// Delivers the flows of `target` until the receiver of `output` is closed.
 pub async fn follow(target: Target, start: Start, output: &Output) {
     let (decoder, seen) = (Decoder::default(), SeenRecords::default());
-    let reader = Reader { output, decoder, seen, position: Position::new(start) };
+    let reader =
+        Reader { output, decoder, seen, position: Position::new(start), was_connected: false };
     client::run(reader, target, output).await;
 }
 
@@ -58,30 +65,54 @@ impl StreamReader for Reader<'_> {
 
     async fn read(&mut self, connection: &Connection) -> Result<Infallible, Status> {
         let now = SystemTime::now().into();
-        let (since, now) = (seconds(self.position.open(now)), seconds(now));
-        let mut since = since.clamp(now - HISTORY, now - INCOMPLETE);
-        // The API does not define when windows start; any flow shows it. It also shows that the
-        // server works, which a stream without flows does not.
-        let any = FlowListRequest { page_size: 1, ..range(since, 0) };
-        let any = list(connection, &any).await?.find(|flow| flow.start_time > 0);
-        self.output.set_state(State::Streaming);
-        if let Some(any) = any {
-            let first = since + any.start_time.saturating_sub(since).rem_euclid(WINDOW);
-            since = self.read_windows(connection, first, now - INCOMPLETE).await?;
-        }
-        let request =
-            FlowStreamRequest { start_time_gte: since, filter: None, aggregation_interval: WINDOW };
-        let mut stream = connection.stream("/goldmane.Flows/Stream", &request).await?;
-        loop {
-            match FlowResult::decode(next_message(&mut stream).await?) {
-                Ok(result) => self.deliver(&result.flow.unwrap_or_default()).await,
-                Err(error) => self.output.count_unreadable(&error),
+        let (mut since, now) = (seconds(self.position.open(now)), seconds(now));
+        if std::mem::replace(&mut self.was_connected, true) {
+            // A restarted Goldmane is empty until the nodes send their last flows again, and does
+            // not stream what they add to past windows.
+            let next = self.read_past(connection, since).await?;
+            if let Ok(failed) = timeout(RESEND_DELAY, self.read_stream(connection, next)).await {
+                return failed;
             }
+            since = since.max(now - RESENT);
         }
+        let next = self.read_past(connection, since).await?;
+        self.read_stream(connection, next).await
     }
 }
 
 impl Reader<'_> {
+    /// Delivers the complete windows after `since`. Returns where the stream has to start.
+    async fn read_past(&mut self, connection: &Connection, since: i64) -> Result<i64, Status> {
+        let now = seconds(SystemTime::now().into());
+        let since = since.clamp(now - HISTORY, now - INCOMPLETE);
+        // The API does not define when windows start; any flow shows it. The answer also shows that
+        // the server works, which a stream without flows does not.
+        let any = list(connection, &FlowListRequest { page_size: 1, ..range(since, 0) }).await?;
+        self.output.set_state(State::Streaming);
+        let Some(any) = any.into_iter().flatten().find(|flow| flow.start_time > 0) else {
+            return Ok(since);
+        };
+        let first = since + (any.start_time - since).rem_euclid(WINDOW);
+        self.read_windows(connection, first, now - INCOMPLETE).await
+    }
+
+    async fn read_stream(
+        &mut self,
+        connection: &Connection,
+        since: i64,
+    ) -> Result<Infallible, Status> {
+        let request =
+            FlowStreamRequest { start_time_gte: since, filter: None, aggregation_interval: WINDOW };
+        let mut stream = connection.stream("/goldmane.Flows/Stream", &request).await?;
+        while let Some(message) = stream.message().await? {
+            match FlowResult::decode(message) {
+                Ok(result) => self.deliver(&result.flow.unwrap_or_default()).await,
+                Err(error) => self.output.count_unreadable(&error),
+            }
+        }
+        Err(Status::unavailable("the server ended the stream"))
+    }
+
     /// Delivers the windows from `start` to `end`. Returns the start of the next one.
     async fn read_windows(
         &mut self,
@@ -91,13 +122,7 @@ impl Reader<'_> {
     ) -> Result<i64, Status> {
         while start + WINDOW <= end {
             // Not in pages: their order changes between calls.
-            let flows = match list(connection, &range(start, start + WINDOW)).await {
-                Ok(flows) => flows,
-                // The answer is too large, or one of its flows is invalid. The stream sends the
-                // same flows one by one.
-                Err(status) if matches!(status.code(), Code::OutOfRange | Code::Internal) => break,
-                Err(status) => return Err(status),
-            };
+            let Some(flows) = list(connection, &range(start, start + WINDOW)).await? else { break };
             for flow in flows {
                 self.deliver(&flow).await;
             }
@@ -126,12 +151,21 @@ impl Reader<'_> {
     }
 }
 
+/// Lists flows; `None` if the answer is too large, too slow or has an invalid flow. The stream then
+/// sends the same flows one by one.
 async fn list(
     connection: &Connection,
     request: &FlowListRequest,
-) -> Result<impl Iterator<Item = Flow> + use<>, Status> {
-    let answer: FlowListResult = connection.call("/goldmane.Flows/List", request).await?;
-    Ok(answer.flows.into_iter().map(|result| result.flow.unwrap_or_default()))
+) -> Result<Option<Vec<Flow>>, Status> {
+    match connection.call("/goldmane.Flows/List", request).await {
+        Ok(FlowListResult { flows, .. }) => {
+            Ok(Some(flows.into_iter().map(|result| result.flow.unwrap_or_default()).collect()))
+        }
+        Err(status) => match status.code() {
+            Code::OutOfRange | Code::DeadlineExceeded | Code::DataLoss => Ok(None),
+            _ => Err(status),
+        },
+    }
 }
 
 /// Asks for the flows from `start` to `end`, or until now if `end` is 0.

@@ -10,7 +10,7 @@ use netenf_proto::observer::{GetFlowsRequest, ServerStatusRequest, ServerStatusR
 use prost_types::FieldMask;
 use tonic::Status;
 
-use super::client::{self, StreamReader, next_message};
+use super::client::{self, StreamReader};
 use super::connection::Connection;
 use super::intake::{SeenRecords, correct_time};
 use super::output::{Output, State};
@@ -29,8 +29,8 @@ const UNUSED_EVENT_TYPES: [i32; 3] = [2, 3, 7];
 /// The reserved identity of Cilium's health checks.
 const HEALTH_IDENTITY: u32 = 4;
 
-/// The most deliveries for one message: an interruption, a node's recovery, and the record.
-const MAX_DELIVERIES: usize = 3;
+/// The most deliveries for one message: an interruption, the record, and two for a recovery.
+const MAX_DELIVERIES: usize = 4;
 
 struct Reader<'a> {
     output: &'a Output,
@@ -70,13 +70,11 @@ impl StreamReader for Reader<'_> {
                 opening.await?
             }
         };
-        let mut is_streaming = false;
+        // Relay ends the stream without a cause when no node is left.
+        let (mut is_streaming, mut node_error) = (false, None);
         loop {
-            let message = match next_message(&mut stream).await {
-                Err(status) if !is_streaming && status.code() == tonic::Code::Unavailable => {
-                    return Err(Status::unavailable("Hubble Relay is connected to no node"));
-                }
-                message => message?,
+            let Some(message) = stream.message().await? else {
+                return Err(no_nodes(node_error.as_deref()));
             };
             match self.decoder.decode_message(&message) {
                 Ok(record) => {
@@ -84,6 +82,10 @@ impl StreamReader for Reader<'_> {
                         is_streaming = true;
                         self.output.set_state(State::Streaming);
                     }
+                    node_error = match &record {
+                        Record::NodeStatus(status) => status.message.clone(),
+                        Record::Flow(_) | Record::Lost(_) => None,
+                    };
                     self.deliver(record, &message).await;
                 }
                 Err(error) if self.seen.insert(&*message, self.output) => {
@@ -113,7 +115,8 @@ impl Reader<'_> {
         if self.seen.insert(message, self.output) {
             send(record.into());
         }
-        if let Some(status) = recovered {
+        if let Some((status, missed)) = recovered {
+            send(Delivery::Interruption(missed));
             send(Record::NodeStatus(status).into());
         }
     }
@@ -123,6 +126,11 @@ impl Reader<'_> {
 async fn has_nodes(connection: &Connection) -> bool {
     let status = connection.call("/observer.Observer/ServerStatus", &ServerStatusRequest {}).await;
     status.is_ok_and(|status: ServerStatusResponse| status.num_connected_nodes != Some(0))
+}
+
+fn no_nodes(last_error: Option<&str>) -> Status {
+    let cause = last_error.map(|error| format!(": {error}")).unwrap_or_default();
+    Status::unavailable(format!("Hubble Relay is connected to no node{cause}"))
 }
 
 fn shows_connected_node(record: &Record) -> bool {

@@ -3,6 +3,7 @@
 //! A request is answered when its flows are queued for the learner, so a slow learner slows the
 //! shippers down and loses nothing.
 
+use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
@@ -41,7 +42,8 @@ const MAX_REQUESTS: u32 = 8;
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Failed handshakes and refused records are a failure of the source only if no line was accepted
-/// for so long: one wrong client does not make the agent unready.
+/// for so long: one wrong client does not make the agent unready. A failure that does not recur
+/// for so long ends.
 const ACCEPTED_RECENTLY: Duration = Duration::from_mins(1);
 
 struct Receiver {
@@ -73,8 +75,13 @@ pub async fn serve(
         .max_decoding_message_size(MAX_REQUEST);
     let service = GlobalConcurrencyLimitLayer::new(MAX_REQUESTS as usize).named_layer(service);
     let router = grpc_server::builder(MAX_REQUESTS).timeout(REQUEST_TIMEOUT).add_service(service);
+    let expiry = Arc::clone(&receiver).expire_failures();
     let on_refusal = move |error: &io::Error| receiver.report_handshake(error);
-    grpc_server::serve(router, listener, tls, on_refusal, output.deliveries.closed()).await
+    let serving = grpc_server::serve(router, listener, tls, on_refusal, output.deliveries.closed());
+    tokio::select! {
+        result = serving => result,
+        never = expiry => match never {},
+    }
 }
 
 // === impl Receiver ===
@@ -87,22 +94,24 @@ impl LogsService for Receiver {
     ) -> Result<Response<ExportLogsServiceResponse>, Status> {
         let mut decoder = self.lines.lock().await;
         let (mut rejected, mut is_any_accepted) = (ExportLogsPartialSuccess::default(), false);
-        for line in LogLine::all(request.get_ref()) {
-            let Ok(permit) = self.output.deliveries.reserve().await else {
-                return Err(Status::unavailable("this replica no longer leads"));
-            };
-            let origin = line.check_namespace(&self.namespace);
-            match origin.and_then(|()| decoder.decode(&line, &self.output)) {
-                Ok(flow) => {
-                    is_any_accepted = true;
-                    if let Some(flow) = flow {
-                        permit.send(Record::Flow(flow).into());
+        // A request that fits the queue is taken completely or not at all, even by a leader that
+        // stops: the next one would count a part twice.
+        for lines in LogLine::all(request.get_ref()).chunks(self.output.deliveries.max_capacity()) {
+            let permits = self.output.deliveries.reserve_many(lines.len()).await;
+            let permits =
+                permits.map_err(|_| Status::unavailable("this replica no longer leads"))?;
+            for (line, permit) in lines.iter().zip(permits) {
+                let origin = line.check_namespace(&self.namespace);
+                let flow = origin.and_then(|()| decoder.decode(line, &self.output));
+                is_any_accepted |= flow.is_ok();
+                match flow {
+                    Ok(Some(flow)) => permit.send(Record::Flow(flow).into()),
+                    Ok(None) => {}
+                    Err(cause) => {
+                        self.output.count_unreadable(&cause);
+                        rejected.rejected_log_records += 1;
+                        rejected.error_message = cause;
                     }
-                }
-                Err(cause) => {
-                    self.output.count_unreadable(&cause);
-                    rejected.rejected_log_records += 1;
-                    rejected.error_message = cause;
                 }
             }
         }
@@ -152,6 +161,18 @@ impl Receiver {
     fn report(&self, failure: Failure) {
         if self.last_accepted.borrow().is_none_or(|time| time.elapsed() > ACCEPTED_RECENTLY) {
             self.output.set_state(State::Failed(failure));
+        } else {
+            self.output.counts.send_modify(|counts| counts.failures += 1);
+        }
+    }
+
+    async fn expire_failures(self: Arc<Self>) -> Infallible {
+        loop {
+            let before = self.output.counts.borrow().failures;
+            tokio::time::sleep(ACCEPTED_RECENTLY).await;
+            if self.output.counts.borrow().failures == before {
+                self.output.set_state(State::Streaming);
+            }
         }
     }
 }

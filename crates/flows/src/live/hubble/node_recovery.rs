@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use foldhash::fast::RandomState;
-use netenf_learn::{NodeState, NodeStatus, Timestamp, without_cluster};
+use netenf_learn::{Interruption, NodeState, NodeStatus, Timestamp, without_cluster};
 
 /// The most nodes that are tracked: twice the size limit of a Kubernetes cluster.
 const MAX_NODES: usize = 10_000;
@@ -23,32 +23,35 @@ struct Node {
     failure: Option<(Arc<str>, Option<Timestamp>)>,
 }
 
+/// The new status of nodes that report again, and the time in which they did not.
+pub(super) type Recovery = (NodeStatus, Interruption);
+
 // === impl NodeRecovery ===
 
 impl NodeRecovery {
-    /// Returns the node's new status, if this is its first flow after a failure.
-    pub(super) fn add_flow(&mut self, name: &str, time: Timestamp) -> Option<NodeStatus> {
+    /// Returns the node's recovery, if this is its first flow after a failure.
+    pub(super) fn add_flow(&mut self, name: &str, time: Timestamp) -> Option<Recovery> {
         let node = match self.nodes.get_mut(without_cluster(name)) {
             Some(node) => node,
             None => self.entry(name),
         };
         node.last_flow = Some(time);
-        node.take_recovery().map(|name| connected(vec![name], time))
+        node.take_recovery().map(|(name, since)| recovery(vec![name], since, time))
     }
 
-    /// Returns the new status of those failed nodes that have already sent later flows.
-    pub(super) fn add_status(&mut self, status: &NodeStatus) -> Option<NodeStatus> {
+    /// Returns the recovery of those failed nodes that have already sent later flows.
+    pub(super) fn add_status(&mut self, status: &NodeStatus) -> Option<Recovery> {
         let (mut recovered, mut time) = (Vec::new(), None);
         for name in &status.nodes {
             let node = self.entry(name);
             let has_failed = status.state != NodeState::Connected;
             node.failure = has_failed.then(|| (Arc::clone(name), status.time));
-            if let Some(name) = node.take_recovery() {
+            if let Some((name, _)) = node.take_recovery() {
                 recovered.push(name);
                 time = time.max(node.last_flow);
             }
         }
-        time.map(|time| connected(recovered, time))
+        time.map(|time| recovery(recovered, status.time, time))
     }
 
     fn entry(&mut self, name: &str) -> &mut Node {
@@ -64,14 +67,16 @@ impl NodeRecovery {
 // === impl Node ===
 
 impl Node {
-    fn take_recovery(&mut self) -> Option<Arc<str>> {
-        self.failure.take_if(|(_, time)| *time < self.last_flow).map(|(name, _)| name)
+    fn take_recovery(&mut self) -> Option<(Arc<str>, Option<Timestamp>)> {
+        self.failure.take_if(|(_, time)| *time < self.last_flow)
     }
 }
 
-fn connected(nodes: Vec<Arc<str>>, time: Timestamp) -> NodeStatus {
+fn recovery(nodes: Vec<Arc<str>>, since: Option<Timestamp>, until: Timestamp) -> Recovery {
+    let node = nodes.first().filter(|_| nodes.len() == 1).cloned();
+    let missed = Interruption { node, since: since.unwrap_or(until), until };
     let state = NodeState::Connected;
-    NodeStatus { state, nodes, message: None, version: None, time: Some(time) }
+    (NodeStatus { state, nodes, message: None, version: None, time: Some(until) }, missed)
 }
 
 #[cfg(test)]
