@@ -148,7 +148,7 @@ fn refuses_shippers_without_a_trusted_certificate() {
 fn assert_reported(scenario: &Scenario, agent: &Agent, reason: &str, hint: &str) {
     scenario.await_reason(agent, reason);
     let or_hint = |text: String| if text.contains(hint) { hint.to_owned() } else { text };
-    await_eq(|| or_hint(scenario.ready()["message"].to_string()), &hint);
+    await_eq(|| or_hint(scenario.condition("Ready")["message"].to_string()), &hint);
     await_eq(|| or_hint(agent.report()["faults"]["source"].to_string()), &hint);
     await_eq(|| or_hint(agent.warnings().concat()), &hint);
     assert_eq!(get(&agent.health, "/healthz").0, 200);
@@ -159,8 +159,10 @@ fn assert_recovers(scenario: &Scenario, agent: &Agent, source: &Source) {
     // The agent must be ready without a flow: Goldmane sends no headers before the first one.
     scenario.await_reason(agent, "Streaming");
     assert_eq!(agent.report()["faults"]["source"], Value::Null);
+    assert_eq!(scenario.condition("Receiving")["status"], "False");
     source.connect(&scenario.flows, &[80]);
     scenario.await_counts(&[(80, 1)]);
+    await_eq(|| scenario.condition("Receiving")["status"].take(), &"True");
 }
 
 /// Writes the files of a client to `folder`; those in `wrong` are from another authority.

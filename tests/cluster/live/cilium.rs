@@ -104,6 +104,26 @@ fn lists_unavailable_and_failed_nodes_until_their_flows_come() {
     assert!(gaps.contains("node-1") && gaps.contains("node-2"), "{gaps}");
 }
 
+/// The new flow of the quiet node arrives while the busy one still sends flows that were learned.
+#[test]
+fn counts_exactly_after_a_restart_with_a_busy_and_a_quiet_node() {
+    let (scenario, hubble, agent) = start(&Options { nodes: 2, ..Options::default() });
+    let (busy, quiet) = (hubble.node(0), hubble.node(1));
+    quiet.send(&[scenario.flows.hubble(80)]).unwrap();
+    busy.flood(&scenario.flows.hubble(80), 3_000).unwrap();
+    busy.tick().unwrap();
+    agent.wait_for_flows(3_001);
+    agent.stop();
+
+    // Relay sorts only 100 flows, so more of them overtake those of the busy node.
+    quiet.send(&[80; 200].map(|port| scenario.flows.hubble(port))).unwrap();
+    busy.send(&[80, 81].map(|port| scenario.flows.hubble(port))).unwrap();
+    let _agent = scenario.start("two", &provider("cilium", hubble.address()));
+    await_eq(|| scenario.rules(&["port"]), &json!([[80], [81]]));
+    quiet.send(&[scenario.flows.hubble(82)]).unwrap();
+    scenario.await_counts(&[(80, 3_202), (81, 1), (82, 1)]);
+}
+
 /// Relay ends the stream without an error when its last node is gone.
 #[test]
 fn continues_after_a_restart_of_the_only_node() {

@@ -40,7 +40,7 @@ fn counts_exactly_when_the_agent_is_stopped(#[values(Cilium, Calico, Istio)] pro
 
     source.connect(&scenario.flows, &[80; 500]);
     agent.stop();
-    assert_eq!(scenario.ready()["reason"], "Stopped");
+    assert_eq!(scenario.condition("Ready")["reason"], "Stopped");
     source.connect(&scenario.flows, &[80, 81, 82]);
     let _agent = scenario.start("two", &source.arguments());
 

@@ -100,16 +100,16 @@ impl Scenario {
         self.source()[name].as_u64().unwrap_or_default()
     }
 
-    /// The condition `Ready` of the `FlowSource`.
-    pub(super) fn ready(&self) -> Value {
-        json!(elements(&self.source()["conditions"]).find(|it| it["type"] == "Ready"))
+    /// A condition of the `FlowSource`.
+    pub(super) fn condition(&self, kind: &str) -> Value {
+        json!(elements(&self.source()["conditions"]).find(|it| it["type"] == kind))
     }
 
     /// Waits until the `FlowSource` has this reason, and its status and `/readyz` agree with it.
     #[track_caller]
     pub(super) fn await_reason(&self, agent: &Agent, reason: &str) {
         let state = || {
-            let ready = self.ready();
+            let ready = self.condition("Ready");
             json!([ready["reason"], ready["status"], agent.is_ready()])
         };
         let is_ready = reason == "Streaming";
