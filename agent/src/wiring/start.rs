@@ -248,7 +248,7 @@ fn start_learning(
     let (running, ended) = oneshot::channel();
     tasks.spawn(async move {
         match reporter {
-            Some(reporter) => reporter.run_until(learning.run()).await,
+            Some(reporter) => reporter.run_until(Box::pin(learning.run())).await,
             None => learning.run().await,
         }
         drop(running);

@@ -45,14 +45,21 @@ struct Reader<'a> {
     decoder: Decoder,
     seen: SeenRecords,
     position: Position,
+    start: Start,
     was_connected: bool,
 }
 
 /// Delivers the flows of `target` until the receiver of `output` is closed.
 pub async fn follow(target: Target, start: Start, output: &Output) {
     let (decoder, seen) = (Decoder::default(), SeenRecords::default());
-    let reader =
-        Reader { output, decoder, seen, position: Position::new(start), was_connected: false };
+    let reader = Reader {
+        output,
+        decoder,
+        seen,
+        position: Position::new(start),
+        start,
+        was_connected: false,
+    };
     client::run(reader, target, output).await;
 }
 
@@ -142,6 +149,10 @@ impl Reader<'_> {
         };
         let now = SystemTime::now().into();
         let time = correct_time(&mut flow, now, self.output);
+        // A stream always starts a minute ago, which may be before the start.
+        if seconds(time) + WINDOW < seconds(self.start.time()) {
+            return self.output.counts.send_modify(|counts| counts.skipped += 1);
+        }
         if let Some(missed) = self.position.advance(None, time, now) {
             send(Delivery::Interruption(missed));
         }

@@ -58,7 +58,7 @@ pub enum FailureKind {
 /// What a source counted since its start, beside the records that it delivered.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// Flows of a recording that are older than the start time.
+    /// Flows that are older than the start time.
     pub skipped: u64,
     /// Records that were delivered before.
     pub repeated: u64,
