@@ -72,7 +72,7 @@ fn figures() {
             observe(node),
             cluster.run_goldmane(&pki, &windows),
             cluster.run(&istio, ZTUNNEL_LINES, |agent| {
-                export(&agent.address("otlp"), &pki, &requests)
+                export(&agent.address("otlp"), &pki, &requests);
             }),
         ]
     };
