@@ -109,6 +109,12 @@ impl LearningArguments {
             |name: &&str| self.learning_include_namespaces.iter().any(|it| it == name);
         let own = own_namespace.filter(|name| !is_included(name));
         let excluded = self.learning_exclude_namespaces.iter().map(String::as_str);
+        for namespace in excluded.clone().filter(is_included) {
+            tracing::warn!(
+                namespace,
+                "an included namespace gets no proposals; remove it from --learning-exclude-namespaces"
+            );
+        }
         excluded.chain(own).map(Into::into).collect()
     }
 }

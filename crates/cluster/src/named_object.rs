@@ -11,7 +11,7 @@ use futures_util::StreamExt as _;
 use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use kube::runtime::WatchStreamExt as _;
-use kube::runtime::watcher::watch_object;
+use kube::runtime::watcher::{self, watch_object};
 use kube::{Api, Client, Resource};
 use serde::de::DeserializeOwned;
 use tokio::sync::watch;
@@ -79,7 +79,7 @@ where
                     if matches!(*sender.borrow(), Content::Found(_)) {
                         continue;
                     }
-                    Content::Missing(format!("cannot read {what}: {error}"))
+                    Content::Missing(format!("cannot read {what}: {}", cause(&error)))
                 }
                 None => return,
             };
@@ -113,6 +113,14 @@ impl FromStr for ObjectName {
 impl fmt::Display for ObjectName {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{}/{}", self.namespace, self.name)
+    }
+}
+
+/// The API server's message alone, if there is one: the error's text has the whole answer.
+fn cause(error: &watcher::Error) -> String {
+    match error {
+        watcher::Error::InitialListFailed(kube::Error::Api(status)) => status.message.clone(),
+        other => other.to_string(),
     }
 }
 

@@ -115,6 +115,25 @@ pub type ServerTls = Tls<ServerConfig>;
 /// TLS of a client.
 pub(crate) type ClientTls = Tls<ClientConfig>;
 
+// === impl TlsError ===
+
+impl TlsError {
+    /// The next step for the user.
+    pub(crate) fn fix(&self) -> &'static str {
+        match self {
+            Self::File { .. } => "let the agent's user read it",
+            Self::Missing(_) => {
+                "add it, or correct --provider-tls-cert-dir or --provider-tls-cert-secret"
+            }
+            Self::Object(_) => "check its name, and that the agent may list and watch it",
+            Self::Content { .. } => "provide one as PEM",
+            Self::Unusable { .. } => {
+                "use certificates of X.509 version 3, and the key that belongs to tls.crt"
+            }
+        }
+    }
+}
+
 // === impl Tls ===
 
 impl ServerTls {
@@ -262,8 +281,11 @@ impl Pem {
     }
 
     fn private_key(&self) -> Result<PrivateKeyDer<'static>, TlsError> {
-        PrivateKeyDer::from_pem_slice(self.text()?)
-            .map_err(|_| TlsError::Content { place: self.place.clone(), what: "private key" })
+        let text = self.text()?;
+        let is_encrypted = memchr::memmem::find(text, b"ENCRYPTED").is_some();
+        let what = if is_encrypted { "private key without a password" } else { "private key" };
+        PrivateKeyDer::from_pem_slice(text)
+            .map_err(|_| TlsError::Content { place: self.place.clone(), what })
     }
 
     fn certificates(&self) -> Result<Vec<CertificateDer<'static>>, TlsError> {

@@ -15,6 +15,8 @@ use crate::event::Event;
 
 const UNCOVERED: &str = "the connections in status.uncovered; add rules for those that are needed, and accept the others";
 
+const GAPS: &str = ", but flows were missed; see status.gaps";
+
 /// The condition of a policy in monitor mode. `missed_pods` describes pods that its selectors miss.
 pub(super) fn of_protecting(
     policy: &WorkloadNetworkPolicy,
@@ -38,7 +40,9 @@ pub(super) fn of_protecting(
             let message = format!("{}; correct the selectors in the spec", missed_pods.join(", "));
             (ConditionStatus::True, ConditionReason::MissedPods, message)
         } else if let Some(since) = &status.learned_since {
-            let message = format!("it would deny nothing that was observed since {}", since.0);
+            let gaps = if status.gaps.is_empty() { "" } else { GAPS };
+            let message =
+                format!("it would deny nothing that was observed since {}{gaps}", since.0);
             (ConditionStatus::False, ConditionReason::NothingDenied, message)
         } else {
             let message = "no connection of the workload was observed".to_owned();

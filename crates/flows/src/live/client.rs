@@ -14,7 +14,6 @@ use tonic::{Code, Status};
 use super::connection::{CHECK_NETWORK, Connection};
 use super::output::{Failure, FailureKind, Output, State};
 use super::target::Target;
-use crate::error::excerpt;
 use crate::tls::ClientTls;
 
 /// The pause after the first failure, and the longest one. Jitter adds up to as much again.
@@ -26,6 +25,9 @@ const STABLE_TIME: Duration = Duration::from_secs(30);
 
 /// How often the server and the certificates are checked.
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
+
+/// How many characters of a server's error are reported.
+const MAX_MESSAGE: usize = 400;
 
 /// The part of a client that depends on the server's API.
 pub(super) trait StreamReader {
@@ -129,6 +131,7 @@ fn failure<R: StreamReader>(status: &Status) -> Failure {
         }
         _ => (FailureKind::Protocol, R::WRONG_SERVER),
     };
-    let cause = format!("{} (gRPC status {:?})", excerpt(status.message()), status.code());
+    let message: String = status.message().escape_debug().take(MAX_MESSAGE).collect();
+    let cause = format!("{message} (gRPC status {:?})", status.code());
     Failure::new(kind, cause.trim_start(), fix)
 }

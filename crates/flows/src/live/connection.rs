@@ -46,7 +46,7 @@ const STREAM_WINDOW: u32 = 2 << 20;
 
 pub(super) const CHECK_NETWORK: &str = "check --provider-endpoint, that the server runs, and that network policies allow the connection";
 const CHECK_CLIENT_CERTIFICATE: &str =
-    "give the agent a client certificate (tls.crt and tls.key) of a CA that the server trusts";
+    "give the agent an unexpired client certificate of a CA that the server trusts";
 
 /// An HTTP/2 connection. It is closed on drop.
 pub(super) struct Connection {
@@ -182,14 +182,20 @@ fn handshake_failure(error: &io::Error) -> Failure {
         )) => (Certificate, "set --provider-tls-server-name to a name in the server's certificate"),
         // The text of these errors has the current time, so each attempt would be logged.
         Some(InvalidCertificate(
-            CertificateError::ExpiredContext { .. } | CertificateError::NotValidYetContext { .. },
+            CertificateError::Expired
+            | CertificateError::ExpiredContext { .. }
+            | CertificateError::NotValidYetContext { .. },
         )) => {
             let cause = "the server's certificate has expired or is not valid yet";
             return Failure::new(Certificate, cause, "renew it, or correct the clock");
         }
-        Some(InvalidCertificate(_)) => {
-            (Certificate, "put the CA that signed the server's certificate into ca.crt")
-        }
+        Some(InvalidCertificate(
+            CertificateError::UnknownIssuer | CertificateError::BadSignature,
+        )) => (Certificate, "put the CA that signed the server's certificate into ca.crt"),
+        Some(InvalidCertificate(_)) => (
+            Certificate,
+            "give the server a server certificate of X.509 version 3 that is not a CA",
+        ),
         Some(
             PeerIncompatible(_)
             | AlertReceived(

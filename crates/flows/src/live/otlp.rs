@@ -150,7 +150,8 @@ impl Receiver {
             ),
             rustls::Error::AlertReceived(_) => (
                 FailureKind::Certificate,
-                "give the shipper the CA of the agent's certificate, and a name in that certificate",
+                "check that the agent's certificate has not expired, and that the shipper has its \
+                 CA and uses a name in it",
             ),
             _ => (FailureKind::Protocol, "configure the shipper for OTLP over gRPC with TLS"),
         };

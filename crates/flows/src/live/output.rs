@@ -143,9 +143,7 @@ impl Failure {
 
 impl From<TlsError> for Failure {
     fn from(error: TlsError) -> Self {
-        let fix = "provide the certificates as PEM, or correct --provider-tls-cert-dir or \
-                   --provider-tls-cert-secret";
-        Self::new(FailureKind::Certificate, error, fix)
+        Self::new(FailureKind::Certificate, &error, error.fix())
     }
 }
 

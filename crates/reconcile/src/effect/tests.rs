@@ -45,6 +45,14 @@ fn says_what_protect_mode_would_deny(
     assert_eq!(of_protecting(&policy, &missed).reason, ConditionReason::NoRules);
 }
 
+#[rstest]
+#[case::complete(json!([]), SINCE)]
+#[case::gap(json!([{"reason": "NodeUnavailable"}]), "see status.gaps")]
+fn names_gaps_in_what_was_observed(#[case] gaps: Value, #[case] end: &str) {
+    let found = of_protecting(&policy(&json!({"learnedSince": SINCE, "gaps": gaps})), &[]);
+    assert!(found.message.ends_with(end), "{}", found.message);
+}
+
 fn plan(own: &WorkloadNetworkPolicy) -> Vec<Step> {
     reconcile_policy(&PolicyState {
         policy: own,
