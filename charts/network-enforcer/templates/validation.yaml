@@ -7,6 +7,9 @@
 {{- if not .Values.controller.image.repository }}
   {{- fail "controller.image.repository is empty: build the image with `make image`, push it, and set its repository" }}
 {{- end }}
+{{- if regexMatch ":[^/]*$" .Values.controller.image.repository }}
+  {{- fail "controller.image.repository has a tag: move it to controller.image.tag" }}
+{{- end }}
 
 {{- with toString $provider.endpoint }}
   {{- $isInRange := le (regexFind "[0-9]+$" . | int) 65535 }}
@@ -55,6 +58,14 @@
     {{- if and (hasPrefix "http://" .endpoint) (or .otelCollectorCertificateSecret .otelCollectorClientCertificateSecret) }}
       {{- fail "telemetry.externalCollector.endpoint is plain text: use https://, or remove the certificates" }}
     {{- end }}
+  {{- end }}
+{{- end }}
+{{- if and .Values.telemetry.externalCollector.endpoint (eq .Values.telemetry.collectorStrategy "default") }}
+  {{- fail "telemetry.externalCollector.endpoint is not used: remove it, or set telemetry.collectorStrategy to external" }}
+{{- end }}
+{{- range .Values.learning.includeNamespaces }}
+  {{- if has . $.Values.learning.excludeNamespaces }}
+    {{- fail (printf "the namespace %s is included and excluded: remove it from learning.excludeNamespaces" .) }}
   {{- end }}
 {{- end }}
 {{- if and .Values.metrics.certificateSecret (not .Values.metrics.secure) }}
