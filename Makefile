@@ -73,8 +73,9 @@ test-cluster: ## Against a genuine API server (etcd and Kubernetes are built fro
 	$(CARGO) build --locked -p netenf-agent -p kubectl-netenf
 	$(CARGO) test --locked -p netenf-cluster-tests
 
-test-image: image build ## The tests of the Helm chart with the agent of the image; not part of `make test`
-	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked -p netenf-cluster-tests --test chart
+test-image: image ## The tests of the Helm chart with the agent of the image; not part of `make test`
+	$(CARGO) build --locked $(ALL) --bins --test chart
+	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked $(ALL) --test chart
 
 fuzz: ## Fuzz every parser for ten minutes each, or for SECONDS_EACH
 	bash fuzz/run.sh continue -max_total_time=$${SECONDS_EACH:-600}

@@ -30,12 +30,13 @@ processors:
   # the one before. Violations may arrive late, so they are counted at their arrival.
   transform/arrival:
     log_statements: ['set(log.time, Now())']
-  deltatocumulative: {max_streams: 10000}
+  # By default, a counter disappears 5 minutes after its last violation, here and in the exporter.
+  deltatocumulative: {max_stale: 24h, max_streams: 10000}
 extensions:
   health_check: {endpoint: ":13133"}
 exporters:
   debug: {verbosity: normal}
-  prometheus: {endpoint: ":9090"}
+  prometheus: {endpoint: ":9090", metric_expiration: 24h}
 service:
   telemetry: {metrics: {level: none}}
   extensions: [health_check]

@@ -91,7 +91,8 @@ OTEL_EXPORTER_OTLP_CLIENT_KEY: {value: /etc/network-enforcer/collector-client/tl
 {{- if $settings.mountsSecret }}
 provider-tls:
   mountPath: {{ quote $settings.tlsFolder }}
-  secret: {secretName: {{ quote $settings.secretName }}}
+  # Without the Secret, the agent starts and reports it in the FlowSource.
+  secret: {secretName: {{ quote $settings.secretName }}, optional: true}
 {{- else if eq $settings.tlsMode "issuer" }}
 {{- $server := dict "component" (list . "istio-otlp") "usage" "server auth" "alias" $tls.serverName }}
 {{- $client := dict "component" (list . "controller-manager") "usage" "client auth" }}

@@ -42,6 +42,9 @@ pipeline:
     # The line becomes the body, and the other keys become attributes.
     logs_body_key: $log
     logs_body_key_attributes: "on"
+    # One request per chunk. With several, a failed one may not be repeated:
+    # https://github.com/fluent/fluent-bit/issues/12384
+    batch_size: 20000
     retry_limit: no_limits
     storage.total_limit_size: {{ quote .Values.fluentBit.bufferSize }}
     net.io_timeout: 30s
