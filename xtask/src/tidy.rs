@@ -53,7 +53,7 @@ pub const ALLOWED: [(&str, &[&str]); 19] = [
         ],
     ),
     ("netenf-fuzz", &["netenf-flows", "netenf-objects", "netenf-store"]),
-    ("netenf-testkit", &[]),
+    ("netenf-testkit", &["netenf-proto"]),
     ("netenf-cluster-tests", &[]),
     (
         "kubectl-netenf",
