@@ -31,7 +31,7 @@ fn cilium_with_tls() {
         network::expose("hubble-relay.kube-system", 443, hubble.address());
         cluster.create_secret("kube-system", "hubble-relay-client-certs", &pki.client());
         protect(&cluster, "Relay with TLS", || {
-            hubble.node(0).send(&[shop::hubble_flow(5432)]).unwrap()
+            hubble.node(0).send(&[shop::hubble_flow(5432)]).unwrap();
         });
         assert_network_policy(&cluster);
     });
