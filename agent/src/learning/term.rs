@@ -89,10 +89,12 @@ impl Term {
             Record::Flow(observation) => match &mut self.overlap {
                 None => self.add_flow(observation),
                 Some(overlap) => {
-                    if let Some(known) = overlap.hold(observation, Instant::now()) {
-                        self.add_flow(known);
+                    let now = Instant::now();
+                    match overlap.hold(observation, now) {
+                        Some(known) => self.add_flow(known),
+                        None if overlap.is_over(now) => self.end_overlap(),
+                        None => {}
                     }
-                    self.end_overlap_if_over();
                 }
             },
             Record::Lost(lost) => {
@@ -118,8 +120,8 @@ impl Term {
         self.learning.flow_buffer.add_observation(observation, skipped);
     }
 
-    fn end_overlap_if_over(&mut self) {
-        if let Some(overlap) = self.overlap.take_if(|overlap| overlap.is_over(Instant::now())) {
+    fn end_overlap(&mut self) {
+        if let Some(overlap) = self.overlap.take() {
             self.has_news = true;
             overlap.finish().into_iter().for_each(|flow| self.add_flow(flow));
         }
@@ -168,7 +170,9 @@ impl Term {
     /// describe what the objects count. A flush without new records, or the end of the source, shows
     /// that no more of them follow.
     pub(super) fn start_flush(&mut self, has_ended: bool, flush: Flush) -> Option<FlushTask> {
-        self.end_overlap_if_over();
+        if has_ended || self.overlap.as_ref().is_some_and(|it| it.is_over(Instant::now())) {
+            self.end_overlap();
+        }
         let mut has_news = mem::take(&mut self.has_news);
         if has_ended || (!has_news && self.overlap.is_none()) {
             while let Some(checkpoint) = self.resume.next_remaining() {

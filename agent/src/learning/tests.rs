@@ -499,8 +499,9 @@ fn the_first_counts_of_a_new_leader_are_saved_too() {
 
 /// All flows of one of Goldmane's windows have the same time.
 #[test]
-fn a_violation_that_did_not_reach_the_leader_before_is_not_lost() {
-    let window = ["cache", "api"].map(|to| opened_connection("web", to, 1, 1000));
+fn flows_that_did_not_reach_the_leader_before_make_rules_and_violations() {
+    let window = [("web", "cache"), ("web", "api"), ("db", "cache")];
+    let window = window.map(|(from, to)| opened_connection(from, to, 1, 1000));
     let mut server = learn(&window[..1], &[], Flush::Final);
     let mut agent = Agent::start(&server);
     Arc::get_mut(&mut agent.learning).unwrap().source = Arc::new(Client {
@@ -510,5 +511,8 @@ fn a_violation_that_did_not_reach_the_leader_before_is_not_lost() {
         certificates: None,
     });
     assert!(agent.learn(&mut server, &window, &[], Flush::Final).is_ok());
-    assert_eq!(server.counts(), learn(&window, &[], Flush::Final).counts());
+    let mut expected = learn(&window, &[], Flush::Final).counts();
+    // This proposal counts until the window already.
+    expected.insert("deployment-cache-ingress db:1".to_owned(), 0);
+    assert_eq!(server.counts(), expected);
 }
