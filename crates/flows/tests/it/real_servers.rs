@@ -102,7 +102,8 @@ fn decodes_goldmane() {
     let outcome = replay_strictly(vec![Input::File(fixture("goldmane.jsonl"))]);
     let flows = flows(&outcome);
     assert_eq!(flows.len(), 41);
-    assert_eq!(count(&flows, |flow| flow.verdict == Verdict::Forwarded), 33);
+    assert_eq!(count(&flows, |flow| flow.verdict == Verdict::Forwarded), 30);
+    assert_eq!(count(&flows, |flow| flow.verdict == Verdict::Audit), 3, "denied by staged policies");
     assert_eq!(count(&flows, |flow| flow.verdict == Verdict::Dropped), 8);
     assert_eq!(count(&flows, |flow| flow.reporter == Some(Reporter::Source)), 21);
     assert_eq!(count(&flows, |flow| flow.destination_port.is_none()), 4);
@@ -147,7 +148,8 @@ fn decodes_ztunnel_with_and_without_container_prefix() {
     assert_eq!((event(Event::Opened), event(Event::PolicyLog)), (2, 27));
     let outcome =
         |event, verdict| count(&flows, |flow| flow.event == event && flow.verdict == verdict);
-    assert_eq!(outcome(Event::Connection, Verdict::Forwarded), 31);
+    assert_eq!(outcome(Event::Connection, Verdict::Forwarded), 25);
+    assert_eq!(outcome(Event::Connection, Verdict::Audit), 6, "one for each dry-run denial");
     assert_eq!(outcome(Event::Connection, Verdict::Dropped), 7);
     assert_eq!(outcome(Event::Connection, Verdict::Failed), 18);
     assert_eq!(outcome(Event::PolicyLog, Verdict::Forwarded), 14);
