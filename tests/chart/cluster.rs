@@ -34,7 +34,7 @@ impl Cluster {
         self.apply(
             &yaml.split_inclusive('\n').filter(|it| !it.contains(": '{{")).collect::<String>(),
         );
-        self.kubectl("wait --for=condition=Established crd --all --timeout=2m");
+        self.plane.admin().await_definitions().unwrap();
     }
 
     #[track_caller]

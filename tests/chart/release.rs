@@ -92,7 +92,7 @@ fn objects_survive_an_upgrade_an_uninstall_and_a_new_install() {
 }
 
 fn create_earlier_objects(cluster: &Cluster) -> Vec<Value> {
-    cluster.kubectl("wait --for=condition=Established crd --all");
+    cluster.plane.admin().await_definitions().unwrap();
     cluster.shell("kubectl create namespace shop; kubectl create namespace monitoring");
     let mut list = documents(&read(format!("{EARLIER}/objects.yaml"))).remove(0);
     let objects = list["items"].as_array_mut().unwrap();

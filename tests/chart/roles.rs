@@ -73,7 +73,7 @@ fn each_role_allows_more_than_the_one_before() {
 
 fn create_objects(cluster: &Cluster) {
     cluster.kubectl("create namespace shop");
-    cluster.kubectl("wait --for=condition=Established crd --all");
+    cluster.plane.admin().await_definitions().unwrap();
     for (proposal, policy) in [("learned", "monitored"), ("promoted", "protected")] {
         cluster.apply(&shop::deny_all("WorkloadNetworkPolicyProposal", proposal));
         cluster.apply(&shop::deny_all("WorkloadNetworkPolicy", policy));

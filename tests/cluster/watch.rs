@@ -151,12 +151,7 @@ async fn watches_a_kind_while_its_definition_is_installed() {
     eventually(TIMEOUT, "the kind is absent", || state() == State::Absent).await;
 
     apply(DEFINITION);
-    let established = [
-        "wait",
-        "--for=condition=Established",
-        "crd/adminnetworkpolicies.policy.networking.k8s.io",
-    ];
-    admin().kubectl(&established).unwrap();
+    admin().await_definitions().unwrap();
     apply(
         "{apiVersion: policy.networking.k8s.io/v1alpha1, kind: AdminNetworkPolicy, metadata: {name: tenants}, spec: {priority: 1}}",
     );

@@ -17,7 +17,6 @@ use anyhow::{Context as _, ensure};
 use rustix::process::Signal;
 
 use crate::binary::peer_program;
-use crate::deadline::wait_for;
 use certificate::Subject;
 use client::{Credential, Server};
 use process_guard::ProcessGuard;
@@ -142,7 +141,10 @@ impl ControlPlane {
         }
         let mut api_server = base.run(&programs.join("kube-apiserver"), &arguments)?;
         api_server.await_ready(|program| is_ready(program, &admin))?;
-        apply_definitions(&admin, &options.definitions)?;
+        for path in &options.definitions {
+            admin.kubectl(&["apply", "--server-side", "-f", &path.to_string_lossy()])?;
+            admin.await_definitions()?;
+        }
 
         let controller = Subject { user: "system:kube-controller-manager", group: None };
         let controller = base.client(&controller)?;
@@ -304,22 +306,4 @@ pub(crate) fn free_ports<const N: usize>() -> anyhow::Result<[u16; N]> {
 /// the certificate, so another server on the same port is not mistaken for this one.
 fn is_ready(api_server: &Program, admin: &Client) -> bool {
     api_server.has_logged("Serving securely") && admin.kubectl(&["get", "--raw=/readyz"]).is_ok()
-}
-
-/// Applies custom resource definitions, and returns when their objects can be listed. Until then,
-/// even an established definition may be missing in the API discovery that kubectl and the garbage
-/// collector use.
-fn apply_definitions(admin: &Client, definitions: &[PathBuf]) -> anyhow::Result<()> {
-    for path in definitions {
-        let path = path.to_string_lossy();
-        admin.kubectl(&["apply", "--server-side", "-f", &path])?;
-        let names = admin.kubectl(&["get", "-o=name", "-f", &path])?;
-        for name in names.lines().filter_map(|name| Some(name.rsplit_once('/')?.1)) {
-            let list = ["get", name, "--all-namespaces"];
-            wait_for(START_TIMEOUT, &format!("{name} is served"), || {
-                Ok(admin.kubectl(&list).ok())
-            })?;
-        }
-    }
-    Ok(())
 }

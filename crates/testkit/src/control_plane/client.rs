@@ -8,8 +8,10 @@ use std::sync::LazyLock;
 
 use anyhow::{Context as _, bail};
 
+use super::START_TIMEOUT;
 use super::certificate::Pair;
 use crate::binary::peer_program;
+use crate::deadline::wait_for;
 
 static KUBECTL: LazyLock<PathBuf> = LazyLock::new(|| peer_program("kubectl"));
 
@@ -87,6 +89,17 @@ impl Client {
             bail!("kubectl {}: {}", arguments.join(" "), message.trim_end());
         }
         Ok(String::from_utf8(output.stdout)?)
+    }
+
+    /// Waits until the objects of all custom resource definitions can be listed.
+    ///
+    /// `kubectl wait --for=condition=Established` does not do: it fails for a definition without
+    /// conditions, and may return before the API discovery has the kind.
+    pub fn await_definitions(&self) -> anyhow::Result<()> {
+        wait_for(START_TIMEOUT, "the custom resources are served", || {
+            let names = self.kubectl(&["get", "crd", "-o=jsonpath={.items[*].metadata.name}"])?;
+            Ok(self.kubectl(&["get", "-o=name", &names.replace(' ', ",")]).ok().map(drop))
+        })
     }
 
     /// Runs kubectl without the configuration of the machine, and with its cache beside the
