@@ -78,7 +78,9 @@ spec:
                 type: array
               conditions:
                 default: []
-                description: "Ready: flows can arrive. Otherwise the message names the cause and the fix."
+                description: |-
+                  Ready: flows can arrive. Otherwise the message names the cause and the fix.
+                  Receiving: the newest flow is less than five minutes old.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API

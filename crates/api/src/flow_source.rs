@@ -57,6 +57,7 @@ pub struct FlowSourceStatus {
     /// The address that the agent connects to, or listens on for istio.
     pub endpoint: String,
     /// Ready: flows can arrive. Otherwise the message names the cause and the fix.
+    /// Receiving: the newest flow is less than five minutes old.
     #[schemars(extend(
         "x-kubernetes-list-type" = "map",
         "x-kubernetes-list-map-keys" = ["type"]
