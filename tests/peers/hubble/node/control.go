@@ -91,7 +91,11 @@ func (c *control) event(line []byte) error {
 }
 
 func (c *control) packet(line []byte) error {
-	payload, err := c.topology.build(line)
+	var e event
+	if err := json.Unmarshal(line, &e); err != nil {
+		return err
+	}
+	payload, err := c.topology.build(e)
 	if err == nil {
 		c.send(payload)
 	}

@@ -33,6 +33,7 @@ var (
 	ring         = flag.Int("ring", 4095, "capacity of the ring buffer: a power of two minus one, at most 65535")
 	topologyPath = flag.String("topology", "", "JSON file with the endpoints for /packets")
 	empty        = flag.Bool("empty", false, "start without the events that a Cilium agent writes at its start")
+	inCluster    = flag.Bool("in-cluster", false, "report the packets of this node's pods, and read -peers from the API server")
 )
 
 func main() {
@@ -55,6 +56,9 @@ func main() {
 		events.tick()
 		events.tick()
 		events.await()
+	}
+	if *inCluster {
+		*peerList = observeCluster(events)
 	}
 
 	listener := must(net.Listen("tcp", *listen))

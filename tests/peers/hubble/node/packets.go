@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"encoding/binary"
-	"encoding/json"
 	"fmt"
 	"net"
 	"net/netip"
@@ -50,11 +49,7 @@ type event struct {
 	RCode    int      `json:"rcode"`
 }
 
-func (t *topology) build(b []byte) (any, error) {
-	var e event
-	if err := json.Unmarshal(b, &e); err != nil {
-		return nil, err
-	}
+func (t *topology) build(e event) (any, error) {
 	src, err := netip.ParseAddr(e.Src)
 	if err != nil {
 		return nil, err
