@@ -7,20 +7,24 @@ export NO_COLOR ?= 1
 
 ALL := --workspace --exclude netenf-fuzz
 PURE := netenf-policy netenf-api netenf-learn netenf-objects netenf-proposals netenf-analysis netenf-reconcile
+LOCAL_CLUSTER := $(CARGO) run --locked --quiet -p netenf-testkit --bin local-cluster --
 
 HOST = $(shell rustc --print host-tuple)
 CA_BUNDLE ?= $(firstword $(wildcard /etc/pki/tls/certs/ca-bundle.crt) /etc/ssl/certs/ca-certificates.crt)
 
-.PHONY: help deps build static-agent image demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources doc clean
+.PHONY: help toolchain deps cluster cluster-down demo-cluster conformance soak test-e2e build static-agent image demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources doc clean
 
 help: ## Show this list
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
+	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
 
-deps: ## Check the tools that building and testing need, and fetch crates
+toolchain:
 	@for tool in cargo gcc g++ go; do command -v $$tool >/dev/null || { echo "error: $$tool is missing; install it and run make again" >&2; exit 3; }; done
 	@$(CARGO) fetch --locked --quiet
 
-build: deps ## Build the command line and the agent (debug)
+deps: toolchain ## Check the compilers, fetch crates, and install the Debian packages that the local cluster lacks (as root)
+	@bash crates/testkit/src/cluster/files/packages.sh
+
+build: toolchain ## Build the command line and the agent (debug)
 	$(CARGO) build --locked -p kubectl-netenf -p netenf-agent
 
 # Static programs resolve host names without shared libraries since glibc 2.34. --target keeps the flags away from
@@ -33,12 +37,25 @@ static-agent: ## Build the agent for the image: target/image/netenf-agent
 	install -D target/$(HOST)/release/netenf-agent target/image/netenf-agent
 
 image: static-agent ## Build the agent's image without Docker: the OCI archive target/image/netenf-agent.tar
-	$(CARGO) run --locked --quiet -p xtask -- image target/image/netenf-agent $(CA_BUNDLE) target/image/netenf-agent.tar
+	$(CARGO) run --locked --quiet -p netenf-image -- target/image/netenf-agent $(CA_BUNDLE) target/image/netenf-agent.tar
 
-demo: deps ## Learn from a recording in this repository, review, promote: no cluster needed
+demo: toolchain ## Learn from a recording in this repository, review, promote: no cluster needed
 	@echo 'Building kubectl-netenf; the first time this takes a few minutes'
 	@$(CARGO) build --locked --quiet --release -p kubectl-netenf
 	@bash docs/demo/demo.sh "$$($(CARGO) metadata --format-version 1 --no-deps | sed -E 's/.*"target_directory":"([^"]*)".*/\1/')/release"
+
+cluster: deps ## Start a Kubernetes cluster on this machine, as root: CLUSTER=netenf NODES=2 IP_FAMILY=ipv4|dual ENFORCER=kube-router|none
+	@$(LOCAL_CLUSTER) up
+
+cluster-down: ## End that cluster and remove its files
+	@$(LOCAL_CLUSTER) down
+
+demo-cluster: ## Install the chart in that cluster, learn from the traffic of pods, and protect a workload
+	@$(LOCAL_CLUSTER) env >/dev/null
+	@$(MAKE) --no-print-directory image
+	@echo 'Installing Hubble and the chart'
+	@$(LOCAL_CLUSTER) install target/image/netenf-agent.tar
+	@variables=$$($(LOCAL_CLUSTER) env); eval "$$variables"; bash docs/demo/cluster.sh; printf '\nTo use the cluster:\n%s\n' "$$variables"
 
 fmt: ## Format the code
 	$(CARGO) fmt --all
@@ -70,12 +87,23 @@ test-interop: ## Genuine Kubernetes code, kubectl, kube-network-policies and an 
 	$(CARGO) test --locked -p netenf-telemetry --test collector
 
 test-cluster: ## Against a genuine API server (etcd and Kubernetes are built from Go modules once: about 15 minutes)
-	$(CARGO) build --locked -p netenf-agent -p kubectl-netenf
-	$(CARGO) test --locked -p netenf-cluster-tests
+	$(CARGO) build --locked $(ALL) --bins --examples
+	$(CARGO) test --locked $(ALL) --test cluster --test chart
 
-test-image: image ## The tests of the Helm chart with the agent of the image; not part of `make test`
+test-e2e: deps ## On a local cluster with kubelets and pods, as root
+	$(CARGO) build --locked $(ALL) --bins --test e2e
+	$(CARGO) test --locked $(ALL) --test e2e
+
+test-image: deps image ## The tests of the Helm chart and the local cluster with the image of a release; not part of `make test`
 	$(CARGO) build --locked $(ALL) --bins --test chart
-	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked $(ALL) --test chart
+	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked $(ALL) --test chart --test e2e
+
+soak: deps image ## The agent under churn on a local cluster for 30 minutes, or for MINUTES; writes target/soak
+	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" NETENF_SOAK_MINUTES=$${MINUTES:-30} \
+	  $(CARGO) test --locked $(ALL) --test e2e -- --nocapture soak::
+
+conformance: deps ## Kubernetes' NetworkPolicy tests and those of network-policy-api on local clusters; writes docs/conformance.md
+	$(CARGO) test --locked $(ALL) --test conformance -- --ignored --nocapture
 
 fuzz: ## Fuzz every parser for ten minutes each, or for SECONDS_EACH
 	bash fuzz/run.sh continue -max_total_time=$${SECONDS_EACH:-600}
@@ -91,7 +119,7 @@ generate: ## Write all generated files: CRDs, protocol bindings, completions, co
 	    > completions/kubectl-netenf.$$shell; \
 	done
 
-bench: deps ## Benchmarks beside their peers; see docs/performance.md
+bench: toolchain ## Benchmarks beside their peers; see docs/performance.md
 	$(CARGO) bench --locked -p netenf-flows --bench replay
 	$(CARGO) bench --locked -p netenf-learn --bench learner
 	$(CARGO) bench --locked -p netenf-analysis --bench reach
@@ -101,11 +129,11 @@ bench: deps ## Benchmarks beside their peers; see docs/performance.md
 	$(MAKE) bench-agent
 	$(MAKE) bench-sources
 
-bench-agent: deps ## The agent at 10,000 pods and 100,000 edges on a genuine API server; about five minutes
+bench-agent: toolchain ## The agent at 10,000 pods and 100,000 edges on a genuine API server; about five minutes
 	$(CARGO) build --locked --release -p netenf-agent
 	$(CARGO) test --locked --release -p netenf-cluster-tests -- --ignored --nocapture scale::figures
 
-bench-sources: deps ## Flows a second from Hubble, Goldmane and OTLP, beside the hubble CLI; about three minutes
+bench-sources: toolchain ## Flows a second from Hubble, Goldmane and OTLP, beside the hubble CLI; about three minutes
 	[ -n "$${NETENF_BENCH_AGENT:-}" ] || $(CARGO) build --locked --release -p netenf-agent
 	$(CARGO) test --locked $(ALL) --test cluster -- --ignored --nocapture live::benchmark
 

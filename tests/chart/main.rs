@@ -22,9 +22,9 @@ mod telemetry;
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 
+use netenf_testkit::command::run;
 use netenf_testkit::deadline::wait_for;
 use serde_json::Value;
 
@@ -42,14 +42,6 @@ fn read(path: impl AsRef<Path>) -> String {
 fn write(path: &Path, content: &str) {
     fs::create_dir_all(path.parent().unwrap()).unwrap();
     fs::write(path, content).unwrap();
-}
-
-/// Returns the standard output of a command. The error has all of its output.
-fn run(command: &mut Command) -> anyhow::Result<String> {
-    let output = command.output()?;
-    let [stdout, stderr] = [&output.stdout, &output.stderr].map(|it| String::from_utf8_lossy(it));
-    anyhow::ensure!(output.status.success(), "{}\n{stdout}{stderr}", output.status);
-    Ok(stdout.into_owned())
 }
 
 #[track_caller]

@@ -8,7 +8,6 @@ use std::path::{Path, PathBuf};
 pub mod bench;
 pub mod chart;
 pub mod crds;
-pub mod image;
 pub mod protos;
 pub mod tidy;
 

@@ -1,7 +1,6 @@
 //! The command line of the development tasks.
 //!
 //! - `cargo run -p xtask -- codegen` writes all generated files.
-//! - `cargo run -p xtask -- image PROGRAM CERTIFICATES ARCHIVE` packs a container image.
 //! - `cargo run -p xtask -- bench` measures `kubectl-netenf` and `hubble`.
 //! - `cargo run -p xtask -- bench engine` measures the policy engine.
 //! - `cargo run -p xtask -- bench objects` measures how fast large clusters are read.
@@ -12,13 +11,10 @@ fn main() -> anyhow::Result<()> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     match arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         ["codegen"] => write(),
-        ["image", program, certificates, archive] => {
-            xtask::image::write(program, certificates, archive)
-        }
         ["bench"] => xtask::bench::run(),
         ["bench", "engine"] => xtask::bench::engine::run(),
         ["bench", "objects"] => xtask::bench::objects::run(),
-        _ => bail!("usage: cargo run -p xtask -- codegen|image|bench|bench engine|bench objects"),
+        _ => bail!("usage: cargo run -p xtask -- codegen|bench|bench engine|bench objects"),
     }
 }
 

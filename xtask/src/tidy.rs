@@ -9,7 +9,7 @@ use anyhow::Context as _;
 mod import_cycle;
 
 /// The crates of this repository that each of them may depend on, tests aside. ARCHITECTURE.md explains them.
-pub const ALLOWED: [(&str, &[&str]); 19] = [
+pub const ALLOWED: [(&str, &[&str]); 20] = [
     ("netenf-policy", &[]),
     ("netenf-learn", &["netenf-policy"]),
     ("netenf-api", &[]),
@@ -53,7 +53,8 @@ pub const ALLOWED: [(&str, &[&str]); 19] = [
         ],
     ),
     ("netenf-fuzz", &["netenf-flows", "netenf-objects", "netenf-store"]),
-    ("netenf-testkit", &["netenf-proto"]),
+    ("netenf-image", &[]),
+    ("netenf-testkit", &["netenf-image", "netenf-proto"]),
     ("netenf-cluster-tests", &[]),
     (
         "kubectl-netenf",

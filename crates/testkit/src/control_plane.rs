@@ -25,13 +25,13 @@ use secrets::Secrets;
 
 pub use client::Client;
 
-mod argument;
+pub(crate) mod argument;
 pub(crate) mod certificate;
-mod client;
+pub(crate) mod client;
 pub(crate) mod process_guard;
 pub(crate) mod program;
 pub mod proxy;
-mod secrets;
+pub(crate) mod secrets;
 
 /// How often a start is tried. Another process may take one of the free ports before it is used.
 pub(crate) const START_ATTEMPTS: usize = 5;
@@ -122,7 +122,7 @@ impl ControlPlane {
     ) -> anyhow::Result<Self> {
         let programs = peer_program("control-plane");
         let guard = ProcessGuard::start()?;
-        let secrets = Secrets::create(guard.folder())?;
+        let secrets = Secrets::create(guard.folder(), &["127.0.0.1", "localhost"])?;
         let clients = AtomicUsize::new(0);
         let base = Base { api_server_port, etcd_port, secrets, clients, guard };
         let admin = base.client(&Subject { user: "admin", group: Some("system:masters") })?;
@@ -257,7 +257,7 @@ impl Base {
 
     /// A server with the certificate of the API server: itself, or a proxy at another port.
     fn server(&self, port: u16) -> Server<'_> {
-        Server { port, authority: &self.secrets.cluster.certificate }
+        Server { host: "127.0.0.1", port, authority: &self.secrets.cluster.certificate }
     }
 
     /// Calls etcd through its JSON gateway (see "gRPC gateway" in etcd's documentation), and

@@ -1,10 +1,12 @@
-//! Test support: a Kubernetes control plane, an OpenTelemetry Collector, servers that report flows,
-//! synthetic recordings of flows, and the shared test data.
+//! Test support: a Kubernetes control plane, a cluster with nodes, an OpenTelemetry Collector,
+//! servers that report flows, synthetic recordings of flows, and the shared test data.
 
 use std::path::{Path, PathBuf};
 
 pub mod binary;
+pub mod cluster;
 pub mod collector;
+pub mod command;
 pub mod compatibility;
 pub mod control_plane;
 pub mod deadline;

@@ -103,7 +103,11 @@ fn decodes_goldmane() {
     let flows = flows(&outcome);
     assert_eq!(flows.len(), 41);
     assert_eq!(count(&flows, |flow| flow.verdict == Verdict::Forwarded), 30);
-    assert_eq!(count(&flows, |flow| flow.verdict == Verdict::Audit), 3, "denied by staged policies");
+    assert_eq!(
+        count(&flows, |flow| flow.verdict == Verdict::Audit),
+        3,
+        "denied by staged policies"
+    );
     assert_eq!(count(&flows, |flow| flow.verdict == Verdict::Dropped), 8);
     assert_eq!(count(&flows, |flow| flow.reporter == Some(Reporter::Source)), 21);
     assert_eq!(count(&flows, |flow| flow.destination_port.is_none()), 4);

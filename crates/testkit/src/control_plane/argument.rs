@@ -24,7 +24,7 @@ const CONTROLLERS: [&str; 8] = [
 const SERVICES: &str = "--service-cluster-ip-range=10.96.0.0/16";
 
 /// Arguments of etcd. Its data is temporary, so it does not sync to the disk.
-pub(super) fn etcd(folder: &Path, [clients, peers]: [u16; 2]) -> Vec<String> {
+pub(crate) fn etcd(folder: &Path, [clients, peers]: [u16; 2]) -> Vec<String> {
     vec![
         "--name=plane".into(),
         format!("--data-dir={}", folder.join("etcd").display()),
@@ -39,7 +39,7 @@ pub(super) fn etcd(folder: &Path, [clients, peers]: [u16; 2]) -> Vec<String> {
 
 /// Arguments of the API server. The Service `kubernetes` has no endpoints, because loopback
 /// addresses are not allowed there.
-pub(super) fn api_server(secrets: &Secrets, etcd: u16, port: u16) -> Vec<String> {
+pub(crate) fn api_server(secrets: &Secrets, etcd: u16, port: u16) -> Vec<String> {
     let Secrets { cluster, serving, front_proxy_authority, front_proxy, tokens } = secrets;
     let mut arguments: Vec<String> = vec![
         format!("--etcd-servers=http://127.0.0.1:{etcd}"),
@@ -101,7 +101,7 @@ pub(super) fn audit(folder: &Path) -> anyhow::Result<[String; 2]> {
 }
 
 /// Arguments of the controller manager. It needs no port.
-pub(super) fn controller_manager(secrets: &Secrets, kubeconfig: &Path) -> Vec<String> {
+pub(crate) fn controller_manager(secrets: &Secrets, kubeconfig: &Path) -> Vec<String> {
     let Secrets { cluster, tokens: Pair { key, .. }, .. } = secrets;
     let mut arguments: Vec<String> = vec![
         "--secure-port=0".into(),
@@ -117,6 +117,6 @@ pub(super) fn controller_manager(secrets: &Secrets, kubeconfig: &Path) -> Vec<St
     arguments
 }
 
-fn file_flags(files: &[(&str, &Path)]) -> Vec<String> {
+pub(crate) fn file_flags(files: &[(&str, &Path)]) -> Vec<String> {
     files.iter().map(|(flag, path)| format!("{flag}={}", path.display())).collect()
 }

@@ -31,6 +31,18 @@ pub(crate) struct Authority {
     pub(crate) certificate: PathBuf,
 }
 
+// === impl Pair ===
+
+impl Pair {
+    /// The files `FILE.crt` and `FILE.key` in `folder`.
+    pub(crate) fn at(folder: &Path, file: &str) -> Self {
+        Self {
+            certificate: folder.join(format!("{file}.crt")),
+            key: folder.join(format!("{file}.key")),
+        }
+    }
+}
+
 // === impl Subject ===
 
 impl Subject<'_> {
@@ -82,10 +94,7 @@ impl Authority {
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = vec![purpose];
         let key = KeyPair::generate()?;
-        let pair = Pair {
-            certificate: self.folder.join(format!("{file}.crt")),
-            key: self.folder.join(format!("{file}.key")),
-        };
+        let pair = Pair::at(&self.folder, file);
         write(&pair.certificate, &params.signed_by(&key, &self.issuer)?.pem())?;
         write(&pair.key, &key.serialize_pem())?;
         Ok(pair)

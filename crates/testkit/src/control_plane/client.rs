@@ -23,21 +23,22 @@ pub struct Client {
 
 /// How a client authenticates.
 #[derive(Clone)]
-pub(super) enum Credential {
+pub(crate) enum Credential {
     Certificate(Pair),
     Token(String),
 }
 
-/// The port of a server on loopback, and the authority that signed its certificate.
-pub(super) struct Server<'a> {
-    pub(super) port: u16,
-    pub(super) authority: &'a Path,
+/// The address of a server, and the authority that signed its certificate.
+pub(crate) struct Server<'a> {
+    pub(crate) host: &'a str,
+    pub(crate) port: u16,
+    pub(crate) authority: &'a Path,
 }
 
 // === impl Client ===
 
 impl Client {
-    pub(super) fn create(
+    pub(crate) fn create(
         kubeconfig: PathBuf,
         server: &Server<'_>,
         credential: Credential,
@@ -45,6 +46,11 @@ impl Client {
         fs::write(&kubeconfig, kubeconfig_yaml(server, &credential))
             .with_context(|| format!("cannot write {}", kubeconfig.display()))?;
         Ok(Self { kubeconfig, credential })
+    }
+
+    /// A client whose kubeconfig exists.
+    pub(crate) fn open(kubeconfig: PathBuf, credential: Credential) -> Self {
+        Self { kubeconfig, credential }
     }
 
     /// The same client for another server.
@@ -114,7 +120,7 @@ impl Client {
 }
 
 fn kubeconfig_yaml(server: &Server<'_>, credential: &Credential) -> String {
-    let Server { port, authority } = server;
+    let Server { host, port, authority } = server;
     let user = match credential {
         Credential::Certificate(Pair { certificate, key }) => {
             format!("client-certificate: {}, client-key: {}", certificate.display(), key.display())
@@ -127,7 +133,7 @@ kind: Config
 current-context: plane
 clusters:
 - name: plane
-  cluster: {{server: 'https://127.0.0.1:{port}', certificate-authority: {authority}}}
+  cluster: {{server: 'https://{host}:{port}', certificate-authority: {authority}}}
 contexts:
 - name: plane
   context: {{cluster: plane, user: client}}

@@ -76,10 +76,7 @@ impl Program {
 
     /// Adds the last lines of the log to an error.
     pub(crate) fn with_log(&self, error: &anyhow::Error) -> anyhow::Error {
-        let log = self.log();
-        let lines: Vec<&str> = log.lines().collect();
-        let last = lines[lines.len().saturating_sub(TAIL)..].join("\n");
-        anyhow!("{error:#}; the last lines of the log of {}:\n{last}", self.name)
+        with_log(error, &self.name, &self.log())
     }
 
     pub(crate) fn has_logged(&self, text: &str) -> bool {
@@ -103,6 +100,13 @@ impl Drop for Program {
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
+}
+
+/// Adds the last lines of the log of the program `name` to an error.
+pub(crate) fn with_log(error: &anyhow::Error, name: &str, log: &str) -> anyhow::Error {
+    let lines: Vec<&str> = log.lines().collect();
+    let last = lines[lines.len().saturating_sub(TAIL)..].join("\n");
+    anyhow!("{error:#}; the last lines of the log of {name}:\n{last}")
 }
 
 fn spawn(command: &mut Command) -> anyhow::Result<Child> {

@@ -127,7 +127,11 @@ impl Proxy {
     /// If the client has a certificate, which the proxy cannot forward.
     pub fn client(&self, client: &Client) -> anyhow::Result<Client> {
         ensure!(client.has_token(), "the proxy forwards tokens, but not client certificates");
-        client.for_server(&Server { port: self.port, authority: &self.authority })
+        client.for_server(&Server {
+            host: "127.0.0.1",
+            port: self.port,
+            authority: &self.authority,
+        })
     }
 
     /// Lets `decide` decide on all further requests. It may block: only its request waits.

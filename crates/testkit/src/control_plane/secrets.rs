@@ -8,9 +8,9 @@ use super::certificate::{Authority, Pair, Subject, signing_pair};
 pub(super) const FRONT_PROXY: &str = "front-proxy-client";
 
 /// The certificates and keys of the API server and its clients.
-pub(super) struct Secrets {
+pub(crate) struct Secrets {
     /// Signs the certificates of the API server and its clients.
-    pub(super) cluster: Authority,
+    pub(crate) cluster: Authority,
     pub(super) serving: Pair,
     /// Signs the certificate that the API server uses for extension API servers. No other client
     /// may have one, since its owner can send requests in the name of any user.
@@ -22,12 +22,13 @@ pub(super) struct Secrets {
 // === impl Secrets ===
 
 impl Secrets {
-    pub(super) fn create(folder: &Path) -> anyhow::Result<Self> {
+    /// Creates them for an API server with these host names or addresses.
+    pub(crate) fn create(folder: &Path, names: &[&str]) -> anyhow::Result<Self> {
         let cluster = Authority::create(folder, "cluster-authority")?;
         let front_proxy_authority = Authority::create(folder, "front-proxy-authority")?;
         let subject = Subject { user: FRONT_PROXY, group: None };
         Ok(Self {
-            serving: cluster.server("api-server", &["127.0.0.1", "localhost"])?,
+            serving: cluster.server("api-server", names)?,
             front_proxy: front_proxy_authority.client("front-proxy", &subject)?,
             tokens: signing_pair(folder)?,
             cluster,

@@ -4,7 +4,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use super::{CERTIFICATES, PROGRAM, USER, pack};
+use super::{Archive, CERTIFICATES, USER, pack};
 
 const PEM: &[u8] = b"-----BEGIN CERTIFICATE-----\n";
 
@@ -26,8 +26,8 @@ fn static_program() -> Vec<u8> {
 fn other_tools_can_verify_unpack_and_run_the_image() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
-    let (image, digest) = pack(static_program(), PEM.into()).unwrap();
-    fs::write(folder.join("image.tar"), image).unwrap();
+    let Archive { bytes, digest } = pack(static_program(), PEM.into()).unwrap();
+    fs::write(folder.join("image.tar"), bytes).unwrap();
     shell(folder, "tar xf image.tar");
     let digest_of =
         |command| format!("sha256:{:.64}", shell(folder, &format!("{command} | sha256sum")));
@@ -60,7 +60,7 @@ fn other_tools_can_verify_unpack_and_run_the_image() {
 
 #[test]
 fn the_same_input_gives_the_same_image() {
-    let image = || pack(static_program(), PEM.into()).unwrap();
+    let image = || pack(static_program(), PEM.into()).unwrap().bytes;
     assert!(image() == image());
 }
 
@@ -75,14 +75,14 @@ fn refuses_input_that_would_not_work_in_a_container() {
 
 #[test]
 fn the_dockerfile_describes_the_same_image() {
-    let text = fs::read_to_string(crate::root().join("Dockerfile")).unwrap();
+    let text = include_str!("../../../../Dockerfile");
     let (build, image) = text.split_once("FROM scratch\n").unwrap();
     assert!(build.contains(concat!("rust:", env!("CARGO_PKG_RUST_VERSION"), "-")), "{build}");
     let expected = format!(
         "COPY --from=build /{CERTIFICATES} /{CERTIFICATES}\n\
-         COPY --from=build /source/target/image/{PROGRAM} /{PROGRAM}\n\
+         COPY --from=build /source/target/image/netenf-agent /netenf-agent\n\
          USER {USER}\n\
-         ENTRYPOINT [\"/{PROGRAM}\"]\n"
+         ENTRYPOINT [\"/netenf-agent\"]\n"
     );
     assert_eq!(image, expected);
 }

@@ -1,0 +1,35 @@
+//! The images and pods that every cluster has.
+
+use super::options::{Enforcer, IpFamily};
+use super::{Cluster, image, network};
+
+/// Installs DNS and the enforcer, and returns when they and all nodes are ready.
+pub(super) fn install(cluster: &Cluster) -> anyhow::Result<()> {
+    let programs = cluster.folder().join("bin");
+    cluster.load(&image::pause(cluster.folder())?)?;
+    cluster.load(&image::agnhost()?)?;
+    cluster.load(&image::of_program("coredns", &programs.join("coredns"))?)?;
+    cluster.admin().kubectl(&[
+        "wait",
+        "--for=condition=Ready",
+        "nodes",
+        "--all",
+        "--timeout=2m",
+    ])?;
+    cluster.apply(include_str!("files/addon-rbac.yaml"))?;
+    cluster.apply(include_str!("files/coredns.yaml"))?;
+    match cluster.options().enforcer {
+        Enforcer::KubeRouter => {
+            cluster.load(&image::kube_router(&programs.join("kube-router"))?)?;
+            cluster.apply(&kube_router(cluster.options().ip_family))?;
+        }
+        Enforcer::None => {}
+    }
+    cluster.await_workloads("kube-system")
+}
+
+fn kube_router(family: IpFamily) -> String {
+    include_str!("files/kube-router.yaml")
+        .replace("$IPV6", &(family == IpFamily::Dual).to_string())
+        .replace("$SERVICES", &network::each(family, |ranges| ranges.services).join(","))
+}

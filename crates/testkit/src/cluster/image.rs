@@ -1,0 +1,73 @@
+//! Images of the local cluster, made from programs on this machine.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use anyhow::Context as _;
+use netenf_image::{Entry, Image, agent};
+
+use super::host;
+use crate::binary::peer_program;
+use crate::command::run;
+
+/// The name of [`agnhost`]. Every cluster has this image.
+pub const AGNHOST: &str = "localhost/agnhost:local";
+
+/// The client and server of Kubernetes' tests, with a shell and the other commands of `busybox`.
+pub fn agnhost() -> anyhow::Result<Image> {
+    let mut image = Image::new(AGNHOST, read(&peer_program("node").join("agnhost"))?)?;
+    let busybox = host::find("busybox", &host::path()).context("busybox is missing")?;
+    for command in run(Command::new(&busybox).arg("--list"))?.lines() {
+        image.files.insert(Path::new("bin").join(command), Entry::Link("busybox".into()));
+    }
+    image.files.insert("bin/busybox".into(), Entry::Program(read(&busybox)?));
+    add_libraries(&mut image, &busybox)?;
+    Ok(image)
+}
+
+/// The agent's image with a debug build and its libraries. It saves the release build of
+/// `make image`.
+pub fn debug_agent(program: &Path) -> anyhow::Result<Image> {
+    let mut image = Image::new(agent::NAME, read(program)?)?;
+    image.user = agent::USER;
+    add_libraries(&mut image, program)?;
+    Ok(image)
+}
+
+/// The image `localhost/NAME:local` of a statically linked program.
+pub(super) fn of_program(name: &str, program: &Path) -> anyhow::Result<Image> {
+    Image::new(&format!("localhost/{name}:local"), read(program)?)
+}
+
+/// The image that holds the namespaces of a pod, compiled in `folder`.
+pub(super) fn pause(folder: &Path) -> anyhow::Result<Image> {
+    let (source, program) = (peer_program("node").join("data/pause.c"), folder.join("pause"));
+    run(Command::new("gcc").args(["-Os", "-static", "-s", "-o"]).arg(&program).arg(source))?;
+    of_program("pause", &program)
+}
+
+/// kube-router, for a pod that mounts the machine's `/usr`.
+pub(super) fn kube_router(program: &Path) -> anyhow::Result<Image> {
+    let mut image = of_program("kube-router", program)?;
+    for folder in ["lib", "lib64"] {
+        image.files.insert(folder.into(), Entry::Link(Path::new("usr").join(folder)));
+    }
+    // iptables and ipset look up the names of protocols.
+    let protocols = "icmp 1\ntcp 6\nudp 17\nipv6-icmp 58\nsctp 132\n";
+    image.files.insert("etc/protocols".into(), Entry::Data(protocols.into()));
+    Ok(image)
+}
+
+fn add_libraries(image: &mut Image, program: &Path) -> anyhow::Result<()> {
+    // ldd fails for a statically linked program.
+    let list = run(Command::new("ldd").arg(program)).unwrap_or_default();
+    for library in list.split_whitespace().filter(|word| word.starts_with('/')) {
+        image.files.insert(library[1..].into(), Entry::Program(read(Path::new(library))?));
+    }
+    Ok(())
+}
+
+fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
+    fs::read(path).with_context(|| format!("cannot read {}", path.display()))
+}

@@ -1,0 +1,1 @@
+//! Runs the upstream conformance suites.
