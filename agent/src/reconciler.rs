@@ -155,13 +155,14 @@ impl Reconciler {
                 Outcome::Postponed { after: CONFLICT_PAUSE }
             }
             // The namespace was deleted, or the definition of the kind.
-            Cause::NotFound(_) if error.verb == Verb::Create => {
+            Cause::NotFound(_) | Cause::NamespaceTerminating if error.verb == Verb::Create => {
                 self.cache.lock().pending.give_up(key);
                 Outcome::Done
             }
-            Cause::Conflict(_) | Cause::AlreadyExists | Cause::NotFound(_) => {
-                Outcome::Postponed { after: CONFLICT_PAUSE }
-            }
+            Cause::Conflict(_)
+            | Cause::AlreadyExists
+            | Cause::NotFound(_)
+            | Cause::NamespaceTerminating => Outcome::Postponed { after: CONFLICT_PAUSE },
             Cause::TooManyRequests { after } => Outcome::Postponed { after: *after },
             Cause::Unreachable(_) | Cause::NotLeading => {
                 Outcome::Postponed { after: UNAVAILABLE_PAUSE }

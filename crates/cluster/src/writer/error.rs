@@ -53,6 +53,9 @@ pub enum Cause {
     /// The object, its namespace or its kind does not exist.
     #[error("not found: {0}")]
     NotFound(String),
+    /// Nothing can be created in the namespace any more.
+    #[error("its namespace is being deleted")]
+    NamespaceTerminating,
     /// The agent has no permission for the request.
     #[error("missing permission: {0}")]
     Forbidden(String),
@@ -114,7 +117,7 @@ impl Cause {
         match self {
             Self::Conflict(_) => "Conflict",
             Self::AlreadyExists => "AlreadyExists",
-            Self::NotFound(_) => "NotFound",
+            Self::NotFound(_) | Self::NamespaceTerminating => "NotFound",
             Self::NotLeading => "NotLeading",
             Self::Forbidden(_) => "Forbidden",
             Self::Invalid(_) => "Invalid",
@@ -133,6 +136,10 @@ impl Cause {
 
     /// Maps the HTTP status code and reason (Kubernetes API conventions, "HTTP Status codes").
     fn from_status(status: Status) -> Self {
+        let mut causes = status.details.iter().flat_map(|details| &details.causes);
+        if causes.any(|cause| cause.reason == "NamespaceTerminating") {
+            return Self::NamespaceTerminating;
+        }
         match status.code {
             409 if status.is_already_exists() => Self::AlreadyExists,
             409 => Self::Conflict(status.message),

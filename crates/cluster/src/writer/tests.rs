@@ -27,7 +27,14 @@ fn status(code: u16, reason: &str, retry_after_seconds: u32) -> kube::Error {
     }))
 }
 
+fn terminating_namespace() -> kube::Error {
+    let details = serde_json::json!({"causes": [{"reason": "NamespaceTerminating"}]});
+    let status = serde_json::json!({"code": 403, "reason": "Forbidden", "details": details});
+    kube::Error::Api(serde_json::from_value(status).unwrap())
+}
+
 #[rstest]
+#[case(terminating_namespace(), "NotFound", "its namespace is being deleted")]
 #[case(status(409, "Conflict", 0), "Conflict", "another client changed it: why")]
 #[case(status(409, "AlreadyExists", 0), "AlreadyExists", "it already exists")]
 #[case(status(404, "NotFound", 0), "NotFound", "not found: why")]
