@@ -173,6 +173,7 @@ impl Term {
         if has_ended || self.overlap.as_ref().is_some_and(|it| it.is_over(Instant::now())) {
             self.end_overlap();
         }
+        self.learner.keep_deleted_workloads();
         let mut has_news = mem::take(&mut self.has_news);
         if has_ended || (!has_news && self.overlap.is_none()) {
             while let Some(checkpoint) = self.resume.next_remaining() {

@@ -21,6 +21,8 @@ use crate::reconciler::{Plan, plan_learned};
 use crate::source::{Client, Recording, Server};
 use crate::test_flow::opened_connection;
 
+mod deleted_workload;
+
 const SOURCE: &str = "replay:/recording";
 
 /// The stored objects and the Lease.

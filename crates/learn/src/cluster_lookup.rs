@@ -8,7 +8,7 @@ use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
 use netenf_policy::{Labels, Protocol, Selector};
 
-use crate::identity::Workload;
+use crate::identity::{DeletedWorkload, Workload};
 use crate::observation::PodName;
 use crate::time::Timestamp;
 
@@ -29,6 +29,11 @@ pub trait ClusterLookup {
 
     /// Whether the workload has an object.
     fn has_workload(&self, workload: &Workload) -> bool;
+
+    /// The workload, if it was deleted in the last minutes.
+    fn deleted_workload(&self, _workload: &Workload) -> Option<Arc<DeletedWorkload>> {
+        None
+    }
 
     /// The topmost owner of a workload that a source named: the `Deployment` of a `ReplicaSet`, the
     /// `CronJob` of a `Job`.
@@ -191,6 +196,9 @@ impl<D: ClusterLookup + ?Sized> ClusterLookup for Arc<D> {
     fn has_workload(&self, workload: &Workload) -> bool {
         (**self).has_workload(workload)
     }
+    fn deleted_workload(&self, workload: &Workload) -> Option<Arc<DeletedWorkload>> {
+        (**self).deleted_workload(workload)
+    }
     fn topmost_owner(&self, workload: &Workload) -> Workload {
         (**self).topmost_owner(workload)
     }
@@ -270,6 +278,9 @@ impl<D: ClusterLookup> ClusterLookup for RwLock<D> {
     }
     fn has_workload(&self, workload: &Workload) -> bool {
         read(self).has_workload(workload)
+    }
+    fn deleted_workload(&self, workload: &Workload) -> Option<Arc<DeletedWorkload>> {
+        read(self).deleted_workload(workload)
     }
     fn topmost_owner(&self, workload: &Workload) -> Workload {
         read(self).topmost_owner(workload)

@@ -92,6 +92,17 @@ pub struct WorkloadSelector {
     pub also_selected: Vec<Workload>,
 }
 
+/// A workload as it was before its deletion.
+#[derive(Debug, PartialEq, Eq)]
+pub struct DeletedWorkload {
+    /// The selector of its pods.
+    pub selector: Selector,
+    /// The labels of its pods.
+    pub labels: Labels,
+    /// Other workloads that the selector also selected, sorted.
+    pub also_selected: Vec<Workload>,
+}
+
 /// The origin of a selector.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum SelectorOrigin {

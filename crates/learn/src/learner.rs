@@ -30,6 +30,7 @@ use crate::totals::{
 
 mod always_allowed;
 mod connection;
+mod deleted_workload;
 mod denial;
 mod endpoint;
 mod observe;

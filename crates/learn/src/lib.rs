@@ -56,7 +56,7 @@ pub mod wording;
 pub use cluster_lookup::{ClusterLookup, NoObjects};
 pub use config::{Backend, Compat, Config, ExternalPeers, Limits, Scope, Subjects};
 pub use gap::without_cluster;
-pub use identity::{Identity, SelectorOrigin, Workload, WorkloadSelector};
+pub use identity::{DeletedWorkload, Identity, SelectorOrigin, Workload, WorkloadSelector};
 pub use learner::{Learner, Sizes, Snapshot};
 pub use observation::{
     Direction, DnsAnswer, DropReason, Endpoint, Entities, Event, Icmp, Interruption, LostEvents,

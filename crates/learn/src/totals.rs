@@ -8,7 +8,7 @@ use foldhash::fast::RandomState;
 use netenf_policy::{Labels, Protocol};
 
 use crate::classify::SkipReason;
-use crate::identity::Identity;
+use crate::identity::{DeletedWorkload, Identity};
 use crate::observation::{Direction, PolicyRef, ServiceRef};
 use crate::time::Timestamp;
 
@@ -33,6 +33,8 @@ pub(crate) struct IdentityRecord {
     pub(crate) rank: u64,
     /// The labels that all of its pods have, without volatile ones.
     pub(crate) labels: Option<Labels>,
+    /// The workload before its latest deletion.
+    pub(crate) deleted: Option<Arc<DeletedWorkload>>,
     /// DNS names.
     pub(crate) names: BTreeSet<Arc<str>>,
     /// Notes for the reviewer.

@@ -33,6 +33,7 @@ mod cluster_lookup;
 mod cluster_model;
 mod connection_endpoint;
 mod deleted_pod;
+mod deleted_workload;
 mod enforcement;
 mod hidden_client;
 mod istio;
@@ -83,6 +84,7 @@ pub struct Index {
     /// Pods by their service account.
     pods_by_service_account: HashMap<ObjectKey, BTreeSet<ObjectKey>>,
     workloads: BTreeMap<Workload, WorkloadEntry>,
+    deleted_workloads: HashMap<Workload, deleted_workload::Deletion>,
     services: BTreeMap<ObjectKey, Service>,
     services_by_address: HashMap<IpAddr, SmallSet<ObjectKey>>,
     node_ports: HashMap<(u16, Protocol), BTreeSet<ObjectKey>>,

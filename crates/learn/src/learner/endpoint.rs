@@ -232,6 +232,7 @@ impl IdentityRecord {
             rank: rank(&identity),
             identity,
             labels: None,
+            deleted: None,
             names: BTreeSet::new(),
             notes: BTreeSet::new(),
             nodes: BTreeSet::new(),

@@ -23,6 +23,7 @@ use label_index::RarestLabelIndex;
 pub(super) struct IdentityGroups {
     representatives: Vec<u32>,
     selectors: Vec<Result<WorkloadSelector, Reason>>,
+    deleted: Vec<bool>,
     names: Vec<BTreeSet<Arc<str>>>,
     labels: Vec<Option<Labels>>,
 }
@@ -42,7 +43,9 @@ impl IdentityGroups {
                 group_names.extend(learner.dns_names.get(&address).into_iter().flatten().cloned());
             }
         }
-        Self { representatives, selectors, names, labels }
+        let ids = (0..).take(learner.identities.len());
+        let deleted = ids.map(|id| learner.deleted_workload(id).is_some()).collect();
+        Self { representatives, selectors, deleted, names, labels }
     }
 
     /// The identity that represents the group of `id`.
@@ -55,12 +58,18 @@ impl IdentityGroups {
         self.selectors[id as usize].as_ref().map_err(|reason| *reason)
     }
 
+    /// Whether `id` is a workload that no longer exists.
+    pub(super) fn is_deleted(&self, id: u32) -> bool {
+        self.deleted[id as usize]
+    }
+
     /// Labels of the pods of `id`: from the workload's object, or else those that all of its flows
     /// have.
     pub(super) fn labels<D: ClusterLookup>(&self, learner: &Learner<D>, id: u32) -> Option<Labels> {
         let workload = learner.identities[id as usize].identity.workload();
         let declared = workload.and_then(|workload| learner.cluster.labels(workload));
-        declared.or_else(|| self.labels[id as usize].clone())
+        let deleted = || Some(learner.deleted_workload(id)?.labels.clone());
+        declared.or_else(deleted).or_else(|| self.labels[id as usize].clone())
     }
 
     /// DNS names of `id`.

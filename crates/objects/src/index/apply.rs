@@ -16,7 +16,7 @@ use crate::label::labels;
 use crate::object::{Kind, Object};
 use crate::translation::UnsupportedPolicy;
 
-/// How long deleted pods are kept, so that flows that arrive late can be resolved.
+/// How long deleted objects are kept, so that flows that arrive late can be resolved.
 const RETENTION: Duration = Duration::from_mins(5);
 
 /// Namespaces and names of all objects of one kind.
@@ -68,8 +68,8 @@ impl Index {
         }
     }
 
-    /// Removes an object that was deleted at `at`; only its kind, key and UID are used. Pods, and
-    /// the owners of other objects, are kept until [`remove_expired`](Self::remove_expired) drops them.
+    /// Removes an object that was deleted at `at`; only its kind, key and UID are used. Pods and
+    /// workloads are kept until [`remove_expired`](Self::remove_expired) drops them.
     pub fn delete(&mut self, object: &Object, at: Timestamp) {
         // A newer pod may already have this name.
         if let Object::Pod(pod) = object
@@ -94,6 +94,7 @@ impl Index {
         let retention = i64::try_from(RETENTION.as_nanos()).unwrap_or(i64::MAX);
         let first = Timestamp(now.0.saturating_sub(retention));
         self.deleted_pods.forget(first);
+        self.deleted_workloads.retain(|_, deletion| deletion.at >= first);
         self.forget_owners(first);
     }
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use netenf_learn::cluster_lookup::{
     AddressMatching, AddressOwner, ApiServerTarget, DnsTarget, PodEntry, ServiceTarget,
 };
-use netenf_learn::{ClusterLookup, PodName, Timestamp, Workload};
+use netenf_learn::{ClusterLookup, DeletedWorkload, PodName, Timestamp, Workload};
 use netenf_policy::{Labels, Protocol, Selector};
 
 use super::{Index, MAX_OWNER_DEPTH, NodeAddress, ObjectKey, Pod, has_more_than_policies};
@@ -45,6 +45,10 @@ impl ClusterLookup for Index {
 
     fn has_workload(&self, workload: &Workload) -> bool {
         self.workloads.contains_key(workload)
+    }
+
+    fn deleted_workload(&self, workload: &Workload) -> Option<Arc<DeletedWorkload>> {
+        self.find_deleted(workload)
     }
 
     fn topmost_owner(&self, workload: &Workload) -> Workload {

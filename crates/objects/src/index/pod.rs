@@ -39,6 +39,7 @@ impl Index {
     pub(super) fn delete_pod(&mut self, key: &ObjectKey, at: Timestamp) {
         self.unregister_object(&Kind::Pod, key);
         if let Some(pod) = self.unlink_pod(key) {
+            self.keep_owner_of(&pod.owner, at);
             self.update_former_owner_of(&pod);
             self.deleted_pods.insert(key.clone(), pod, at);
         }

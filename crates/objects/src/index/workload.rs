@@ -81,6 +81,7 @@ impl Index {
             dependent: Dependent::Present(entry.inferred_owner(own_selector)),
         });
         self.set_owner(&workload, owner);
+        self.deleted_workloads.remove(&workload);
         self.workloads.insert(workload, entry);
     }
 
@@ -104,9 +105,15 @@ impl Index {
         self.add(kind, &metadata, selector.as_ref(), &template);
     }
 
-    /// Removes a workload, and keeps its owner until [`remove_expired`](Self::remove_expired).
+    /// Removes a workload, and keeps it or its owner until [`remove_expired`](Self::remove_expired).
     pub(super) fn remove_workload(&mut self, kind: &Kind, key: &ObjectKey, at: Timestamp) {
-        let workload = self.drop_entry(kind, key);
+        let workload = workload(kind, key);
+        if self.owners.contains_key(&workload) {
+            self.keep_owner_of(&workload, at);
+        } else {
+            self.keep_workload(&workload, at);
+        }
+        self.drop_entry(kind, key);
         if let Some(owner) = self.owners.get_mut(&workload) {
             owner.dependent = Dependent::Deleted(at);
             let owner = owner.workload.clone();

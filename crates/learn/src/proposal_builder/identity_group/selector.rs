@@ -26,11 +26,17 @@ pub(super) fn find_selectors<D: ClusterLookup>(
     }
     let identities = (0u32..).zip(&learner.identities);
     let selectors = identities.map(|(id, record)| match &record.identity {
-        Identity::Workload(workload) => match cluster.selector(workload) {
-            Some(selector) => from_object(cluster, workload, selector),
-            None if cluster.has_objects_in(&workload.namespace) => Err(Reason::UnknownOwner),
-            None => infer(id, &workload.namespace, labels, &index),
-        },
+        // In this order, a workload that is deleted between the two calls is found.
+        Identity::Workload(workload) => {
+            match (cluster.selector(workload), learner.deleted_workload(id)) {
+                (_, Some(last)) => from_object(last.selector.clone(), last.also_selected.clone()),
+                (Some(selector), None) => from_object(selector, cluster.also_selected(workload)),
+                (None, None) if cluster.has_objects_in(&workload.namespace) => {
+                    Err(Reason::UnknownOwner)
+                }
+                (None, None) => infer(id, &workload.namespace, labels, &index),
+            }
+        }
         Identity::Pods { namespace, .. } => infer(id, namespace, labels, &index),
         Identity::Pod { .. } if cluster.is_empty() => Err(Reason::NoSelector),
         Identity::Pod { .. } => Err(Reason::UnknownOwner),
@@ -40,14 +46,12 @@ pub(super) fn find_selectors<D: ClusterLookup>(
 }
 
 fn from_object(
-    cluster: &impl ClusterLookup,
-    workload: &Workload,
     selector: Selector,
+    also_selected: Vec<Workload>,
 ) -> Result<WorkloadSelector, Reason> {
     if selector.is_empty() {
         return Err(Reason::NoSelector);
     }
-    let also_selected = cluster.also_selected(workload);
     Ok(WorkloadSelector { selector, origin: SelectorOrigin::Object, also_selected })
 }
 
