@@ -77,6 +77,11 @@ pub trait ClusterLookup {
         false
     }
 
+    /// The workloads of a namespace whose pods `selector` selects, sorted.
+    fn selected_by(&self, _namespace: &Arc<str>, _selector: &Selector) -> Vec<Workload> {
+        Vec::new()
+    }
+
     /// Other workloads that the workload's selector also selects, sorted.
     fn also_selected(&self, _workload: &Workload) -> Vec<Workload> {
         Vec::new()
@@ -241,6 +246,9 @@ impl<D: ClusterLookup + ?Sized> ClusterLookup for Arc<D> {
     fn also_selected(&self, workload: &Workload) -> Vec<Workload> {
         (**self).also_selected(workload)
     }
+    fn selected_by(&self, namespace: &Arc<str>, selector: &Selector) -> Vec<Workload> {
+        (**self).selected_by(namespace, selector)
+    }
     fn port_names(&self, workload: &Workload, port: u16, protocol: Protocol) -> Vec<Arc<str>> {
         (**self).port_names(workload, port, protocol)
     }
@@ -323,6 +331,9 @@ impl<D: ClusterLookup> ClusterLookup for RwLock<D> {
     }
     fn also_selected(&self, workload: &Workload) -> Vec<Workload> {
         read(self).also_selected(workload)
+    }
+    fn selected_by(&self, namespace: &Arc<str>, selector: &Selector) -> Vec<Workload> {
+        read(self).selected_by(namespace, selector)
     }
     fn port_names(&self, workload: &Workload, port: u16, protocol: Protocol) -> Vec<Arc<str>> {
         read(self).port_names(workload, port, protocol)

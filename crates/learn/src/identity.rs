@@ -99,8 +99,6 @@ pub struct DeletedWorkload {
     pub selector: Selector,
     /// The labels of its pods.
     pub labels: Labels,
-    /// Other workloads that the selector also selected, sorted.
-    pub also_selected: Vec<Workload>,
 }
 
 /// The origin of a selector.

@@ -79,3 +79,27 @@ fn rules_counts_and_violations_stay(
     assert_eq!((&found.spec, &found.status), (&expected.spec, &expected.status));
     assert_eq!(found.status.as_ref().map(|it| (it.rules.len(), it.uncovered.len())), Some((2, 0)));
 }
+
+#[test]
+fn its_rule_notes_a_later_workload_with_the_same_labels() {
+    let mut server = ApiServer::new();
+    let agent = Agent::start(&server);
+    let index = || agent.learning.index.write().unwrap();
+    let create = |kind, name| objects(kind, name).into_iter().for_each(|it| index().apply(it));
+    create("Job", "api");
+    create("Deployment", "db");
+    let mut term = Term::new(&agent.learning, agent.learning.resume(None, &HashMap::new()));
+    term.add_record(Record::Flow(opened_connection("api", "db", 1, 1000)));
+    for object in objects("Job", "api") {
+        index().delete(&object, Timestamp::from_seconds(1010));
+    }
+    assert!(agent.flush(&mut term, &mut server, Flush::Final).is_ok());
+    create("Deployment", "api");
+    assert!(agent.flush(&mut term, &mut server, Flush::Final).is_ok());
+
+    let status = &server.proposals[&ObjectKey::new("shop", "deployment-db-ingress")].status;
+    assert_eq!(
+        status.as_ref().unwrap().rules[0].notes,
+        ["its selector selects Deployment/api too"]
+    );
+}

@@ -7,8 +7,7 @@ use crate::cluster_lookup::ClusterLookup;
 use crate::identity::DeletedWorkload;
 
 impl<D: ClusterLookup> Learner<D> {
-    /// Copies the observed workloads that were deleted. If the cluster's objects change, this must
-    /// be called more often than they forget deleted ones.
+    /// Copies the observed workloads that were deleted. Call this before the index expires them.
     pub fn keep_deleted_workloads(&mut self) {
         for id in 0..self.identities.len() {
             let record = &self.identities[id];

@@ -137,19 +137,24 @@ impl ClusterLookup for Index {
 
     fn also_selected(&self, workload: &Workload) -> Vec<Workload> {
         let Some(own) = self.workloads.get(workload) else { return Vec::new() };
-        // Objects that the workload controls are part of it. Policies select no pods on the host's
+        let mut selected = self.selected_by(&workload.namespace, &own.selector);
+        selected.retain(|other| other != workload);
+        selected
+    }
+
+    fn selected_by(&self, namespace: &Arc<str>, selector: &Selector) -> Vec<Workload> {
+        // Objects that a workload controls are part of it. Policies select no pods on the host's
         // network.
-        let others = self.top_workloads_in(&workload.namespace).filter(|(other, entry)| {
-            *other != workload
-                && !entry.host_network
-                && !entry.labels.is_empty()
-                && own.selector.matches(&entry.labels)
+        let selected = self.top_workloads_in(namespace).filter(|(_, entry)| {
+            !entry.host_network && !entry.labels.is_empty() && selector.matches(&entry.labels)
         });
-        others.map(|(other, _)| other.clone()).collect()
+        selected.map(|(workload, _)| workload.clone()).collect()
     }
 
     fn port_names(&self, workload: &Workload, port: u16, protocol: Protocol) -> Vec<Arc<str>> {
-        let ports = self.workloads.get(workload).map(|entry| &entry.ports).into_iter().flatten();
+        let deleted = || self.deleted_workloads.get(workload).map(|deletion| &deletion.ports);
+        let ports = self.workloads.get(workload).map(|entry| &entry.ports).or_else(deleted);
+        let ports = ports.into_iter().flatten();
         let named = ports.filter(|one| one.number == port && one.protocol == protocol);
         let names: BTreeSet<Arc<str>> = named.filter_map(|one| one.name.clone()).collect();
         names.into_iter().collect()

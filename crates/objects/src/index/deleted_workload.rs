@@ -2,22 +2,22 @@
 
 use std::sync::Arc;
 
-use netenf_learn::{ClusterLookup as _, DeletedWorkload, Timestamp, Workload};
+use netenf_learn::{DeletedWorkload, Timestamp, Workload};
 
-use super::{Index, Origin};
+use super::{Index, NamedPort, Origin};
 
 /// A workload as it was before a deletion.
 #[derive(Debug)]
 #[cfg_attr(test, derive(PartialEq))]
 pub(super) struct Deletion {
     pub(super) at: Timestamp,
+    pub(super) ports: Vec<NamedPort>,
     origin: Origin,
     workload: Arc<DeletedWorkload>,
 }
 
 impl Index {
-    /// Keeps the topmost owner of `part`, if it may end with the deletion of `part` or of one of its
-    /// pods.
+    /// Keeps the topmost owner of `part` if that owner is inferred and has no object.
     pub(super) fn keep_owner_of(&mut self, part: &Workload, at: Timestamp) {
         let owner = self.top_owner(part);
         if self.workloads.get(&owner).is_some_and(|entry| entry.origin != Origin::Object) {
@@ -33,12 +33,14 @@ impl Index {
         {
             deletion.at = at;
         } else if let Some(entry) = self.workloads.get(workload) {
-            let last = DeletedWorkload {
-                selector: entry.selector.clone(),
-                labels: entry.labels.clone(),
-                also_selected: self.also_selected(workload),
+            let last =
+                DeletedWorkload { selector: entry.selector.clone(), labels: entry.labels.clone() };
+            let deletion = Deletion {
+                at,
+                ports: entry.ports.clone(),
+                origin: entry.origin,
+                workload: Arc::new(last),
             };
-            let deletion = Deletion { at, origin: entry.origin, workload: Arc::new(last) };
             self.deleted_workloads.insert(workload.clone(), deletion);
         }
     }

@@ -29,8 +29,10 @@ pub(super) fn find_selectors<D: ClusterLookup>(
         // In this order, a workload that is deleted between the two calls is found.
         Identity::Workload(workload) => {
             match (cluster.selector(workload), learner.deleted_workload(id)) {
-                (_, Some(last)) => from_object(last.selector.clone(), last.also_selected.clone()),
-                (Some(selector), None) => from_object(selector, cluster.also_selected(workload)),
+                (_, Some(last)) => from_object(last.selector.clone(), || {
+                    others_selected(cluster, workload, &last.selector)
+                }),
+                (Some(selector), None) => from_object(selector, || cluster.also_selected(workload)),
                 (None, None) if cluster.has_objects_in(&workload.namespace) => {
                     Err(Reason::UnknownOwner)
                 }
@@ -47,12 +49,27 @@ pub(super) fn find_selectors<D: ClusterLookup>(
 
 fn from_object(
     selector: Selector,
-    also_selected: Vec<Workload>,
+    also_selected: impl FnOnce() -> Vec<Workload>,
 ) -> Result<WorkloadSelector, Reason> {
     if selector.is_empty() {
         return Err(Reason::NoSelector);
     }
-    Ok(WorkloadSelector { selector, origin: SelectorOrigin::Object, also_selected })
+    Ok(WorkloadSelector {
+        selector,
+        origin: SelectorOrigin::Object,
+        also_selected: also_selected(),
+    })
+}
+
+/// The existing workloads that the selector of a deleted workload selects.
+fn others_selected(
+    cluster: &impl ClusterLookup,
+    deleted: &Workload,
+    selector: &Selector,
+) -> Vec<Workload> {
+    let mut selected = cluster.selected_by(&deleted.namespace, selector);
+    selected.retain(|other| other != deleted);
+    selected
 }
 
 /// Uses the labels of the identity as its selector, unless they would also select another

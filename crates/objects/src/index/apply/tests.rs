@@ -358,3 +358,38 @@ fn memory_does_not_grow_with_the_number_of_created_pods(#[case] owner: &str, #[c
     index.remove_expired(Timestamp::from_seconds(30_000));
     assert_eq!(index, Index::default());
 }
+
+#[rstest]
+fn a_deleted_workload_keeps_its_own_selector_and_port_names(
+    #[values([0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0])] order: [usize; 3],
+) {
+    let pod =
+        json!({"containers": [{"name": "main", "ports": [{"name": "http", "containerPort": 80}]}]});
+    let labels = json!({"app": "web", "version": "one"});
+    let spec = |selector| json!({"selector": {"matchLabels": selector}, "template": {"metadata": {"labels": labels}, "spec": pod}});
+    let owner = |kind| json!([{"apiVersion": "apps/v1", "kind": kind, "name": "web", "uid": kind, "controller": true}]);
+    let texts = [
+        ("apps/v1", "Deployment", json!([]), spec(json!({"app": "web"}))),
+        ("apps/v1", "ReplicaSet", owner("Deployment"), spec(labels.clone())),
+        ("v1", "Pod", owner("ReplicaSet"), pod.clone()),
+    ]
+    .map(|(version, kind, owners, spec)| {
+        let metadata = json!({"namespace": "shop", "name": "web", "labels": labels, "ownerReferences": owners});
+        json!({"apiVersion": version, "kind": kind, "metadata": metadata, "spec": spec}).to_string()
+    });
+    let (mut index, web) = (Index::default(), Workload::new("shop", "Deployment", "web"));
+    for text in &texts {
+        index.apply(object(text));
+    }
+    let mut expected = None;
+    for position in order {
+        if position == 0 {
+            expected = index.selector(&web);
+        }
+        index.delete(&object(&texts[position]), Timestamp(0));
+        assert_eq!(index.deleted_workload(&web).map(|it| it.selector.clone()), expected);
+        assert_eq!(index.port_names(&web, 80, netenf_policy::Protocol::Tcp), ["http".into()]);
+    }
+    index.remove_expired(Timestamp::from_seconds(1000));
+    assert_eq!(index, Index::default());
+}
