@@ -1,0 +1,50 @@
+//! Renders `docs/conformance.md`.
+
+use std::collections::BTreeSet;
+
+use anyhow::Context as _;
+
+use crate::results::{self, Column};
+
+/// Renders the page from the results of both suites.
+pub(crate) fn render(kubernetes: &[Column], policy_api: &[Column]) -> anyhow::Result<String> {
+    Ok(format!(
+        include_str!("page/template.txt"),
+        cluster_version = version(include_str!("../peers/node/go.mod"), "k8s.io/kubernetes")?,
+        kube_router_version = version(include_str!("../peers/addons/go.mod"), "kube-router/v2")?,
+        kubernetes_version =
+            version(include_str!("../peers/netpol-e2e/go.mod"), "k8s.io/kubernetes")?,
+        policy_api_version =
+            version(include_str!("../peers/network-policy-api/go.mod"), "network-policy-api")?,
+        kubernetes_table = table(kubernetes),
+        policy_api_table = table(policy_api),
+    ))
+}
+
+/// The version of a module. The last one counts, since `replace` comes after `require`.
+fn version<'a>(go_mod: &'a str, module: &str) -> anyhow::Result<&'a str> {
+    let rest = go_mod.rsplit_once(&format!("{module} v"));
+    rest.and_then(|(_, rest)| rest.split_whitespace().next())
+        .with_context(|| format!("go.mod has no version of {module}"))
+}
+
+fn table(columns: &[Column]) -> String {
+    let tests: BTreeSet<_> = columns.iter().flat_map(|column| column.results.keys()).collect();
+    let mut rows = vec![
+        row("Test", columns, |column| column.enforcer.to_owned()),
+        row("---", columns, |_| "---".to_owned()),
+        row(&format!("**Total: {}**", tests.len()), columns, |it| results::total(&it.results)),
+    ];
+    rows.extend(tests.into_iter().map(|test| {
+        row(test, columns, |it| it.results.get(test).map(ToString::to_string).unwrap_or_default())
+    }));
+    rows.join("\n")
+}
+
+fn row(title: &str, columns: &[Column], cell: impl Fn(&Column) -> String) -> String {
+    let cells: Vec<_> = columns.iter().map(|column| cell(column).replace('|', r"\|")).collect();
+    format!("| {title} | {} |", cells.join(" | "))
+}
+
+#[cfg(test)]
+mod tests;
