@@ -1,6 +1,7 @@
 # Everything a person or CI runs. `make help` lists the targets.
 SHELL := bash
 .SHELLFLAGS := -eu -o pipefail -c
+.NOTPARALLEL:
 .DEFAULT_GOAL := help
 CARGO := cargo
 export NO_COLOR ?= 1
@@ -12,7 +13,7 @@ LOCAL_CLUSTER := $(CARGO) run --locked --quiet -p netenf-testkit --bin local-clu
 HOST = $(shell rustc --print host-tuple)
 CA_BUNDLE ?= $(firstword $(wildcard /etc/pki/tls/certs/ca-bundle.crt) /etc/ssl/certs/ca-certificates.crt)
 
-.PHONY: help toolchain deps cluster cluster-down demo-cluster conformance soak test-e2e build static-agent image demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources doc clean
+.PHONY: help toolchain peers fuzzers deps cluster cluster-down demo-cluster conformance soak test-e2e build static-agent image demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources bench-cluster doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -67,11 +68,21 @@ lint: ## Format check, clippy, documentation, and each pure crate on its own
 	@for crate in $(PURE); do $(CARGO) check --locked --quiet -p $$crate; done
 
 # One selection of packages for all tests: each other one enables other features, and compiles the dependencies again.
-test: deps lint ## Everything that CI runs
+# Tests with servers mostly wait, so the peers, the fuzzers and lint use the idle time beside them.
+test: deps ## Everything that CI runs
 	$(CARGO) build --locked $(ALL) --bins --tests
-	$(CARGO) test --locked $(ALL)
+	log=$$(mktemp); set -m; nice -n 19 make peers lint fuzzers </dev/null >$$log 2>&1 & set +m; \
+	  trap 'kill %1 2>/dev/null || true; rm $$log' EXIT; \
+	  $(CARGO) test --locked $(ALL); \
+	  wait $$! || { cat $$log; exit 1; }
 	$(CARGO) test --locked $(ALL) --test collector
 	$(MAKE) test-fuzz
+
+peers:
+	for peer in control-plane etcd helm hubble otelcol node addons; do tests/peers/build.sh $$peer; done
+
+fuzzers:
+	bash fuzz/run.sh build
 
 test-unit: ## Unit, property, snapshot, drift and tidy tests: no network, no privileges
 	$(CARGO) test --locked --workspace --exclude kubectl-netenf --exclude netenf-cluster-tests
@@ -92,14 +103,14 @@ test-cluster: ## Against a genuine API server (etcd and Kubernetes are built fro
 
 test-e2e: deps ## On a local cluster with kubelets and pods, as root
 	$(CARGO) build --locked $(ALL) --bins --test e2e
-	$(CARGO) test --locked $(ALL) --test e2e
+	CI=1 $(CARGO) test --locked $(ALL) --test e2e
 
 test-image: deps image ## The tests of the Helm chart and the local cluster with the image of a release; not part of `make test`
 	$(CARGO) build --locked $(ALL) --bins --test chart
 	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked $(ALL) --test chart --test e2e
 
 soak: deps image ## The agent under churn on a local cluster for 30 minutes, or for MINUTES; writes target/soak
-	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" NETENF_SOAK_MINUTES=$${MINUTES:-30} \
+	CI=1 NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" NETENF_SOAK_MINUTES=$${MINUTES:-30} \
 	  $(CARGO) test --locked $(ALL) --test e2e -- --nocapture soak::
 
 conformance: deps ## Kubernetes' NetworkPolicy tests and those of network-policy-api on local clusters; writes docs/conformance.md
@@ -136,6 +147,9 @@ bench-agent: toolchain ## The agent at 10,000 pods and 100,000 edges on a genuin
 bench-sources: toolchain ## Flows a second from Hubble, Goldmane and OTLP, beside the hubble CLI; about three minutes
 	[ -n "$${NETENF_BENCH_AGENT:-}" ] || $(CARGO) build --locked --release -p netenf-agent
 	$(CARGO) test --locked $(ALL) --test cluster -- --ignored --nocapture live::benchmark
+
+bench-cluster: deps image ## Start times of a local cluster and of the agent's pod, as root; about four minutes
+	CI=1 NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked $(ALL) --test e2e -- --ignored --nocapture
 
 doc: ## Build the documentation of the crates
 	$(CARGO) doc --locked --workspace --no-deps

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Fuzzes every parser with libFuzzer: `run.sh fresh|continue OPTIONS`. "fresh" starts from the files of the tests,
 # so that a seed gives the same run; "continue" also uses what earlier runs found. The options are those of libFuzzer.
-# An input that fails is saved in target/fuzz/failures and named in the output.
+# An input that fails is saved in target/fuzz/failures and named in the output. `run.sh build` only builds the fuzzers.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 start=$1
@@ -10,6 +10,7 @@ shift
 # the other tests.
 export RUSTC_WORKSPACE_WRAPPER=$PWD/fuzz/rustc.sh CARGO_PROFILE_DEV_OPT_LEVEL=1
 cargo build --locked --quiet -p netenf-fuzz
+[[ $start != build ]] || exit 0
 target=${CARGO_TARGET_DIR:-target}
 
 # Recordings, objects and folders of the tests are the first inputs.

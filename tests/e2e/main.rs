@@ -1,1 +1,75 @@
-//! Tests on a local cluster.
+//! Tests on a local cluster with real kubelets and pods, the chart, Hubble and kube-router.
+//!
+//! `release`, `namespace` and `summary` are helpers; the other modules are tests.
+#![expect(clippy::panic, clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
+
+mod benchmark;
+mod chart;
+mod command_line;
+mod failure;
+mod learning;
+mod namespace;
+mod protection;
+mod release;
+mod soak;
+mod summary;
+
+use std::fmt::Debug;
+use std::time::Duration;
+
+use netenf_testkit::cluster::Cluster;
+use netenf_testkit::deadline::wait_every;
+use serde_json::Value;
+
+const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+
+const TIMEOUT: Duration = Duration::from_mins(3);
+
+/// Most checks start kubectl, which takes CPU from the cluster.
+const INTERVAL: Duration = Duration::from_millis(500);
+
+/// Runs kubectl on the shared cluster.
+fn try_kubectl(words: &str) -> anyhow::Result<String> {
+    Cluster::shared().admin().kubectl(&words.split(' ').collect::<Vec<_>>())
+}
+
+#[track_caller]
+fn kubectl(words: &str) -> String {
+    try_kubectl(words).unwrap()
+}
+
+/// Reads an object or a list; null if there is none.
+#[track_caller]
+fn get(words: &str) -> Value {
+    let json = kubectl(&format!("get -o=json --ignore-not-found {words}"));
+    serde_json::from_str(&json).unwrap_or_default()
+}
+
+#[track_caller]
+fn wait(what: &str, mut holds: impl FnMut() -> bool) {
+    wait_every(INTERVAL, TIMEOUT, what, || Ok(holds().then_some(()))).unwrap();
+}
+
+/// Waits until `actual` returns `expected`.
+#[track_caller]
+fn await_equal<A: Debug + PartialEq<E>, E: Debug>(mut actual: impl FnMut() -> A, expected: &E) {
+    let equal = || Ok((actual() == *expected).then_some(()));
+    let result = wait_every(INTERVAL, TIMEOUT, "the values are equal", equal);
+    assert!(result.is_ok(), "expected {expected:#?}\nfound {:#?}", actual());
+}
+
+/// A string that may be missing.
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+/// The elements of a list that may be missing.
+fn items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+/// The status of a condition of an object.
+fn condition(object: &Value, kind: &str) -> String {
+    let found = items(&object["status"]["conditions"]).filter(|it| it["type"] == kind);
+    found.map(|it| text(&it["status"])).collect()
+}

@@ -19,6 +19,8 @@ pub struct Image {
     pub name: String,
     /// The user and group of its process.
     pub user: &'static str,
+    /// The arguments of its process, unless a container has its own.
+    pub arguments: Vec<String>,
     /// The files, by path without the leading slash.
     pub files: BTreeMap<PathBuf, Entry>,
     entrypoint: String,
@@ -66,6 +68,7 @@ impl Image {
         Ok(Self {
             name: name.to_owned(),
             user: "0:0",
+            arguments: Vec::new(),
             entrypoint: format!("/{file}"),
             architecture: architecture(&program)?,
             files: [(file.into(), Entry::Program(program))].into(),
@@ -78,7 +81,7 @@ impl Image {
         let configuration = json!({
             "architecture": self.architecture,
             "os": "linux",
-            "config": {"User": self.user, "Entrypoint": [self.entrypoint]},
+            "config": {"User": self.user, "Entrypoint": [self.entrypoint], "Cmd": self.arguments},
             "rootfs": {"type": "layers", "diff_ids": [digest(&layer)]},
         });
         let mut files = BTreeMap::new();

@@ -1,8 +1,8 @@
 //! A Kubernetes cluster with real kubelets, containerd and pods, in namespaces of this machine. See
 //! `docs/local-cluster.md`.
 //!
-//! The cluster has its own network, mounts and processes. Of the machine it uses one folder, one
-//! cgroup and one loopback port. It ends with the process that started it, even if that process is
+//! The cluster has its own network, mounts and processes. Of the machine it uses a folder, a
+//! loopback port and cgroups. It ends with the process that started it, even if that process is
 //! killed.
 
 use std::ffi::OsStr;
@@ -154,7 +154,7 @@ impl Cluster {
         self.admin.kubectl_with_input(manifest, &["apply", "--server-side", "-f=-"]).map(drop)
     }
 
-    /// Waits until all Deployments, StatefulSets and DaemonSets of a namespace are rolled out.
+    /// Waits until each Deployment, StatefulSet and DaemonSet of a namespace is rolled out.
     ///
     /// # Errors
     /// After three minutes; the error has the pods and warnings of the namespace.

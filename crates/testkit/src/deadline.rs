@@ -15,6 +15,16 @@ const INTERVAL: Duration = Duration::from_millis(50);
 pub fn wait_for<T>(
     limit: Duration,
     condition: &str,
+    check: impl FnMut() -> anyhow::Result<Option<T>>,
+) -> anyhow::Result<T> {
+    wait_every(INTERVAL, limit, condition, check)
+}
+
+/// Like [`wait_for`], with another `interval` between the checks.
+pub fn wait_every<T>(
+    interval: Duration,
+    limit: Duration,
+    condition: &str,
     mut check: impl FnMut() -> anyhow::Result<Option<T>>,
 ) -> anyhow::Result<T> {
     let start = Instant::now();
@@ -25,7 +35,7 @@ pub fn wait_for<T>(
         if start.elapsed() > limit {
             bail!("{condition}: timed out after {} s", limit.as_secs());
         }
-        thread::sleep(INTERVAL);
+        thread::sleep(interval);
     }
 }
 

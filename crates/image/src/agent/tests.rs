@@ -46,7 +46,10 @@ fn other_tools_can_verify_unpack_and_run_the_image() {
     let manifest = read(&blob(descriptor));
     let (configuration, layer) = (read(&blob(&manifest["config"])), blob(&manifest["layers"][0]));
     assert_eq!(configuration["rootfs"]["diff_ids"], json!([digest_of(format!("zcat <{layer}"))]));
-    assert_eq!(configuration["config"], json!({"User": USER, "Entrypoint": ["/netenf-agent"]}));
+    assert_eq!(
+        configuration["config"],
+        json!({"User": USER, "Entrypoint": ["/netenf-agent"], "Cmd": []})
+    );
     assert_eq!(
         shell(folder, &format!("tar xvvzf {layer} --utc | awk '{{print $1, $2, $4, $6}}'")),
         "drwxr-xr-x 0/0 1970-01-01 etc\n\

@@ -57,6 +57,7 @@ fn main() -> ExitCode {
 }
 
 fn run(Arguments { name, verb }: Arguments) -> anyhow::Result<ExitCode> {
+    host::check_privileges()?;
     match verb {
         Verb::Up(options) => return up(&name, options),
         Verb::Serve { options } => serve(&name, serde_json::from_str(&options)?)?,

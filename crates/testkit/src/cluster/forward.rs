@@ -34,13 +34,17 @@ pub(super) fn connect(network: &File, address: SocketAddr) -> anyhow::Result<Tcp
 
 impl Forwarder {
     pub(super) fn start(network: File, target: SocketAddr) -> anyhow::Result<Self> {
-        let runtime = Builder::new_multi_thread().worker_threads(1).enable_io().build()?;
+        let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
         let listener = runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0"))?;
         let port = listener.local_addr()?.port();
         let network = Arc::new(network);
         runtime.spawn(async move {
-            while let Ok((client, _)) = listener.accept().await {
-                tokio::spawn(forward(client, network.clone(), target));
+            loop {
+                match listener.accept().await {
+                    Ok((client, _)) => drop(tokio::spawn(forward(client, network.clone(), target))),
+                    // There are no free file descriptors until other connections end.
+                    Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
+                }
             }
         });
         Ok(Self { port, _runtime: runtime })

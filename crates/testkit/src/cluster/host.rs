@@ -1,5 +1,6 @@
 //! Checks that this machine can run a cluster. Each error names what is missing, and the fix.
 
+use std::io::{self, Write as _};
 use std::path::PathBuf;
 use std::process::Command;
 use std::{env, fs};
@@ -28,24 +29,32 @@ const KERNEL: [[&str; 3]; 6] = [
 ///
 /// # Panics
 /// If they cannot, and the variable `CI` is set.
-#[expect(clippy::print_stderr, reason = "a skipped test prints the reason")]
 pub fn is_supported() -> bool {
     let Err(error) = check() else { return true };
     assert!(env::var_os("CI").is_none(), "{error}");
-    eprintln!("SKIPPED: {error}");
+    // The test harness would hide the output of `eprintln!`.
+    let _ = writeln!(io::stderr(), "SKIPPED: {error}");
     false
 }
 
-/// Checks privileges, programs and the kernel, without changing the machine.
+/// Checks privileges, programs and the kernel.
 pub fn check() -> anyhow::Result<()> {
-    check_privileges(&fs::read_to_string("/proc/self/status")?)?;
+    check_privileges()?;
     check_programs(&path())?;
     cni_plugins()?;
-    for [option, module, command] in KERNEL {
-        let mut unshare = Command::new("unshare");
+    check_kernel()?;
+    check_cgroups()
+}
+
+/// Checks that this process may create and enter namespaces.
+pub fn check_privileges() -> anyhow::Result<()> {
+    let status = fs::read_to_string("/proc/self/status")?;
+    let mask = status.lines().find_map(|line| line.strip_prefix("CapEff:")).unwrap_or_default();
+    let mask = u64::from_str_radix(mask.trim(), 16).unwrap_or_default();
+    for (name, bit) in CAPABILITIES {
         ensure!(
-            run(unshare.env("PATH", path()).arg("--net").args(command.split(' '))).is_ok(),
-            "`{command}` fails; run `modprobe {module}`, or use a kernel with {option}"
+            mask >> bit & 1 == 1,
+            "a local cluster needs {name}; run this as root, and in a container with --privileged"
         );
     }
     Ok(())
@@ -68,15 +77,31 @@ pub(super) fn cni_plugins() -> anyhow::Result<PathBuf> {
     found.with_context(|| missing("the CNI plugin bridge", "containernetworking-plugins"))
 }
 
-fn check_privileges(status: &str) -> anyhow::Result<()> {
-    let mask = status.lines().find_map(|line| line.strip_prefix("CapEff:")).unwrap_or_default();
-    let mask = u64::from_str_radix(mask.trim(), 16).unwrap_or_default();
-    for (name, bit) in CAPABILITIES {
-        ensure!(
-            mask >> bit & 1 == 1,
-            "a local cluster needs {name}; run this as root, and in a container with --privileged"
-        );
-    }
+fn check_kernel() -> anyhow::Result<()> {
+    let missing = KERNEL.iter().filter(|[_, _, command]| {
+        run(Command::new("unshare").env("PATH", path()).arg("--net").args(command.split(' ')))
+            .is_err()
+    });
+    let (options, modules): (Vec<_>, Vec<_>) =
+        missing.map(|[option, module, _]| (*option, *module)).unzip();
+    ensure!(
+        options.is_empty(),
+        "the kernel lacks {}; run `modprobe -a {}`, or use another kernel",
+        options.join(", "),
+        modules.join(" ")
+    );
+    Ok(())
+}
+
+/// With cgroup v2, the root must pass on the controllers that a kubelet needs.
+fn check_cgroups() -> anyhow::Result<()> {
+    const FILE: &str = "/sys/fs/cgroup/cgroup.subtree_control";
+    let Ok(enabled) = fs::read_to_string(FILE) else { return Ok(()) };
+    let is_enabled = |controller| enabled.split_whitespace().any(|word| word == controller);
+    ensure!(
+        ["cpu", "cpuset", "memory", "pids"].into_iter().all(is_enabled),
+        "cgroup controllers are missing; run `echo +cpu +cpuset +memory +pids >{FILE}`"
+    );
     Ok(())
 }
 

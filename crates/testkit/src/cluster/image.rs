@@ -17,6 +17,7 @@ pub const AGNHOST: &str = "localhost/agnhost:local";
 /// The client and server of Kubernetes' tests, with a shell and the other commands of `busybox`.
 pub fn agnhost() -> anyhow::Result<Image> {
     let mut image = Image::new(AGNHOST, read(&peer_program("node").join("agnhost"))?)?;
+    image.arguments.push("pause".into());
     let busybox = host::find("busybox", &host::path()).context("busybox is missing")?;
     for command in run(Command::new(&busybox).arg("--list"))?.lines() {
         image.files.insert(Path::new("bin").join(command), Entry::Link("busybox".into()));

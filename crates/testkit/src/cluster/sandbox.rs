@@ -11,7 +11,7 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, bail, ensure};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::host;
@@ -45,10 +45,13 @@ impl Sandbox {
     /// Opens a sandbox if it runs.
     pub(super) fn open(name: &Name) -> anyhow::Result<Option<Self>> {
         let folder = clusters()?.join(name.to_string());
-        // Without the lock, the recorded id may be that of any process.
-        let is_locked = File::open(&folder).is_ok_and(|lock| lock.try_lock_shared().is_err());
-        let init = fs::read_to_string(folder.join("pid")).ok().filter(|_| is_locked);
+        let init = fs::read_to_string(folder.join("pid")).ok();
         let init = init.and_then(|text| Pid::from_raw(text.trim().parse().ok()?));
+        // After a crash, or in another PID namespace, the id may be that of any process.
+        let title = format!("\0init\0{}\0", folder.display());
+        let init = init.filter(|init| {
+            fs::read_to_string(format!("/proc/{init}/cmdline")).is_ok_and(|it| it.ends_with(&title))
+        });
         Ok(init.map(|init| Self { folder, init, script: None }))
     }
 
@@ -77,7 +80,7 @@ impl Sandbox {
         File::open(format!("/proc/{}/ns/net", self.init)).context("the cluster has ended")
     }
 
-    /// Whether the process runs whose id inside the sandbox is in `file`.
+    /// Whether the process in a PID file of the sandbox is running.
     pub(super) fn is_running(&self, file: &Path) -> bool {
         let path = |pid: &str| PathBuf::from(format!("/proc/{}/root/proc/{pid}", self.init));
         fs::read_to_string(file).is_ok_and(|pid| path(pid.trim()).exists())
@@ -110,8 +113,15 @@ impl Drop for Sandbox {
 fn clusters() -> anyhow::Result<PathBuf> {
     let cache = env::var_os("XDG_CACHE_HOME").filter(|path| !path.is_empty()).map(PathBuf::from);
     let cache = cache.or_else(|| Some(env::home_dir()?.join(".cache")));
-    Ok(std::path::absolute(cache.context("there is no cache folder; set HOME")?)?
-        .join("netenf/clusters"))
+    let cache = cache.context("there is no cache folder; set HOME")?;
+    fs::create_dir_all(&cache).with_context(|| format!("cannot create {}", cache.display()))?;
+    let cache = cache.canonicalize()?;
+    ensure!(
+        !["/run", "/var/lib", "/var/log"].iter().any(|replaced| cache.starts_with(replaced)),
+        "nodes cannot see {}; set XDG_CACHE_HOME to a folder outside /run, /var/lib and /var/log",
+        cache.display()
+    );
+    Ok(cache.join("netenf/clusters"))
 }
 
 /// The script, in a process group of its own so that Ctrl-C does not interrupt its cleanup.

@@ -14,4 +14,7 @@ if [ $EUID -ne 0 ] || ! command -v apt-get >/dev/null; then
 fi
 echo "Installing ${missing[*]}" >&2
 apt-get update -qq >&2 || echo "note: some package lists are out of date" >&2
-DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends --no-remove "${missing[@]}" >/dev/null
+DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends --no-remove "${missing[@]}" >/dev/null || {
+  echo "error: apt-get failed; install these packages or their equivalents yourself: ${missing[*]}" >&2
+  exit 3
+}

@@ -15,6 +15,7 @@ remove() {
         [ -d "$cgroup" ] || break
         find "$cgroup" -depth -type d -delete 2>/dev/null || sleep 0.1
       done
+      [ ! -d "$cgroup" ] || { echo "$cgroup is busy; end its processes and try again" >&2; return 1; }
     done <"$1/cgroups"
   fi
   rm -rf --one-file-system -- "$1"
@@ -59,7 +60,9 @@ mkdir -p "$clusters"
 exec 8<"$clusters"
 flock 8
 for folder in "$clusters"/*; do
-  (flock --nonblock --shared 9 && remove "$folder") 2>/dev/null 9<"$folder" || true
+  # The folder may be gone by now.
+  { command exec 9<"$folder"; } 2>/dev/null || continue
+  if flock --nonblock --shared 9; then remove "$folder"; fi
 done
 [ $# -eq 2 ] || exit 0
 
@@ -69,7 +72,7 @@ if [ -e "$folder" ]; then
   exit 1
 fi
 mkdir -m 700 "$folder"
-# Nothing may be left to read the output.
+# The reader of the output may have exited, so writing could end this script.
 trap 'exec &>/dev/null; remove "$folder"' EXIT
 exec 9<"$folder"
 flock 9
@@ -78,4 +81,4 @@ cd "$folder"
 mkdir bin log pki daemons
 create_cgroups "netenf-$2-$$"
 export -f init
-setpriv --pdeathsig KILL unshare --mount --net --pid --kill-child bash -ec init "netenf-$2"
+setpriv --pdeathsig KILL unshare --mount --net --pid --kill-child bash -ec init "$folder"
