@@ -8,12 +8,12 @@ export NO_COLOR ?= 1
 
 ALL := --workspace --exclude netenf-fuzz
 PURE := netenf-policy netenf-api netenf-learn netenf-objects netenf-proposals netenf-analysis netenf-reconcile
-LOCAL_CLUSTER := $(CARGO) run --locked --quiet -p netenf-testkit --bin local-cluster --
+LOCAL_CLUSTER := $${CARGO_TARGET_DIR:-target}/debug/local-cluster
 
 HOST = $(shell rustc --print host-tuple)
 CA_BUNDLE ?= $(firstword $(wildcard /etc/pki/tls/certs/ca-bundle.crt) /etc/ssl/certs/ca-certificates.crt)
 
-.PHONY: help toolchain peers fuzzers deps cluster cluster-down demo-cluster conformance soak test-e2e build static-agent image demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources bench-cluster doc clean
+.PHONY: help toolchain peers fuzzers local-cluster deps cluster cluster-down demo-cluster conformance soak test-e2e build static-agent image demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources bench-cluster doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -45,13 +45,17 @@ demo: toolchain ## Learn from a recording in this repository, review, promote: n
 	@$(CARGO) build --locked --quiet --release -p kubectl-netenf
 	@bash docs/demo/demo.sh "$$($(CARGO) metadata --format-version 1 --no-deps | sed -E 's/.*"target_directory":"([^"]*)".*/\1/')/release"
 
-cluster: deps ## Start a Kubernetes cluster on this machine, as root: CLUSTER=netenf NODES=2 IP_FAMILY=ipv4|dual ENFORCER=kube-router|none
+local-cluster: toolchain
+	@$(CARGO) build --locked -p netenf-testkit --bin local-cluster
+
+cluster: deps local-cluster ## Start a Kubernetes cluster on this machine, as root: CLUSTER=netenf NODES=2 IP_FAMILY=ipv4|dual ENFORCER=kube-router|none
 	@$(LOCAL_CLUSTER) up
 
 cluster-down: ## End that cluster and remove its files
+	@[ -x $(LOCAL_CLUSTER) ] || $(MAKE) --no-print-directory local-cluster
 	@$(LOCAL_CLUSTER) down
 
-demo-cluster: ## Install the chart in that cluster, learn from the traffic of pods, and protect a workload
+demo-cluster: local-cluster ## Install the chart in that cluster, learn from the traffic of pods, and protect a workload
 	@$(LOCAL_CLUSTER) env >/dev/null
 	@$(MAKE) --no-print-directory image
 	@echo 'Installing Hubble and the chart'

@@ -38,7 +38,7 @@ pub(crate) fn run(cluster: &Cluster, sctp: Sctp, logs: &Path) -> anyhow::Result<
     output::parse(&fs::read_to_string(path)?, sctp)
 }
 
-/// The agnhost image with a default command and a `/bin/bash`, which the suite's pods need.
+/// The agnhost image with a `/bin/bash` for the suite's pods, and without SCTP servers if they fail.
 fn agnhost(sctp: Sctp) -> anyhow::Result<Image> {
     let mut image = image::agnhost()?;
     IMAGE.clone_into(&mut image.name);

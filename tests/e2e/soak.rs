@@ -1,5 +1,4 @@
 //! Memory, queues and API writes of the agent stay flat while pods, policies and Relay come and go.
-#![expect(clippy::print_stdout, reason = "reports measurements")]
 
 mod curves;
 

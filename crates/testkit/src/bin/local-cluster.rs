@@ -64,7 +64,10 @@ fn run(Arguments { name, verb }: Arguments) -> anyhow::Result<ExitCode> {
         Verb::Down if Cluster::remove(&name)? => eprintln!("Removed the cluster {name}"),
         Verb::Down => eprintln!("The cluster {name} is not running"),
         Verb::Env => print_variables(&Cluster::open(&name)?),
-        Verb::Load { archive } => Cluster::open(&name)?.load_archive(&archive)?,
+        Verb::Load { archive } => {
+            Cluster::open(&name)?.load_archive(&archive)?;
+            eprintln!("Loaded {} into all nodes", archive.display());
+        }
         Verb::Install { archive } => {
             let cluster = Cluster::open(&name)?;
             cluster.load_archive(&archive)?;

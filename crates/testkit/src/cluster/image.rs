@@ -23,6 +23,7 @@ pub fn agnhost() -> anyhow::Result<Image> {
         image.files.insert(Path::new("bin").join(command), Entry::Link("busybox".into()));
     }
     image.files.insert("bin/busybox".into(), Entry::Program(read(&busybox)?));
+    image.files.insert("tmp".into(), Entry::Link("dev/shm".into()));
     add_libraries(&mut image, &busybox)?;
     Ok(image)
 }

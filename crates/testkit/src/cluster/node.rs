@@ -91,8 +91,8 @@ impl<'a> Node<'a> {
 
     pub(super) fn import(&self, archive: &Path) -> anyhow::Result<()> {
         let failure = || format!("cannot load {} into {}", archive.display(), self.name());
-        let mut import = self.command("ctr")?;
-        import.args(["--namespace=k8s.io", "images", "import", "-"]);
+        let mut import = self.command("sh")?;
+        import.args(["-c", "gzip -cdf | ctr --namespace=k8s.io images import -"]);
         run(import.stdin(File::open(archive).with_context(failure)?))
             .map(drop)
             .with_context(failure)
