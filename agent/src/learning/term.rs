@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 use std::mem;
 use std::sync::{Arc, RwLock};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use netenf_api::{Violation, WorkloadNetworkPolicy};
 use netenf_flows::{Delivery, Receipt, Record};
@@ -19,6 +19,9 @@ use crate::resume::Resume;
 use crate::saved_counts::SavedCounts;
 use crate::source::History;
 use crate::violations::ViolationTracker;
+
+/// How often old connections of a live source are closed.
+const CLOSE_INTERVAL: Duration = Duration::from_secs(30);
 
 /// What was learned in this term.
 pub(super) struct Term {
@@ -37,6 +40,8 @@ pub(super) struct Term {
     flushed: VecDeque<(u64, Receipt)>,
     /// When known violations were last released to be written.
     violations_released: Instant,
+    /// When old connections were last closed.
+    connections_closed: Instant,
     /// Number of unreadable lines that are counted.
     unreadable: u64,
     /// When the counts that wait were last collected.
@@ -65,6 +70,7 @@ impl Term {
             received: Vec::new(),
             flushed: VecDeque::new(),
             violations_released: Instant::now(),
+            connections_closed: Instant::now(),
             unreadable: 0,
             counts_collected: Instant::now(),
             has_new_counts: false,
@@ -174,6 +180,7 @@ impl Term {
             self.end_overlap();
         }
         self.learner.keep_deleted_workloads();
+        self.close_old_connections();
         let mut has_news = mem::take(&mut self.has_news);
         if has_ended || (!has_news && self.overlap.is_none()) {
             while let Some(checkpoint) = self.resume.next_remaining() {
@@ -194,6 +201,16 @@ impl Term {
         let receipts = mem::take(&mut self.received);
         self.record_flushed(receipts);
         None
+    }
+
+    /// Frees the memory of old connections. A recording keeps them: its lines may be in any order.
+    fn close_old_connections(&mut self) {
+        if self.learning.source.history() != History::Complete
+            && self.connections_closed.elapsed() >= CLOSE_INTERVAL
+        {
+            self.connections_closed = Instant::now();
+            self.learner.close_old_connections();
+        }
     }
 
     /// Whether flows are arriving that an earlier leader learned.

@@ -110,15 +110,20 @@ impl ConnectionTable {
 
     /// Removes the half of the connections with the oldest last reports, and calls `evicted` for
     /// each.
-    pub(crate) fn evict_oldest(&mut self, mut evicted: impl FnMut(&Connection)) {
+    pub(crate) fn evict_oldest(&mut self, evicted: impl FnMut(&Connection)) {
         let mut last_times = Vec::with_capacity(self.len());
         self.for_each(|connection| last_times.push(connection.span().1));
         let middle = last_times.len() / 2;
         let (_, &mut median, _) = last_times.select_nth_unstable(middle);
+        self.evict_until(median, evicted);
+    }
+
+    /// Removes the connections without a report after `time`, and calls `evicted` for each.
+    pub(crate) fn evict_until(&mut self, time: i64, mut evicted: impl FnMut(&Connection)) {
         let Pool { connections, free, .. } = &mut self.pool;
         let mut keep = |index: u32| {
             let connection = &connections[index as usize];
-            let is_kept = connection.span().1 > median;
+            let is_kept = connection.span().1 > time;
             if !is_kept {
                 evicted(connection);
                 free.push(index);

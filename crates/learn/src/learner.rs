@@ -200,6 +200,17 @@ impl<D: ClusterLookup> Learner<D> {
         self.identity_cache = Map::default();
     }
 
+    /// Closes the connections whose last report is three pairing windows before the newest one.
+    /// For input that arrives roughly in order; otherwise they stay until their table is full.
+    pub fn close_old_connections(&mut self) {
+        let Some(newest) = self.last_observed else { return };
+        let until = newest.minus(self.config.pairing_window * 3);
+        let context =
+            count_context(&self.config, &self.edges, (&self.icmp_errors, &self.answered_pairs));
+        let totals = &mut self.connection_totals;
+        self.connections.evict_until(until.0, |connection| totals.add(connection, &context));
+    }
+
     /// The number of entries in memory.
     pub fn sizes(&self) -> Sizes {
         Sizes {
