@@ -161,14 +161,14 @@ impl ObjectCache {
         match object {
             Object::Proposal(proposal) => {
                 let key = ObjectKey::of(&proposal.metadata)?;
-                self.pending.object_changed(&key, None);
                 self.proposals.remove(&key);
+                self.record_deletion(&key);
                 Some(key)
             }
             Object::Policy(policy) => {
                 let key = ObjectKey::of(&policy.metadata)?;
-                self.pending.object_changed(&key, None);
                 self.policies.remove(&key);
+                self.record_deletion(&key);
                 Some(key)
             }
             other => {
@@ -180,6 +180,14 @@ impl ObjectCache {
         }
     }
 
+    /// Records that a proposal or policy was deleted. Learning restarts if neither is left.
+    fn record_deletion(&mut self, key: &ObjectKey) {
+        self.pending.object_changed(key, None);
+        if !self.proposals.contains_key(key) && !self.policies.contains_key(key) {
+            self.pending.restart(key);
+        }
+    }
+
     /// Removes the objects of a kind that are not in a complete list, and returns their keys.
     fn remove_unlisted(&mut self, kind: Kind, names: &ObjectNames) -> BTreeSet<ObjectKey> {
         let is_unlisted = |key: &ObjectKey| !names.contains(&key.namespace, &key.name);
@@ -188,13 +196,13 @@ impl ObjectCache {
         let native_kind = match kind {
             Kind::Proposal => {
                 let removed = self.proposals.extract_if(.., |key, _| is_unlisted(key));
-                let keys = removed.map(|(key, _)| key);
-                return keys.inspect(|key| self.pending.object_changed(key, None)).collect();
+                let keys: Vec<_> = removed.map(|(key, _)| key).collect();
+                return keys.into_iter().inspect(|key| self.record_deletion(key)).collect();
             }
             Kind::Policy => {
                 let removed = self.policies.extract_if(.., |key, _| is_unlisted(key));
-                let keys = removed.map(|(key, _)| key);
-                return keys.inspect(|key| self.pending.object_changed(key, None)).collect();
+                let keys: Vec<_> = removed.map(|(key, _)| key).collect();
+                return keys.into_iter().inspect(|key| self.record_deletion(key)).collect();
             }
             Kind::NetworkPolicy => NativePolicyKind::NetworkPolicy,
             Kind::AuthorizationPolicy => NativePolicyKind::AuthorizationPolicy,

@@ -80,13 +80,16 @@ impl PendingChanges {
     ) -> bool {
         let progress = self.progress();
         let change = self.changes.entry(key).or_default();
-        let (content_hash, total) = (proposal.content_hash(), proposal.connection_count());
+        let (content_hash, total) = (change.content_hash(&proposal), proposal.connection_count());
         let has_new_counts = total != change.written_total;
         let must_compare = change.compared_hash != Some(content_hash)
             || change.is_stale
             || (change.is_absent && has_new_counts);
         if has_new_counts {
             change.counts_since.get_or_insert_with(|| flush.time());
+        }
+        if change.flushed.as_ref().is_none_or(|(flushed, _)| *flushed != total) {
+            change.flushed = has_new_counts.then(|| (total, proposal.counts()));
         }
         let is_due = change.counts_since.is_some_and(|since| flush.includes_counts(since));
         if !must_compare && !is_due && change.learned.is_none() {
@@ -201,7 +204,7 @@ impl PendingChanges {
             self.dropped_violations = self.dropped_violations.saturating_add(dropped);
         }
         let learned = learned.map(|learned| {
-            let unwritten = learned.proposal.since(&change.written_counts);
+            let unwritten = change.unwritten(&learned.proposal);
             (learned, unwritten)
         });
         let violations = change.drafted_violations.clone();
@@ -293,6 +296,19 @@ impl PendingChanges {
             // Once somebody else changed the object, it stays stale until it is compared.
             change.is_stale |= version.is_none() || change.written_version.as_deref() != version;
         }
+    }
+
+    /// Restarts learning for a deleted object: its rules return only with new connections.
+    ///
+    /// Rules that were never written stay, since the watches may report a promoted proposal as
+    /// deleted before they report its policy.
+    pub(crate) fn restart(&mut self, key: &ObjectKey) {
+        let Some(change) = self.changes.get_mut(key) else { return };
+        if let Some((_, flushed)) = change.flushed.take() {
+            change.written_total = change.written_counts.update_known(&flushed);
+            change.counts_since = None;
+        }
+        change.deleted_counts = Some(change.written_counts.clone());
     }
 
     /// Records that the agent wrote the object with that key, which has `version` since then.

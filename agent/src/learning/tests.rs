@@ -5,8 +5,11 @@ use std::collections::BTreeMap;
 
 use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_cluster::queue::{self, Limits};
+use netenf_cluster::watch::Change;
 use netenf_flows::{Receipt, Record};
+use netenf_learn::Learner;
 use netenf_learn::observation::Observation;
+use netenf_objects::ObjectNames;
 use netenf_proposals::lifecycle::Resource;
 use netenf_reconcile::{ManagedObject, Step};
 use prometheus_client::registry::Registry;
@@ -517,4 +520,54 @@ fn flows_that_did_not_reach_the_leader_before_make_rules_and_violations() {
     // This proposal counts until the window already.
     expected.insert("deployment-cache-ingress db:1".to_owned(), 0);
     assert_eq!(server.counts(), expected);
+}
+
+#[rstest::rstest]
+#[case::proposal("api", Kind::Proposal)]
+#[case::policy("web", Kind::Policy)]
+fn the_rules_of_a_deleted_object_return_only_with_new_connections(
+    #[case] client: &str,
+    #[case] kind: Kind,
+) {
+    let mut server = ApiServer::new();
+    let agent = Agent::start(&server);
+    let mut term = Term::new(&agent.learning, agent.learning.resume(None, &HashMap::new()));
+    let mut connect = |server: &mut ApiServer, port, second| {
+        term.add_record(Record::Flow(opened_connection(client, "cache", port, second)));
+        assert!(agent.flush(&mut term, server, periodic()).is_ok());
+    };
+    connect(&mut server, 1, 1000);
+    connect(&mut server, 1, 1001);
+
+    server.proposals.retain(|_, _| kind != Kind::Proposal);
+    server.policies.retain(|_, _| kind != Kind::Policy);
+    agent.learning.cache.lock().apply(&Change::Listed(kind, ObjectNames::default()));
+    connect(&mut server, 2, 1002);
+    connect(&mut server, 3, 1003);
+
+    let key = ObjectKey::new("shop", format!("deployment-{client}-egress"));
+    let rules = |server: &ApiServer| -> Vec<_> {
+        let status = server.proposals[&key].status.as_ref().unwrap();
+        status.rules.iter().map(|rule| (rule.port.unwrap(), rule.count)).collect()
+    };
+    assert_eq!(rules(&server), [(2, 1), (3, 1)]);
+    connect(&mut server, 1, 1004);
+    assert_eq!(rules(&server), [(1, 1), (2, 1), (3, 1)]);
+}
+
+#[test]
+fn closing_old_connections_frees_them_and_changes_no_proposal() {
+    let learner = || Learner::new(Config::default(), Index::default());
+    let (mut closing, mut keeping) = (learner(), learner());
+    let flows = observations(&[("web", "db", 1); 1000]);
+    // A second node reports each connection 100 seconds late.
+    for (late, current) in flows.iter().zip(&flows[100..]) {
+        for flow in [current, late] {
+            closing.observe(flow);
+            keeping.observe(flow);
+        }
+        closing.close_old_connections();
+    }
+    assert_eq!((closing.sizes().connections, keeping.sizes().connections), (180, 1000));
+    assert_eq!(closing.result().proposals, keeping.result().proposals);
 }

@@ -7,7 +7,7 @@ use std::time::Instant;
 use netenf_analysis::monitor::merge_violations;
 use netenf_api::Violation;
 use netenf_learn::Timestamp;
-use netenf_learn::proposal::ConnectionCounts;
+use netenf_learn::proposal::{ConnectionCounts, Proposal};
 
 use super::draft::{DraftOutcome, LearnedProposal};
 
@@ -23,6 +23,10 @@ pub(super) struct PendingChange {
     pub(super) written_total: u64,
     /// The number of these connections for each rule.
     pub(super) written_counts: ConnectionCounts,
+    /// The same two at the latest flush with new connections, until these are written.
+    pub(super) flushed: Option<(u64, ConnectionCounts)>,
+    /// The counts when the object was deleted. Their rules return only with a new connection.
+    pub(super) deleted_counts: Option<ConnectionCounts>,
     /// The latest proposal, if it may have to be written.
     pub(super) learned: Option<Arc<LearnedProposal>>,
     /// Since when changed counts wait.
@@ -75,6 +79,24 @@ pub(super) struct UnansweredWrite {
 // === impl PendingChange ===
 
 impl PendingChange {
+    /// The part of `proposal` that the stored object lacks.
+    pub(super) fn unwritten(&self, proposal: &Proposal) -> Proposal {
+        let Some(deleted) = &self.deleted_counts else {
+            return proposal.since(&self.written_counts);
+        };
+        let mut proposal = proposal.clone();
+        proposal.remove_unseen_since(deleted);
+        proposal.since(&self.written_counts)
+    }
+
+    /// A hash that changes when `proposal` has new information for the stored object.
+    pub(super) fn content_hash(&self, proposal: &Proposal) -> u64 {
+        match self.deleted_counts {
+            None => proposal.content_hash(),
+            Some(_) => self.unwritten(proposal).content_hash(),
+        }
+    }
+
     /// Records that `learned` was compared with the stored object, and written if it had to be.
     pub(super) fn finish_learned(&mut self, learned: &Arc<LearnedProposal>, outcome: DraftOutcome) {
         self.compared_hash = Some(learned.content_hash);
@@ -82,6 +104,7 @@ impl PendingChange {
         self.is_absent = matches!(outcome, DraftOutcome::Skipped { is_absent: true, .. });
         if !matches!(outcome, DraftOutcome::Skipped { keep_counts: true, .. }) {
             (self.written_total, self.written_counts) = (learned.total, learned.counts.clone());
+            self.flushed.take_if(|(total, _)| *total == learned.total);
             self.counts_since = None;
         }
         // A proposal that was learned in the meantime stays.

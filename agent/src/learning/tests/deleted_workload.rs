@@ -40,7 +40,9 @@ fn learn(kind: &str, deleted: &str, deletion: Deletion) -> ApiServer {
     let index = || agent.learning.index.write().unwrap();
     let create = |name| {
         let kind = if name == deleted { kind } else { "Deployment" };
-        objects(kind, name).into_iter().for_each(|object| index().apply(object));
+        for object in objects(kind, name) {
+            index().apply(object);
+        }
     };
     let delete_at = |now| {
         for object in objects(kind, deleted).iter().filter(|_| deletion == now) {

@@ -29,6 +29,14 @@ impl ConnectionCounts {
         self.added(uncovered_key(entry), entry.count)
     }
 
+    /// Takes the counts of `later` for the entries that are here already. Returns the new total.
+    pub fn update_known(&mut self, later: &Self) -> u64 {
+        for (key, count) in &mut self.0 {
+            *count = later.0.get(key).copied().unwrap_or(*count);
+        }
+        self.0.values().copied().fold(0, u64::saturating_add)
+    }
+
     /// How many of `count` connections are new.
     fn added(&self, key: u64, count: u64) -> u64 {
         count.saturating_sub(self.0.get(&key).copied().unwrap_or_default())
@@ -75,6 +83,23 @@ impl Proposal {
             return None;
         }
         self.evidence.retain(|evidence| evidence.count > 0 || is_needed(evidence));
+        self.remove_rules_without_evidence();
+        Some(self)
+    }
+
+    /// Removes the rules and uncovered entries of `before` that have no connection since then.
+    /// Rules that the cluster needs stay.
+    pub fn remove_unseen_since(&mut self, before: &ConnectionCounts) {
+        let is_seen = |key, count| before.0.get(&key).is_none_or(|old| count > *old);
+        self.uncovered.retain(|entry| is_seen(uncovered_key(entry), entry.count));
+        self.evidence.retain(|evidence| {
+            evidence.provenance == Provenance::Infrastructure
+                || is_seen(rule_key(evidence), evidence.count)
+        });
+        self.remove_rules_without_evidence();
+    }
+
+    fn remove_rules_without_evidence(&mut self) {
         self.last_new_rule = self.newest_rule();
         let has_evidence = |peer: &RulePeer, protocol: Protocol, port: u16| {
             self.evidence.iter().any(|evidence| {
@@ -85,7 +110,6 @@ impl Proposal {
             ports.retain(|(protocol, port)| has_evidence(peer, *protocol, *port));
             !ports.is_empty()
         });
-        Some(self)
     }
 
     /// When the newest observed rule was first seen.
