@@ -17,6 +17,10 @@ import (
 // firstClientPort is the start of the kernel's default range of ephemeral ports.
 const firstClientPort = 32768
 
+// The local cluster's ranges for Services. A packet keeps such an address only if the Service has no endpoints, and
+// Cilium drops it then.
+var services4, services6 = netip.MustParsePrefix("10.96.0.0/16"), netip.MustParsePrefix("fd00:10:96::/112")
+
 // socket is one end of a connection.
 type socket struct {
 	protocol, ip string
@@ -67,7 +71,8 @@ func parse(data []byte) (event, bool) {
 	}
 	source, destination := packet.NetworkLayer().NetworkFlow().Endpoints()
 	e.Src, e.Dst = source.String(), destination.String()
-	return e, netip.MustParseAddr(e.Dst).IsGlobalUnicast()
+	ip := netip.MustParseAddr(e.Dst)
+	return e, ip.IsGlobalUnicast() && !services4.Contains(ip) && !services6.Contains(ip)
 }
 
 // locate sets the observation point. It reports false unless the packet enters a pod or leaves the pods' bridge.
