@@ -90,8 +90,9 @@ fn joins_a_dry_run_line_with_its_access_line() {
 
     let expected = json!([[format!("AuthorizationPolicy {policy}"), 1]]);
     await_eq(|| columns(&scenario.source()["audited"], &["policy", "count"]), &expected);
-    let example = scenario.source()["audited"][0]["example"].to_string();
-    assert!(example.contains("8081") && example.contains("web"), "{example}");
+    // The status may still have the example of the dry-run line alone.
+    let example = || scenario.source()["audited"][0]["example"].to_string();
+    await_eq(|| json!(["8081", "web"].map(|it| example().contains(it))), &json!([true, true]));
 }
 
 #[test]

@@ -113,7 +113,7 @@ fn decodes_goldmane() {
     assert_eq!(count(&flows, |flow| flow.destination_port.is_none()), 4);
     assert_eq!(count(&flows, |flow| flow.service.is_some()), 8);
     let denied = |flow: &Observation| flow.denied_by.is_some();
-    assert_eq!(count(&flows, denied), 8);
+    assert_eq!(count(&flows, denied), 11, "dropped, or denied by staged policies");
     let network = |network: &Network| {
         count(&flows, |flow| flow.destination.identity.network.as_ref() == Some(network))
     };
