@@ -559,7 +559,7 @@ fn the_rules_of_a_deleted_object_return_only_with_new_connections(
 fn closing_old_connections_frees_them_and_changes_no_proposal() {
     let learner = || Learner::new(Config::default(), Index::default());
     let (mut closing, mut keeping) = (learner(), learner());
-    let flows = observations(&[("web", "db", 1); 1000]);
+    let flows = observations(&[("web", "db", 1)].repeat(1000));
     // A second node reports each connection 100 seconds late.
     for (late, current) in flows.iter().zip(&flows[100..]) {
         for flow in [current, late] {
