@@ -16,7 +16,7 @@ const REMEMBERED: usize = 450_000;
 /// How far the clock of a node may be ahead.
 const CLOCK_TOLERANCE: Duration = Duration::from_secs(5);
 
-/// The hashes of the latest records.
+/// The hashes of the latest records. The first record allocates all the memory for them.
 #[derive(Default)]
 pub(super) struct SeenRecords {
     hasher: RandomState,
@@ -29,6 +29,9 @@ pub(super) struct SeenRecords {
 impl SeenRecords {
     /// Remembers a record. Returns false, and counts it, if it arrived before.
     pub(super) fn insert(&mut self, record: impl Hash, output: &Output) -> bool {
+        if self.newer.capacity() == 0 {
+            (self.newer, self.older) = (resident_table(), resident_table());
+        }
         if self.newer.len() >= REMEMBERED {
             std::mem::swap(&mut self.newer, &mut self.older);
             self.newer.clear();
@@ -60,6 +63,16 @@ pub(super) fn correct_time(flow: &mut Observation, now: Timestamp, output: &Outp
         });
     }
     *flow.time.get_or_insert(now)
+}
+
+/// An empty table whose pages are in use, so that an agent's memory after a minute is that after a
+/// day, and a memory limit that is too low shows at once.
+fn resident_table() -> HashSet<u64, RandomState> {
+    let mut table = HashSet::with_capacity_and_hasher(REMEMBERED, RandomState::default());
+    // About ten entries for each page.
+    table.extend(0..10_000);
+    table.clear();
+    table
 }
 
 #[cfg(test)]

@@ -4,10 +4,14 @@ use rstest::rstest;
 use super::*;
 
 #[test]
-fn the_latest_records_are_recognized_in_bounded_memory() {
+fn the_latest_records_are_recognized_in_constant_memory() {
     let (mut seen, (output, _)) = (SeenRecords::default(), Output::for_test());
     let end = 2 * REMEMBERED + 1;
-    assert!((0..end).all(|record| seen.insert(record, &output)));
+    let capacity = |seen: &SeenRecords| seen.newer.capacity() + seen.older.capacity();
+    assert!(seen.insert(0_usize, &output));
+    let first_capacity = capacity(&seen);
+    assert!((1..end).all(|record| seen.insert(record, &output)));
+    assert_eq!(capacity(&seen), first_capacity);
     let are_new = [end - 1, end - REMEMBERED, 0].map(|record| seen.insert(record, &output));
     assert_eq!((are_new, output.counts.borrow().repeated), ([false, false, true], 2));
 }
