@@ -4,6 +4,10 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use clap::{Args, ValueEnum};
+use netenf_client::{Connection, Options};
+use netenf_store::Resource;
+
+use crate::error::CommandError;
 
 /// Heading of the global flags in the help.
 const GLOBAL: &str = "Global options";
@@ -23,7 +27,7 @@ pub(crate) struct GlobalArgs {
         value_parser = OsStringValueParser::new().map(PathBuf::from)
     )]
     pub(crate) dir: Option<PathBuf>,
-    /// Namespace to work in; all namespaces by default
+    /// Namespace to work in; by default that of the context, or all in a folder
     #[arg(short, long, global = true, help_heading = GLOBAL, value_name = "NAMESPACE")]
     pub(crate) namespace: Option<String>,
     /// Work in all namespaces and ignore -n
@@ -39,11 +43,28 @@ pub(crate) struct GlobalArgs {
         value_name = "WHEN"
     )]
     pub(crate) color: ColorChoice,
+    /// The cluster to work on; see [`Self::with_store`].
+    #[arg(skip)]
+    pub(crate) cluster: Option<Connection>,
+    /// Objects as the user saw them. Nothing is changed if their rules differ by now.
+    #[arg(skip)]
+    pub(crate) reviewed: Vec<Resource>,
 }
 
 // === impl GlobalArgs ===
 
 impl GlobalArgs {
+    /// The flags for a command that needs a store: without a folder, with the cluster of the
+    /// kubeconfig and its default namespace.
+    pub(crate) fn with_store(&self) -> Result<Self, CommandError> {
+        if self.folder().is_some() || self.cluster.is_some() {
+            return Ok(self.clone());
+        }
+        let cluster = Connection::open(&Options::default())?;
+        let namespace = self.namespace.as_deref().unwrap_or(cluster.namespace()).to_owned();
+        Ok(Self { namespace: Some(namespace), cluster: Some(cluster), ..self.clone() })
+    }
+
     /// Whether the command works in all namespaces.
     pub(crate) fn is_all_namespaces(&self) -> bool {
         self.selected_namespace().is_none()

@@ -4,6 +4,7 @@ use std::error::Error;
 use std::process::ExitCode;
 
 use netenf_analysis::error::{Hint, QueryError, QueryErrorKind};
+use netenf_client::ClientError;
 use netenf_flows::{Content, Format, ReplayError};
 use netenf_proposals::lifecycle::Refusal;
 use netenf_store::StoreError;
@@ -143,6 +144,16 @@ impl From<StoreError> for CommandError {
         let mut failure = Self::failed(error.to_string()).with_hint(error.next_step());
         failure.0.causes = causes(&error);
         failure
+    }
+}
+
+impl From<ClientError> for CommandError {
+    fn from(error: ClientError) -> Self {
+        if matches!(error, ClientError::NoCluster) {
+            return Self::usage("no folder is given, and no cluster is configured")
+                .with_hint("add --dir DIR, or set NETENF_DIR or KUBECONFIG");
+        }
+        Self::failed(error.to_string()).with_hint(error.next_step())
     }
 }
 

@@ -9,7 +9,7 @@ use anyhow::Context as _;
 mod import_cycle;
 
 /// The crates of this repository that each of them may depend on, tests aside. ARCHITECTURE.md explains them.
-pub const ALLOWED: [(&str, &[&str]); 20] = [
+pub const ALLOWED: [(&str, &[&str]); 22] = [
     ("netenf-policy", &[]),
     ("netenf-learn", &["netenf-policy"]),
     ("netenf-api", &[]),
@@ -35,6 +35,8 @@ pub const ALLOWED: [(&str, &[&str]); 20] = [
     ("netenf-flows", &["netenf-input", "netenf-learn", "netenf-proto"]),
     ("netenf-store", &["netenf-api", "netenf-input", "netenf-proposals"]),
     ("netenf-cluster", &["netenf-api", "netenf-objects"]),
+    ("netenf-client", &["netenf-api", "netenf-proposals", "netenf-proto", "netenf-store"]),
+    ("netenf-tui", &["netenf-api", "netenf-proposals"]),
     ("netenf-telemetry", &["netenf-api"]),
     (
         "netenf-agent",
@@ -61,24 +63,28 @@ pub const ALLOWED: [(&str, &[&str]); 20] = [
         &[
             "netenf-analysis",
             "netenf-api",
+            "netenf-client",
             "netenf-flows",
             "netenf-input",
             "netenf-learn",
             "netenf-objects",
             "netenf-policy",
             "netenf-proposals",
+            "netenf-proto",
             "netenf-store",
+            "netenf-tui",
         ],
     ),
     ("xtask", &["netenf-api", "netenf-testkit"]),
 ];
 
 /// Third-party crates that a crate must not depend on: they bring I/O, clocks or formats that it does not need.
-pub const FORBIDDEN: [(&str, &[&str]); 5] = [
+pub const FORBIDDEN: [(&str, &[&str]); 6] = [
     ("netenf-policy", &["serde", "kube", "k8s-openapi", "tokio", "jiff"]),
     ("netenf-learn", &["serde", "kube", "k8s-openapi", "tokio", "jiff"]),
     ("netenf-flows", &["kube", "k8s-openapi", "ratatui"]),
     ("netenf-cluster", &["ratatui"]),
+    ("netenf-tui", &["kube", "tokio"]),
     ("netenf-telemetry", &["kube", "k8s-openapi", "ratatui"]),
 ];
 
