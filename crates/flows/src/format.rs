@@ -7,6 +7,7 @@ use crate::{DecodeError, Record};
 mod detect;
 pub mod goldmane;
 pub mod hubble;
+pub mod netenf;
 #[cfg(feature = "live")]
 mod protobuf;
 pub mod ztunnel;
@@ -22,7 +23,8 @@ pub(crate) use detect::Keys;
 ///
 /// Observations name their source by `netenf_learn::Provider`, which the gRPC API also uses. A source
 /// that neither Cilium, Calico nor Istio provides needs a new variant there.
-pub static FORMATS: &[&Format] = &[&hubble::FORMAT, &goldmane::FORMAT, &ztunnel::FORMAT];
+pub static FORMATS: &[&Format] =
+    &[&hubble::FORMAT, &goldmane::FORMAT, &ztunnel::FORMAT, &netenf::FORMAT];
 
 /// The format of one source: its names, how to recognize it, and its decoder.
 pub struct Format {

@@ -37,7 +37,7 @@ pub use content::Content;
 #[cfg(feature = "live")]
 pub use delivery::{Delivery, Receipt};
 pub use error::DecodeError;
-pub use format::{Decode, FORMATS, Format, goldmane, hubble, ztunnel};
+pub use format::{Decode, FORMATS, Format, goldmane, hubble, netenf, ztunnel};
 pub use record::Record;
 pub use replay::{
     Input, InputSummary, Item, Location, Options, Progress, Replay, ReplayError, Summary,

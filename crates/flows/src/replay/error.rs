@@ -4,7 +4,7 @@ use std::io;
 use std::sync::Arc;
 
 use super::Location;
-use crate::{Content, FORMATS, Format};
+use crate::{Content, FORMATS, Format, netenf};
 
 /// An error of a replay.
 #[derive(Debug, thiserror::Error)]
@@ -72,9 +72,10 @@ fn no_flows(
     }
 }
 
-/// The names of all formats, as a list.
+/// The names of all sources, as a list. The agent only passes their flows on.
 fn all_formats() -> String {
-    let names: Vec<&str> = FORMATS.iter().map(|format| format.name).collect();
+    let sources = FORMATS.iter().filter(|format| ***format != netenf::FORMAT);
+    let names: Vec<&str> = sources.map(|format| format.name).collect();
     match &names[..] {
         [others @ .., last] if !others.is_empty() => format!("{} or {last}", others.join(", ")),
         names => names.concat(),

@@ -2,6 +2,7 @@
 //! ones.
 #![expect(clippy::unwrap_used, reason = "test helpers may panic")]
 
+mod agent_format;
 mod compressed;
 mod documents;
 mod malicious;
