@@ -4,10 +4,14 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use clap::{Args, ValueEnum};
-use netenf_client::{Connection, Options};
+use netenf_client::Connection;
 use netenf_store::Resource;
 
 use crate::error::CommandError;
+
+mod kube;
+
+pub(crate) use kube::KubeArgs;
 
 /// Heading of the global flags in the help.
 const GLOBAL: &str = "Global options";
@@ -43,6 +47,8 @@ pub(crate) struct GlobalArgs {
         value_name = "WHEN"
     )]
     pub(crate) color: ColorChoice,
+    #[command(flatten)]
+    pub(crate) kube: KubeArgs,
     /// The cluster to work on; see [`Self::with_store`].
     #[arg(skip)]
     pub(crate) cluster: Option<Connection>,
@@ -60,7 +66,7 @@ impl GlobalArgs {
         if self.folder().is_some() || self.cluster.is_some() {
             return Ok(self.clone());
         }
-        let cluster = Connection::open(&Options::default())?;
+        let cluster = Connection::open(&self.kube.options())?;
         let namespace = self.namespace.as_deref().unwrap_or(cluster.namespace()).to_owned();
         Ok(Self { namespace: Some(namespace), cluster: Some(cluster), ..self.clone() })
     }

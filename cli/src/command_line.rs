@@ -48,7 +48,7 @@ impl Cli {
 /// `--input-file`.
 pub(crate) fn with_recording_hint(mut error: clap::Error) -> clap::Error {
     let text = |kind| error.get(kind).map(ToString::to_string).unwrap_or_default();
-    let reads_recordings = ["learn", "flows", "violations"]
+    let reads_recordings = ["learn", "violations"]
         .iter()
         .any(|verb| text(ContextKind::Usage).contains(&format!("netenf {verb} ")));
     let is_file = text(ContextKind::InvalidArg) == "-f";
@@ -74,11 +74,30 @@ pub(crate) fn normalize_arguments(args: impl Iterator<Item = OsString>) -> Vec<O
     {
         *flag = "version".into();
     }
+    rewrite_export_form(&mut args);
     rewrite_negated_filters(args)
 }
 
+/// Accepts `export --as native|wnp` for `--form`. Any other value of `--as` is a user.
+fn rewrite_export_form(args: &mut [OsString]) {
+    let is_verb = |pair: &[OsString]| {
+        pair[1] == "export" && ["-n", "--namespace", "--context"].iter().all(|it| pair[0] != *it)
+    };
+    let Some(start) = args.windows(2).position(is_verb) else { return };
+    for at in start..args.len() {
+        for form in ["native", "wnp"] {
+            if args[at] == "--as" && args.get(at + 1).is_some_and(|value| value == form) {
+                args[at] = "--form".into();
+            } else if args[at] == *format!("--as={form}") {
+                args[at] = format!("--form={form}").into();
+            }
+        }
+    }
+}
+
 /// The filters that `--not` can negate.
-const NEGATABLE: [&str; 7] = ["from", "to", "peer", "port", "protocol", "verdict", "direction"];
+const NEGATABLE: [&str; 8] =
+    ["match", "from", "to", "peer", "port", "protocol", "verdict", "direction"];
 
 /// Joins `--not --peer host` to `--not-peer host`, because clap does not keep the order of flags.
 fn rewrite_negated_filters(args: Vec<OsString>) -> Vec<OsString> {

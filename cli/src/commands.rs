@@ -16,6 +16,7 @@ mod flows;
 mod get;
 mod history;
 mod learn;
+mod options;
 mod promote;
 mod reference;
 mod rollback;
@@ -73,7 +74,8 @@ verbs! {
     Rollback: rollback(global),
     Status: status(global),
     Completion: completion(program),
-    Version: version(),
+    Options: options(),
+    Version: version(global),
     #[command(hide = true)]
     Reference: reference(program),
     #[command(name = "__complete", hide = true)]

@@ -14,17 +14,24 @@ mod wiring;
 
 use command_line::{Cli, normalize_arguments, with_recording_hint};
 use error::Exit;
+use output::connection_log;
 
 fn main() -> ExitCode {
-    let cli = match Cli::try_parse_from(normalize_arguments(std::env::args_os())) {
+    let mut cli = match Cli::try_parse_from(normalize_arguments(std::env::args_os())) {
         Ok(cli) => cli,
         Err(error) => return print_usage(&with_recording_hint(error)).into(),
     };
     output::set_color(cli.global.color);
+    cli.global.kube.listener =
+        Some(connection_log::listener(cli.global.kube.verbosity.unwrap_or(0)));
     let exit = cli.run().unwrap_or_else(|error| {
         output::report_error(&error);
         error.exit()
     });
+    let is_strict = cli.global.kube.warnings_as_errors == Some(true);
+    if exit == Exit::Done && is_strict && connection_log::has_warned() {
+        return Exit::Negative.into();
+    }
     exit.into()
 }
 

@@ -1,6 +1,7 @@
 //! Everything that is printed: data on standard output, messages on standard error.
 
 mod confirm;
+pub(crate) mod connection_log;
 mod escape;
 mod name;
 mod print;

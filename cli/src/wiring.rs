@@ -1,10 +1,14 @@
 //! Reads the inputs of the commands, and joins them with the learner, the analysis and the folder.
 
+pub(crate) mod agent_status;
 mod cluster_state;
 pub(crate) mod denied_traffic;
 pub(crate) mod field_warning;
 mod flow_input;
+pub(crate) mod interrupt;
 pub(crate) mod learned_state;
+pub(crate) mod learning_window;
+pub(crate) mod live_flows;
 pub(crate) mod peer_selector;
 pub(crate) mod policies;
 mod progress;

@@ -28,3 +28,13 @@ fn usage_lines_start_with_kubectl_unless_called_as_netenf() {
     assert_eq!(normalized("/usr/bin/kubectl-netenf get"), "kubectl netenf get");
     assert_eq!(normalized("./netenf get"), "netenf get");
 }
+
+#[test]
+fn as_names_a_form_only_for_export() {
+    assert_eq!(
+        normalized("netenf export --as wnp --as jane"),
+        "netenf export --form wnp --as jane"
+    );
+    assert_eq!(normalized("netenf export --as=native"), "netenf export --form=native");
+    assert_eq!(normalized("netenf get -n export --as wnp"), "netenf get -n export --as wnp");
+}

@@ -43,12 +43,12 @@ mod folder;
   kubectl netenf export -n shop --dir policies --output-dir deploy
 
   # Print WorkloadNetworkPolicies, which the agent enforces
-  kubectl netenf export --as wnp --dir policies")]
+  kubectl netenf export --form wnp --dir policies")]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
     /// Kind of objects to export
-    #[arg(long = "as", value_enum, default_value_t = Form::Native, value_name = "FORM")]
+    #[arg(long, value_enum, default_value_t = Form::Native, value_name = "FORM")]
     form: Form,
     /// Also export monitoring policies and proposals, as if they protected
     #[arg(long)]
@@ -77,6 +77,12 @@ struct File {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    if let (Some(_), Some(name)) = (global.folder(), &global.kube.as_user) {
+        return Err(CommandError::usage(format!(
+            "{name:?} is not a form, and a folder has no users"
+        ))
+        .with_hint("write --form native or --form wnp"));
+    }
     let session = Session::open(global)?;
     session.require_readable()?;
     let selected = args.selection.find(&session, global)?;

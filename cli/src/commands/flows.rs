@@ -1,30 +1,41 @@
-//! `flows`: lists or counts recorded flows that match filters.
+//! `flows`: lists or counts flows that match filters.
 
 use std::collections::VecDeque;
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use clap::ValueEnum;
+use netenf_client::FlowStream;
 use netenf_flows::Record;
 use netenf_learn::classify::SkipReason;
 use netenf_learn::{Config, Learner, LostEvents, NodeStatus};
 use netenf_objects::Index;
+use netenf_proto::netenf::v1::WatchFlowsRequest;
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{BufferedPrinter, escaped_json, print, report};
-use crate::wiring::{self, FlowInput, recording_report};
+use crate::output::{BufferedPrinter, escaped, escaped_json, print, report};
+use crate::wiring::interrupt::Interrupt;
+use crate::wiring::{self, FlowInput, live_flows};
 
 mod endpoint;
 mod filter;
 mod group;
 mod line;
 mod reported_packet;
+mod source;
 
 use filter::Filter;
 use reported_packet::ReportedPackets;
+use source::{Item, Source};
 
-/// Show recorded flows
+/// How many earlier flows `--follow` starts with, unless flags select them.
+const EARLIER_FLOWS: usize = 20;
+
+/// Show the flows of a cluster or a recording
+///
+/// Without --input-file, these are the latest 4,096 flows that the agent received; -f goes on with
+/// new ones.
 ///
 /// Several values of one flag are alternatives; different flags must all match. --not inverts the
 /// next filter. With -n either endpoint can be in the namespace. Tables leave out replies, packets of
@@ -43,6 +54,9 @@ use reported_packet::ReportedPackets;
 pub(crate) struct Args {
     #[command(flatten)]
     input: FlowInput,
+    /// Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C
+    #[arg(short, long, conflicts_with = "files")]
+    follow: bool,
     /// The cluster's objects, to identify the workloads of pods: a file, a folder or -
     #[arg(long, value_name = "PLACE")]
     cluster_state: Vec<PathBuf>,
@@ -61,7 +75,7 @@ pub(crate) struct Args {
     /// Print the parsed filters, one per line, and exit
     #[arg(long)]
     print_filters: bool,
-    /// Output: compact, wide, or json (the original records, which learn accepts)
+    /// Output: compact, wide, or json (records that learn accepts)
     #[arg(short, long, value_enum, default_value_t = Format::Compact, value_name = "FORMAT")]
     output: Format,
     #[command(flatten)]
@@ -77,34 +91,83 @@ enum Format {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let namespace = global.selected_namespace();
-    let filter = Filter::new(&args.filter, namespace)?;
+    if args.follow && args.filter.names_file() {
+        return Err(CommandError::usage("-f means --follow here, and takes no file").with_hint(
+            "give recorded flows with --input-file, and the cluster's objects with --cluster-state",
+        ));
+    }
+    let filter = Filter::new(&args.filter, global.selected_namespace())?;
     if args.print_filters {
         print(&filter.to_string())?;
         return Ok(Exit::Done);
     }
-    if args.input.files.is_empty() {
-        return Err(CommandError::usage("flows needs a recording")
-            .with_hint("give --input-file FILE, or --input-file - to read standard input"));
-    }
     let index = wiring::read_cluster_state(&args.cluster_state, global.selected_namespace())?;
     let index = Arc::new(index);
+    let (mut source, filter) = if args.input.files.is_empty() {
+        args.open_agent(global)?
+    } else {
+        (Source::Recording(Box::new(args.input.replay()?)), filter)
+    };
     let filter = filter.with_index(&index);
-    if args.group { args.print_groups(&filter, &index) } else { args.print_list(&filter) }
+    let has_flows = if args.group {
+        args.print_groups(&mut source, &filter, &index)?
+    } else {
+        args.print_list(&mut source, &filter)?
+    };
+    if !has_flows && args.first != Some(0) {
+        args.report_no_match(&filter);
+    }
+    source.finish();
+    Ok(Exit::Done)
 }
 
 // === impl Args ===
 
 impl Args {
-    fn print_list(&self, filter: &Filter) -> Result<Exit, CommandError> {
-        let mut replay = self.input.replay()?;
-        let mut lines = LimitedPrinter::new(self.first, self.last);
+    /// The agent's flows, and the filter with the context's namespace as its default.
+    fn open_agent(&self, global: &GlobalArgs) -> Result<(Source, Filter), CommandError> {
+        let connected = match global.kube.direct {
+            Some(_) => global.clone(),
+            None => live_flows::connect(global, "flows")?.0,
+        };
+        let namespace =
+            if self.filter.names_namespace() { global } else { &connected }.selected_namespace();
+        let request = WatchFlowsRequest {
+            follow: self.follow,
+            with_json: true,
+            ..live_flows::request(namespace)
+        };
+        let stream = FlowStream::start(live_flows::agent(&connected)?, request);
+        let interrupt =
+            if self.follow && self.group { Interrupt::catch()? } else { Interrupt::default() };
+        Ok((Source::Agent(stream, interrupt), Filter::new(&self.filter, namespace)?))
+    }
+
+    fn report_no_match(&self, filter: &Filter) {
+        if self.input.files.is_empty() {
+            report(&escaped(&format!(
+                "no recent flow in {} matches; check -n or -A, and kubectl netenf status",
+                filter.scope()
+            )));
+        } else {
+            let raw = if self.group { "" } else { ", --raw shows all packets" };
+            report(&format!("no flow matches; --print-filters shows the parsed filters{raw}"));
+        }
+    }
+
+    /// Lists the flows that match. Returns whether there are any.
+    fn print_list(&self, source: &mut Source, filter: &Filter) -> Result<bool, CommandError> {
+        if self.first == Some(0) {
+            return Ok(false);
+        }
+        let is_tail = self.follow && self.first.is_none() && self.filter.since.is_none();
+        let mut lines =
+            LimitedPrinter::new(self.first, self.last.or(is_tail.then_some(EARLIER_FLOWS)));
         let mut packets = ReportedPackets::default();
-        while lines.wants_more()
-            && let Some(item) = replay.next()?
-        {
-            let raw = || escaped_json(String::from_utf8_lossy(item.raw).trim_end());
-            match (&item.record, self.output) {
+        source.read(filter, |item| {
+            let Item::Record(record, json) = item else { return lines.flush().map(|()| true) };
+            let raw = || escaped_json(String::from_utf8_lossy(json).trim_end());
+            match (record, self.output) {
                 // Learning needs the replies, as they show which connections succeeded.
                 (Record::Flow(flow), Format::Json) if filter.matches_connection(flow) => {
                     lines.add(&raw())?;
@@ -126,21 +189,25 @@ impl Args {
                 }
                 (Record::Flow(_) | Record::Lost(_) | Record::NodeStatus(_), _) => {}
             }
-        }
-        lines.finish()?;
-        recording_report::report_unreadable(replay.summary());
-        Ok(Exit::Done)
+            Ok(lines.wants_more())
+        })?;
+        lines.flush()?;
+        Ok(lines.count > 0)
     }
 
     /// Counts all flows that [`Self::print_list`] would show, by source and destination.
-    fn print_groups(&self, filter: &Filter, index: &Arc<Index>) -> Result<Exit, CommandError> {
-        let mut replay = self.input.replay()?;
+    fn print_groups(
+        &self,
+        source: &mut Source,
+        filter: &Filter,
+        index: &Arc<Index>,
+    ) -> Result<bool, CommandError> {
         let mut learner = Learner::new(Config::default(), Arc::clone(index));
         let mut groups = group::Groups::default();
-        while let Some(item) = replay.next()? {
-            let Record::Flow(flow) = &item.record else { continue };
+        source.read(filter, |item| {
+            let Item::Record(Record::Flow(flow), _) = item else { return Ok(true) };
             if !filter.matches_connection(flow) {
-                continue;
+                return Ok(true);
             }
             let skip = learner.try_observe(flow).err();
             // Denials are added below, and noise and resets belong to a connection that is counted.
@@ -148,7 +215,8 @@ impl Args {
             if let Some(skip) = skip.filter(|skip| *skip != SkipReason::Denied && !is_counted) {
                 groups.add_skipped(index, flow, skip);
             }
-        }
+            Ok(true)
+        })?;
         let proposals = learner.proposals();
         proposals.traffic().iter().for_each(|traffic| groups.add_traffic(traffic));
         proposals.denials().iter().for_each(|denial| groups.add_denial(denial));
@@ -157,11 +225,7 @@ impl Args {
             Format::Compact => groups.table(false),
             Format::Wide => groups.table(true),
         })?;
-        if groups.is_empty() {
-            report("no flow matches; --print-filters shows the parsed filters");
-        }
-        recording_report::report_unreadable(replay.summary());
-        Ok(Exit::Done)
+        Ok(!groups.is_empty())
     }
 }
 
@@ -174,7 +238,8 @@ struct LimitedPrinter {
     kept: VecDeque<(String, bool)>,
     /// How many of the kept lines count.
     kept_count: usize,
-    printer: BufferedPrinter,
+    /// `None` when each line is printed at once.
+    printer: Option<BufferedPrinter>,
 }
 
 // === impl LimitedPrinter ===
@@ -187,7 +252,7 @@ impl LimitedPrinter {
             count: 0,
             kept: VecDeque::new(),
             kept_count: 0,
-            printer: BufferedPrinter::default(),
+            printer: Some(BufferedPrinter::default()),
         }
     }
 
@@ -218,19 +283,16 @@ impl LimitedPrinter {
     }
 
     fn print(&mut self, line: &str) -> Result<(), CommandError> {
-        self.printer.add(&format!("{line}\n"))
+        let line = format!("{line}\n");
+        self.printer.as_mut().map_or_else(|| print(&line), |printer| printer.add(&line))
     }
 
-    fn finish(mut self) -> Result<(), CommandError> {
+    /// Prints the lines so far. Later ones are printed at once.
+    fn flush(&mut self) -> Result<(), CommandError> {
         for (line, _) in std::mem::take(&mut self.kept) {
             self.print(&line)?;
         }
-        self.printer.finish()?;
-        if self.count == 0 && self.first != Some(0) {
-            report(
-                "no flow matches; --print-filters shows the parsed filters, --raw shows all packets",
-            );
-        }
-        Ok(())
+        self.last = None;
+        self.printer.take().map_or(Ok(()), BufferedPrinter::finish)
     }
 }

@@ -1,4 +1,4 @@
-//! `status`: shows the counts of everything that was learned into a folder.
+//! `status`: shows the counts of everything that was learned into a folder or a cluster.
 
 use netenf_api::Mode;
 use netenf_learn::Subjects;
@@ -13,13 +13,16 @@ use crate::wiring::learned_state::{Dropped, LearnedState};
 use crate::wiring::session::Session;
 use crate::wiring::{self, recording_report};
 
-/// How much traffic without a proposal is listed in text.
+mod cluster;
+
+/// How many entries of a list are shown in text.
 const SHOWN: usize = 20;
 
 /// Show how many flows were received, learned, skipped and lost
 ///
 /// Use it to find out why a proposal is missing. Each flow is counted once: as learned, skipped
-/// (with the reason), uncovered, violation or error.
+/// (with the reason), uncovered, violation or error. On a cluster it also shows the agent, its source,
+/// gaps in the evidence and your rights.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Show the counts of a folder
@@ -32,7 +35,7 @@ const SHOWN: usize = 20;
   kubectl netenf status --dir policies --check")]
 pub(crate) struct Args {
     /// Exit with 1 if nothing was learned, or after errors, losses, missing nodes or exceeded
-    /// limits
+    /// limits; on a cluster also if the agent or its source is down, or of another version
     #[arg(long)]
     check: bool,
     /// Output: json
@@ -42,6 +45,10 @@ pub(crate) struct Args {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    let global = &global.with_store()?;
+    if let Some(connection) = &global.cluster {
+        return cluster::run(global, connection, args);
+    }
     let session = Session::open(global)?;
     let state = session.state()?;
     let funnel = state.funnel();
@@ -50,10 +57,16 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         None => text(&session, &state, &funnel),
     })?;
     let problems = if args.check { find_problems(&state, &funnel) } else { Vec::new() };
-    if !problems.is_empty() {
-        report(&format!("check failed: {}", problems.join(", ")));
+    Ok(session.fail_if_unreadable(report_problems(&problems)))
+}
+
+/// Reports the result of `--check`.
+fn report_problems(problems: &[String]) -> Exit {
+    if problems.is_empty() {
+        return Exit::Done;
     }
-    Ok(session.fail_if_unreadable(if problems.is_empty() { Exit::Done } else { Exit::Negative }))
+    report(&escaped(&format!("check failed: {}", problems.join(", "))));
+    Exit::Negative
 }
 
 /// The problems for which `--check` fails.

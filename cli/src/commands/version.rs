@@ -1,11 +1,15 @@
 //! `version`: prints the version of the program and of the API.
 
+use netenf_client::{Connection, version_skew};
+
+use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, print};
+use crate::output::{self, escaped, print, report};
 
 /// Print the version
 ///
-/// The output has the version of this program, and of the API objects that it reads and writes.
+/// The output has the version of this program, and of the API objects that it reads and writes. No
+/// cluster is contacted without --agent.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Print the version
@@ -17,20 +21,38 @@ use crate::output::{self, print};
   # Print the version without colour
   kubectl netenf version --color never")]
 pub(crate) struct Args {
+    /// Also print the version of the agent in the cluster
+    #[arg(long)]
+    agent: bool,
+    // The default, as kubectl spells it.
+    #[arg(long, hide = true, conflicts_with = "agent")]
+    client: bool,
     /// Output: json
     #[arg(short, long, value_enum, value_name = "FORMAT")]
     output: Option<output::JsonFormat>,
 }
 
 /// Runs the command.
-pub(crate) fn run(args: &Args) -> Result<Exit, CommandError> {
+pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let version = env!("CARGO_PKG_VERSION");
     let api = format!("{}/{}", netenf_api::GROUP, netenf_api::VERSION);
+    let mut text = format!("kubectl-netenf {version} ({api})\n");
+    let mut json = serde_json::json!({"version": version, "apiVersion": api});
+    let leader = args.agent.then(|| Connection::open(&global.kube.options())?.leader());
+    if let Some(Ok(leader)) = &leader {
+        let version = leader.version.as_deref().unwrap_or("<unknown>");
+        text += &format!("netenf-agent {version} ({}/{})\n", leader.namespace, leader.pod);
+        json["agentVersion"] = leader.version.clone().into();
+    }
     print(&match args.output {
-        Some(output::JsonFormat::Json) => {
-            output::json(&serde_json::json!({"version": version, "apiVersion": api}))?
-        }
-        None => format!("kubectl-netenf {version} ({api})\n"),
+        Some(output::JsonFormat::Json) => output::json(&json)?,
+        None => escaped(&text),
     })?;
+    let leader = leader
+        .transpose()
+        .map_err(|error| CommandError::failed(error.to_string()).with_hint(error.next_step()))?;
+    if let Some(warning) = leader.and_then(|leader| version_skew(&leader.version?)) {
+        report(&escaped(&format!("warning: {warning}")));
+    }
     Ok(Exit::Done)
 }

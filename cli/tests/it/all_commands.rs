@@ -105,6 +105,7 @@ fn usage_errors_exit_with_2() {
     ----- stderr -----
     error: learn needs a recording
     hint: give --input-file FILE, or --input-file - to read standard input
+    hint: for the traffic of a cluster, set KUBECONFIG
     ");
     let mut command = environment.command(&["foo"]);
     let run = environment.run_command(command.arg0("/usr/local/bin/netenf"), b"");

@@ -166,6 +166,7 @@ fn rejects_invalid_filters() {
     ----- stderr -----
     error: flows needs a recording
     hint: give --input-file FILE, or --input-file - to read standard input
+    hint: for the traffic of a cluster, set KUBECONFIG
     ");
 }
 

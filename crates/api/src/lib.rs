@@ -17,6 +17,7 @@ pub mod condition;
 pub mod evidence;
 pub mod flow_source;
 pub mod istio;
+pub mod leader;
 pub mod metadata;
 pub mod policy;
 pub mod proposal;

@@ -1,26 +1,40 @@
 //! The connection to the API server of a kubeconfig.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use kube::config::KubeConfigOptions;
-use tokio::runtime::Runtime;
+use k8s_openapi::api::authentication::v1::SelfSubjectReview;
+use k8s_openapi::api::authorization::v1::{ResourceAttributes, SelfSubjectAccessReview};
+use kube::Api;
+use kube::api::PostParams;
 
 use crate::error::ClientError;
+use crate::runtime::Runtime;
+use transport::Transport;
 
-/// What overrides the kubeconfig: the global flags of kubectl.
-#[derive(Debug, Clone, Default)]
-pub struct Options {
-    /// The context to use.
-    pub context: Option<String>,
-}
+mod kubeconfig;
+mod login;
+mod options;
+mod proxy;
+mod transport;
+
+pub use options::{Notice, Options};
 
 /// A client of an API server. Clones share their connections.
 #[derive(Clone)]
-pub struct Connection {
-    runtime: Arc<Runtime>,
+pub struct Connection(Arc<Shared>);
+
+struct Shared {
     client: kube::Client,
+    transport: Arc<Transport>,
+    context: String,
+    server: String,
+    /// The server and its proxy, for messages.
+    route: String,
     timeout: Duration,
+    agent_namespace: Option<String>,
+    user: OnceLock<String>,
+    runtime: Runtime,
 }
 
 // === impl Connection ===
@@ -28,28 +42,102 @@ pub struct Connection {
 impl Connection {
     /// Reads the kubeconfig, and runs its login plugin if it has one. Sends no request.
     pub fn open(options: &Options) -> Result<Self, ClientError> {
-        let mut runtime = tokio::runtime::Builder::new_multi_thread();
-        let runtime = runtime.worker_threads(1).enable_all().build();
-        let runtime = runtime.map_err(|_| ClientError::NoCluster)?;
-        let options = KubeConfigOptions { context: options.context.clone(), ..Default::default() };
-        let client = runtime.block_on(async {
-            kube::Client::try_from(kube::Config::from_kubeconfig(&options).await.ok()?).ok()
-        });
-        let client = client.ok_or(ClientError::NoCluster)?;
-        Ok(Self { runtime: Arc::new(runtime), client, timeout: Duration::from_secs(30) })
+        let (context, config) = kubeconfig::load(options)?;
+        let server = proxy::without_credentials(&config.cluster_url);
+        let route = match &config.proxy_url {
+            Some(url) => format!("{server} through the proxy {}", proxy::without_credentials(url)),
+            None => server.clone(),
+        };
+        options.notify(Notice::Connecting { context: &context, route: &route });
+        let runtime = Runtime::start()?;
+        let (client, transport) = runtime.block_on(async { Transport::start(config, options) })?;
+        Ok(Self(Arc::new(Shared {
+            client,
+            transport,
+            context,
+            server,
+            route,
+            timeout: options.request_timeout(),
+            agent_namespace: options.agent_namespace.clone().filter(|name| !name.is_empty()),
+            user: OnceLock::new(),
+            runtime,
+        })))
     }
 
     /// The namespace of the context.
     pub fn namespace(&self) -> &str {
-        self.client.default_namespace()
+        self.0.client.default_namespace()
+    }
+
+    /// The name of the context; `in-cluster` in a pod, and empty if only flags name the cluster.
+    pub fn context(&self) -> &str {
+        &self.0.context
+    }
+
+    /// The URL of the API server.
+    pub fn server(&self) -> &str {
+        &self.0.server
+    }
+
+    /// The user's name as the API server reports it; `None` if it does not answer.
+    pub fn user(&self) -> Option<String> {
+        if let Some(user) = self.0.user.get() {
+            return Some(user.clone());
+        }
+        let (api, parameters) = (Api::all(self.client()), PostParams::default());
+        let review = SelfSubjectReview::default();
+        let answer = self.block_on(self.request("get your name", api.create(&parameters, &review)));
+        let name = answer.ok()?.status?.user_info?.username?;
+        Some(self.0.user.get_or_init(|| name).clone())
+    }
+
+    /// Whether the user may apply `verb` to `RESOURCE[.GROUP][/SUBRESOURCE]` in a namespace, or in all.
+    pub fn can(
+        &self,
+        verb: &str,
+        resource: &str,
+        namespace: Option<&str>,
+    ) -> Result<bool, ClientError> {
+        let (resource, subresource) = resource.split_once('/').unwrap_or((resource, ""));
+        let (resource, group) = resource.split_once('.').unwrap_or((resource, ""));
+        let mut review = SelfSubjectAccessReview::default();
+        review.spec.resource_attributes = Some(ResourceAttributes {
+            verb: Some(verb.to_owned()),
+            group: Some(group.to_owned()),
+            resource: Some(resource.to_owned()),
+            subresource: Some(subresource.to_owned()),
+            namespace: namespace.map(str::to_owned),
+            ..ResourceAttributes::default()
+        });
+        let (api, parameters) = (Api::all(self.client()), PostParams::default());
+        let answer =
+            self.block_on(self.request("check your rights", api.create(&parameters, &review)))?;
+        Ok(answer.status.is_some_and(|status| status.allowed))
     }
 
     pub(crate) fn client(&self) -> kube::Client {
-        self.client.clone()
+        self.0.client.clone()
+    }
+
+    pub(crate) fn runtime(&self) -> &Runtime {
+        &self.0.runtime
+    }
+
+    pub(crate) fn timeout(&self) -> Duration {
+        self.0.timeout
+    }
+
+    pub(crate) fn agent_namespace(&self) -> Option<&str> {
+        self.0.agent_namespace.as_deref()
+    }
+
+    /// The time of the latest answer by the API server's clock. The user's clock may be wrong.
+    pub(crate) fn server_time(&self) -> jiff::Timestamp {
+        self.0.transport.server_time().unwrap_or_else(jiff::Timestamp::now)
     }
 
     pub(crate) fn block_on<T>(&self, future: impl Future<Output = T>) -> T {
-        self.runtime.block_on(future)
+        self.0.runtime.block_on(future)
     }
 
     /// Awaits a request within the time limit. `operation` follows "cannot" in an error.
@@ -58,20 +146,21 @@ impl Connection {
         operation: &str,
         request: impl Future<Output = kube::Result<T>>,
     ) -> Result<T, ClientError> {
-        let operation = operation.to_owned();
-        match tokio::time::timeout(self.timeout, request).await {
-            Ok(Ok(answer)) => Ok(answer),
-            Ok(Err(kube::Error::Api(status))) => {
-                Err(ClientError::Refused { operation, code: status.code, message: status.message })
+        let Shared { route, timeout, .. } = &*self.0;
+        match tokio::time::timeout(*timeout, request).await {
+            Ok(answer) => {
+                answer.map_err(|error| ClientError::from_request(operation, route, &error))
             }
-            Ok(Err(error)) => Err(ClientError::Unanswered { operation, cause: error.to_string() }),
-            Err(error) => Err(ClientError::Unanswered { operation, cause: error.to_string() }),
+            Err(_) => Err(ClientError::Unanswered {
+                operation: operation.to_owned(),
+                cause: format!("no answer from {route} in {timeout:?}"),
+            }),
         }
     }
 }
 
 impl std::fmt::Debug for Connection {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.debug_struct("Connection").finish_non_exhaustive()
+        formatter.debug_struct("Connection").field("server", &self.server()).finish_non_exhaustive()
     }
 }

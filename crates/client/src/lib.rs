@@ -3,8 +3,11 @@
 //! The functions block, as commands do. A [`Connection`] owns the runtime on which requests run, and
 //! several threads may use it at once.
 
+mod agent;
 mod connection;
 mod error;
+mod runtime;
 
-pub use connection::{Connection, Options};
+pub use agent::{Agent, FlowEvent, FlowStream, Leader, version_skew};
+pub use connection::{Connection, Notice, Options};
 pub use error::ClientError;

@@ -10,7 +10,9 @@ use netenf_analysis::endpoint::EndpointPattern;
 use netenf_learn::classify::{Class, SkipReason, classify};
 use netenf_learn::{Direction, Endpoint, Observation, Reporter, Timestamp, Transport, Verdict};
 use netenf_objects::Index;
+use regex_lite::Regex;
 
+use super::endpoint::endpoint_text;
 use crate::clock;
 use crate::error::CommandError;
 
@@ -31,13 +33,16 @@ pub(crate) struct FilterArgs {
     /// Sender or receiver, in the same form as WORKLOAD
     #[arg(long, value_name = "ENDPOINT")]
     peer: Vec<String>,
+    /// Regular expression for the sender or receiver as printed, such as '^shop/web-'
+    #[arg(long = "match", value_name = "REGEX")]
+    matching: Vec<Regex>,
     /// Port number of the sender or receiver
     #[arg(long, value_name = "PORT", value_parser = parse_port)]
     port: Vec<u16>,
     /// Protocol: tcp, udp, sctp, icmp, vrrp, igmp, esp, ah, gre or a number
     #[arg(long, value_name = "PROTOCOL", value_parser = parse_protocol)]
     protocol: Vec<String>,
-    /// Verdict that the source reported
+    /// Verdict that the source reported; on a cluster, would-deny includes monitor mode
     #[arg(long, value_enum, value_name = "VERDICT")]
     verdict: Vec<VerdictName>,
     /// Direction that the source reported
@@ -45,7 +50,7 @@ pub(crate) struct FilterArgs {
     direction: Vec<DirectionName>,
     /// Only flows after a time (RFC 3339) or age (5m, 2h, 3d)
     #[arg(long, value_name = "TIME")]
-    since: Option<String>,
+    pub(super) since: Option<String>,
     /// Only flows before a time (RFC 3339) or age (5m, 2h, 3d)
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
@@ -58,6 +63,8 @@ pub(crate) struct FilterArgs {
     not_to: Vec<String>,
     #[arg(long, hide = true)]
     not_peer: Vec<String>,
+    #[arg(long, hide = true)]
+    not_match: Vec<Regex>,
     #[arg(long, hide = true, value_parser = parse_port)]
     not_port: Vec<u16>,
     #[arg(long, hide = true, value_parser = parse_protocol)]
@@ -108,10 +115,27 @@ enum Test {
     From(EndpointPattern),
     To(EndpointPattern),
     Either(EndpointPattern),
+    Name(Regex),
     Port(u16),
     Protocol(String),
     Verdict(VerdictName),
     Direction(DirectionName),
+}
+
+// === impl FilterArgs ===
+
+impl FilterArgs {
+    /// Whether a wanted endpoint is written with its namespace.
+    pub(super) fn names_namespace(&self) -> bool {
+        [&self.endpoints, &self.from, &self.to, &self.peer].into_iter().flatten().any(|text| {
+            matches!(text.split('/').collect::<Vec<_>>()[..], ["namespace" | "ns", _] | [_, _, _])
+        })
+    }
+
+    /// Whether a workload looks like a file, which `-f` takes in other commands.
+    pub(super) fn names_file(&self) -> bool {
+        self.endpoints.iter().any(|text| text == "-" || std::path::Path::new(text).is_file())
+    }
 }
 
 // === impl Filter ===
@@ -153,6 +177,9 @@ impl Filter {
             "direction",
             args.not_direction.iter().copied().map(Test::Direction).collect(),
         );
+        for (negated, patterns) in [(false, &args.matching), (true, &args.not_match)] {
+            filter.add(negated, "either end", patterns.iter().cloned().map(Test::Name).collect());
+        }
         let now = clock::now();
         filter.since =
             args.since.as_deref().map(|text| clock::parse_time(text, now)).transpose()?;
@@ -165,6 +192,16 @@ impl Filter {
     pub(crate) fn with_index(mut self, index: &Arc<Index>) -> Self {
         self.index = Arc::clone(index);
         self
+    }
+
+    /// The selected namespace, in words.
+    pub(super) fn scope(&self) -> String {
+        self.namespace.as_ref().map_or("all namespaces".to_owned(), |it| format!("namespace {it}"))
+    }
+
+    /// Whether the time of `--until` has passed.
+    pub(super) fn has_expired(&self) -> bool {
+        self.until.is_some_and(|until| i128::from(until.0) < clock::now().as_nanosecond())
     }
 
     /// Whether the flow itself matches.
@@ -243,6 +280,7 @@ impl fmt::Display for Test {
             Self::From(pattern) | Self::To(pattern) | Self::Either(pattern) => {
                 pattern.fmt(formatter)
             }
+            Self::Name(pattern) => write!(formatter, "/{pattern}/"),
             Self::Port(port) => port.fmt(formatter),
             Self::Protocol(name) => name.fmt(formatter),
             Self::Verdict(verdict) => formatter.write_str(match verdict {
@@ -271,6 +309,9 @@ impl Test {
             Self::Either(pattern) => {
                 matches(pattern, &flow.source) || matches(pattern, &flow.destination)
             }
+            Self::Name(pattern) => [&flow.source, &flow.destination]
+                .iter()
+                .any(|end| pattern.is_match(&endpoint_text(end))),
             Self::Port(port) => {
                 flow.destination_port == Some(*port) || flow.source_port == Some(*port)
             }

@@ -585,6 +585,9 @@ pub struct WatchFlowsRequest {
     /// Whether `Observation.json` is wanted.
     #[prost(bool, tag = "6")]
     pub with_json: bool,
+    /// With `follow`: whether a response without an event marks the end of the held observations.
+    #[prost(bool, tag = "7")]
+    pub mark_live: bool,
 }
 /// A choice of observations. Every field that is set must match; the values of one field are
 /// alternatives. An end is written as on the command line: `shop/deployment/web`, `node/n1`,
@@ -672,8 +675,7 @@ pub struct Observation {
     /// The violation it was recorded under, empty where it is none.
     #[prost(string, tag = "11")]
     pub violation: ::prost::alloc::string::String,
-    /// The source's own record in one line of JSON, where the request asks for it and the controller
-    /// kept it; empty else.
+    /// The flow as one line of a recording, if the request asks for it; otherwise empty.
     #[prost(string, tag = "12")]
     pub json: ::prost::alloc::string::String,
 }

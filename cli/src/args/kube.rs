@@ -1,0 +1,144 @@
+//! The global flags of kubectl. As there, only the verb `options` lists them.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::ValueHint::FilePath;
+use kube::config::{AuthInfo, Cluster};
+use netenf_client::Options;
+
+/// The flags that select and reach a cluster.
+#[derive(Clone, Default, clap::Args)]
+pub(crate) struct KubeArgs {
+    /// Kubeconfig to use instead of KUBECONFIG or ~/.kube/config
+    #[arg(long, global = true, hide = true, value_name = "FILE", value_hint = FilePath)]
+    kubeconfig: Option<PathBuf>,
+    /// Context of the kubeconfig to use
+    #[arg(long, global = true, hide = true, value_name = "NAME")]
+    pub(crate) context: Option<String>,
+    /// Cluster of the kubeconfig to use
+    #[arg(long, global = true, hide = true, value_name = "NAME")]
+    cluster: Option<String>,
+    /// User of the kubeconfig to use
+    #[arg(long, global = true, hide = true, value_name = "NAME")]
+    user: Option<String>,
+    /// Address of the API server
+    #[arg(short, long, global = true, hide = true, value_name = "URL")]
+    server: Option<String>,
+    /// User or service account to impersonate
+    #[arg(long = "as", global = true, hide = true, value_name = "USER")]
+    pub(crate) as_user: Option<String>,
+    /// Group to impersonate (repeatable)
+    #[arg(long, global = true, hide = true, value_name = "GROUP")]
+    as_group: Option<Vec<String>>,
+    /// UID to impersonate
+    #[arg(long, global = true, hide = true, value_name = "UID")]
+    as_uid: Option<String>,
+    /// Bearer token for the API server
+    #[arg(long, global = true, hide = true, allow_hyphen_values = true)]
+    token: Option<String>,
+    /// User name for basic authentication
+    #[arg(long, global = true, hide = true, value_name = "NAME")]
+    username: Option<String>,
+    /// Password for basic authentication
+    #[arg(long, global = true, hide = true, allow_hyphen_values = true)]
+    password: Option<String>,
+    /// Client certificate for TLS
+    #[arg(long, global = true, hide = true, value_name = "FILE", value_hint = FilePath)]
+    client_certificate: Option<String>,
+    /// Key of the client certificate
+    #[arg(long, global = true, hide = true, value_name = "FILE", value_hint = FilePath)]
+    client_key: Option<String>,
+    /// CA certificates to verify the API server with
+    #[arg(long, global = true, hide = true, value_name = "FILE", value_hint = FilePath)]
+    certificate_authority: Option<String>,
+    /// Name to expect in the API server's certificate
+    #[arg(long, global = true, hide = true, value_name = "NAME")]
+    tls_server_name: Option<String>,
+    /// Do not verify the API server's certificate
+    #[arg(long, global = true, hide = true, num_args = 0..=1, require_equals = true)]
+    #[arg(default_missing_value = "true", value_name = "BOOL")]
+    insecure_skip_tls_verify: Option<bool>,
+    /// Time limit of a request, 30s by default; 0 for none
+    #[arg(long, global = true, hide = true, value_name = "DURATION", value_parser = parse_timeout)]
+    request_timeout: Option<Duration>,
+    /// Exit with 1 if the API server sent a warning
+    #[arg(long, global = true, hide = true, num_args = 0..=1, require_equals = true)]
+    #[arg(default_missing_value = "true", value_name = "BOOL")]
+    pub(crate) warnings_as_errors: Option<bool>,
+    /// Log the context and server from 1, and each request from 6
+    #[arg(short, long = "v", global = true, hide = true, value_name = "LEVEL")]
+    pub(crate) verbosity: Option<u8>,
+    /// Namespace of the agent, for users who may not search for it
+    #[arg(
+        long,
+        global = true,
+        hide = true,
+        value_name = "NAMESPACE",
+        env = "NETENF_AGENT_NAMESPACE"
+    )]
+    agent_namespace: Option<String>,
+    /// Reach the agent's gRPC service at this address, without a port-forward
+    #[arg(long, global = true, hide = true, value_name = "HOST:PORT")]
+    pub(crate) direct: Option<String>,
+    // These flags of kubectl have no effect here. Aliases and scripts may pass them.
+    #[arg(long, global = true, hide = true, aliases = ["log-flush-frequency", "profile", "profile-output", "vmodule"])]
+    cache_dir: Vec<String>,
+    #[arg(long, global = true, hide = true, alias = "match-server-version", num_args = 0..=1, require_equals = true)]
+    #[arg(default_missing_value = "true", value_name = "BOOL")]
+    disable_compression: Vec<bool>,
+    /// Receives what happens on the connection.
+    #[arg(skip)]
+    pub(crate) listener: Option<fn(netenf_client::Notice<'_>)>,
+}
+
+// === impl KubeArgs ===
+
+impl KubeArgs {
+    /// The settings of a connection.
+    pub(crate) fn options(&self) -> Options {
+        let flags = self.clone();
+        Options {
+            kubeconfig: flags.kubeconfig,
+            context: flags.context,
+            cluster: flags.cluster,
+            user: flags.user,
+            cluster_overrides: Cluster {
+                server: flags.server,
+                certificate_authority: flags.certificate_authority,
+                tls_server_name: flags.tls_server_name,
+                insecure_skip_tls_verify: flags.insecure_skip_tls_verify,
+                ..Cluster::default()
+            },
+            user_overrides: AuthInfo {
+                token: flags.token.filter(|token| !token.is_empty()).map(Into::into),
+                username: flags.username,
+                password: flags.password.map(Into::into),
+                client_certificate: flags.client_certificate,
+                client_key: flags.client_key,
+                impersonate: flags.as_user,
+                impersonate_groups: flags.as_group,
+                impersonate_uid: flags.as_uid,
+                ..AuthInfo::default()
+            },
+            timeout: flags.request_timeout,
+            is_unattended: false,
+            agent_namespace: flags.agent_namespace,
+            listener: flags.listener,
+        }
+    }
+}
+
+/// Hides the token and the password.
+impl std::fmt::Debug for KubeArgs {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.options().fmt(formatter)
+    }
+}
+
+/// Parses seconds, or a duration with units.
+fn parse_timeout(text: &str) -> Result<Duration, &'static str> {
+    let with_units = || text.parse::<jiff::SignedDuration>().ok()?.try_into().ok();
+    let seconds = text.parse().ok().map(Duration::from_secs);
+    seconds.or_else(with_units).ok_or("write for example 500ms, 30s or 2m")
+}

@@ -1,0 +1,139 @@
+//! Reads records from a recording or from the agent, so that both are filtered and printed alike.
+
+use netenf_client::{FlowEvent, FlowStream};
+use netenf_flows::{Record, Replay, netenf};
+use netenf_learn::{LostEvents, Observation, PolicyRef, Timestamp, Verdict};
+use netenf_proto::netenf::v1;
+
+use super::filter::Filter;
+use crate::error::CommandError;
+use crate::output::{escaped, report};
+use crate::wiring::interrupt::Interrupt;
+use crate::wiring::recording_report;
+
+/// Where flows come from.
+pub(super) enum Source {
+    Recording(Box<Replay>),
+    Agent(FlowStream, Interrupt),
+}
+
+/// What a source delivers.
+#[derive(Clone, Copy)]
+pub(super) enum Item<'a> {
+    /// A record and its JSON.
+    Record(&'a Record, &'a [u8]),
+    /// All earlier flows are delivered. The next ones arrive as they happen.
+    Live,
+}
+
+// === impl Source ===
+
+impl Source {
+    /// Passes items to `visit` while it returns true.
+    pub(super) fn read(
+        &mut self,
+        filter: &Filter,
+        mut visit: impl FnMut(Item<'_>) -> Result<bool, CommandError>,
+    ) -> Result<(), CommandError> {
+        match self {
+            Self::Recording(replay) => {
+                while let Some(item) = replay.next()?
+                    && visit(Item::Record(&item.record, item.raw))?
+                {}
+                Ok(())
+            }
+            Self::Agent(stream, interrupt) => {
+                read_agent(stream.take_while(|_| !interrupt.is_caught()), filter, visit)
+            }
+        }
+    }
+
+    /// Reports the lines of a recording that could not be read.
+    pub(super) fn finish(self) {
+        if let Self::Recording(replay) = self {
+            recording_report::report_unreadable(replay.summary());
+        }
+    }
+}
+
+fn read_agent(
+    events: impl Iterator<Item = <FlowStream as Iterator>::Item>,
+    filter: &Filter,
+    mut visit: impl FnMut(Item<'_>) -> Result<bool, CommandError>,
+) -> Result<(), CommandError> {
+    let mut is_live = false;
+    for event in events {
+        let wants_more = match event? {
+            FlowEvent::Flow(flow) => {
+                visit(Item::Record(&Record::Flow(decode(&flow)?), flow.json.as_bytes()))?
+            }
+            FlowEvent::Lost(loss) => match report_loss(&loss, filter) {
+                Some(lost) => {
+                    let json = netenf::encode_loss(lost.clone());
+                    visit(Item::Record(&Record::Lost(lost), json.as_bytes()))?
+                }
+                None => true,
+            },
+            FlowEvent::Connected => {
+                let wants_more = visit(Item::Live)?;
+                let start = format!("following flows in {}; Ctrl-C stops", filter.scope());
+                report(&escaped(if is_live { "reconnected" } else { &start }));
+                is_live = true;
+                wants_more
+            }
+            FlowEvent::Interrupted { error, retry_in } => {
+                report(&escaped(&format!("warning: {error}; trying again in {retry_in:?}")));
+                true
+            }
+            FlowEvent::Idle => true,
+        };
+        if !wants_more || (is_live && filter.has_expired()) {
+            break;
+        }
+    }
+    Ok(())
+}
+
+/// The source's flow, with what the user's policies decide about it.
+fn decode(message: &v1::Observation) -> Result<Observation, CommandError> {
+    let Ok(Some(Record::Flow(mut flow))) = netenf::FORMAT.decoder().decode(message.json.as_bytes())
+    else {
+        return Err(CommandError::failed("cannot read the flows of this version of the agent")
+            .with_hint("compare the versions with kubectl netenf version --agent, and upgrade the older one"));
+    };
+    if message.outcome() == v1::Outcome::Violation && message.verdict() == v1::Verdict::Allow {
+        flow.verdict = Verdict::Audit;
+    }
+    let denial = message.decision.as_ref().filter(|it| it.verdict() == v1::Verdict::Deny);
+    if let Some(policy) = denial.and_then(|denial| denial.policy.clone())
+        && message.outcome() == v1::Outcome::Violation
+    {
+        let namespace = (!policy.namespace.is_empty()).then(|| policy.namespace.into());
+        let policy = PolicyRef { kind: policy.kind.into(), namespace, name: policy.name.into() };
+        flow.denied_by.get_or_insert(policy.into());
+    }
+    Ok(flow)
+}
+
+/// Warns of a loss in the selected time. Returns it if a recording can hold it.
+fn report_loss(loss: &v1::Loss, filter: &Filter) -> Option<LostEvents> {
+    let time = loss.first.map(|time| Timestamp(time.seconds.saturating_mul(1_000_000_000)));
+    if time.is_some() && !filter.matches_time(time) {
+        return None;
+    }
+    let node = Some(loss.node.as_str()).filter(|node| !node.is_empty());
+    let what = match loss.count {
+        0 => "flows may be missing".to_owned(),
+        1 => "1 flow was lost".to_owned(),
+        count => format!("{count} flows were lost"),
+    };
+    let place = node.map(|node| format!(" on node {node}")).unwrap_or_default();
+    report(&escaped(&format!("warning: {what}{place}: {}", loss.reason)));
+    // In a recording, a loss implies the backend of NetworkPolicies.
+    (loss.count > 0 && loss.provider() != v1::Provider::Istio).then(|| LostEvents {
+        count: loss.count,
+        origin: loss.reason.as_str().into(),
+        node: node.map(Into::into),
+        time,
+    })
+}

@@ -1,0 +1,166 @@
+//! The status of a cluster: the agent, its source, gaps in the evidence, and the user's rights.
+
+use std::collections::BTreeMap;
+
+use netenf_api::{GROUP, Gap};
+use netenf_client::{ClientError, Connection, version_skew};
+use netenf_store::Resource;
+use serde_json::{Value, json};
+
+use super::{Args, SHOWN, objects, report_problems};
+use crate::args::GlobalArgs;
+use crate::error::{CommandError, Exit};
+use crate::output::{self, JsonFormat, escaped, print};
+use crate::wiring::agent_status::AgentStatus;
+use crate::wiring::learning_window::LearningWindow;
+use crate::wiring::session::Session;
+
+struct Status<'a> {
+    cluster: &'a Connection,
+    namespace: Option<&'a str>,
+    agent: AgentStatus,
+    /// What the user may do, and may not.
+    rights: Vec<(&'static str, bool)>,
+    /// `None` if the user may not list objects.
+    session: Option<Session>,
+}
+
+pub(super) fn run(
+    global: &GlobalArgs,
+    cluster: &Connection,
+    args: &Args,
+) -> Result<Exit, CommandError> {
+    let namespace = global.selected_namespace();
+    let agent = AgentStatus::read(global, cluster)?;
+    let rights = rights(cluster, namespace, &agent)?;
+    let session = rights.contains(&("view", true)).then(|| Session::open(global)).transpose()?;
+    let status = Status { cluster, namespace, agent, rights, session };
+    print(&match args.output {
+        Some(JsonFormat::Json) => output::json(&status.json())?,
+        None => status.text(),
+    })?;
+    status.agent.report_missing();
+    Ok(if args.check { report_problems(&find_problems(&status.agent)) } else { Exit::Done })
+}
+
+fn rights(
+    cluster: &Connection,
+    namespace: Option<&str>,
+    agent: &AgentStatus,
+) -> Result<Vec<(&'static str, bool)>, ClientError> {
+    let can = |verb, resource| cluster.can(verb, &format!("{resource}.{GROUP}"), namespace);
+    let mut rights = vec![
+        ("view", can("list", "workloadnetworkpolicyproposals")?),
+        ("review", can("update", "workloadnetworkpolicyproposals")?),
+        ("promote", can("create", "workloadnetworkpolicies")?),
+    ];
+    match &agent.answer {
+        Ok(_) => rights.push(("flows", true)),
+        Err(error) if error.code() == Some(403) => rights.push(("flows", false)),
+        Err(_) => {}
+    }
+    Ok(rights)
+}
+
+/// The problems for which `--check` fails.
+fn find_problems(agent: &AgentStatus) -> Vec<String> {
+    let Some(flows) = &agent.flows else {
+        let problem = match (agent.absence(), &agent.answer) {
+            (Some(_), _) => "no agent is running",
+            (None, Ok(_)) => "the agent has no source of flows",
+            (None, Err(_)) => "the state of the agent is unknown",
+        };
+        return vec![problem.to_owned()];
+    };
+    let learned = flows.outcomes.as_ref().map_or(flows.received, |outcomes| outcomes.learned);
+    let missing = flows.missing_nodes().count();
+    [
+        agent.version().and_then(version_skew),
+        (!flows.source.ready).then(|| "the source is not ready".to_owned()),
+        (learned == 0).then(|| "nothing was learned".to_owned()),
+        (flows.errors > 0).then(|| format!("errors: {}", flows.errors)),
+        (flows.lost > 0).then(|| format!("lost by the sources: {}", flows.lost)),
+        (missing > 0).then(|| format!("nodes that do not report: {missing}")),
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
+}
+
+// === impl Status ===
+
+impl Status<'_> {
+    fn objects(&self) -> impl Iterator<Item = &Resource> + Clone {
+        let all = self.session.iter().flat_map(|session| &session.listing().objects);
+        all.map(|stored| &stored.object)
+            .filter(|object| self.namespace.is_none_or(|name| object.key().namespace == name))
+    }
+
+    /// The distinct gaps of the objects, newest first.
+    fn gaps(&self) -> Vec<&Gap> {
+        let gaps = self.objects().flat_map(Resource::gaps);
+        let gaps =
+            gaps.map(|gap| ((gap.since.as_ref().map(|it| it.0), &gap.node, &gap.reason), gap));
+        gaps.collect::<BTreeMap<_, _>>().into_values().rev().collect()
+    }
+
+    fn enforcer(&self) -> Option<&str> {
+        self.agent.answer.as_ref().ok().map(|it| it.enforcer.as_str()).filter(|it| !it.is_empty())
+    }
+
+    fn json(&self) -> Value {
+        let mut value = json!(self.agent.flows);
+        let leader = self.agent.leader.as_ref().ok();
+        value["agent"] = json!({
+            "namespace": leader.map(|leader| &leader.namespace),
+            "pod": leader.map(|leader| &leader.pod),
+            "version": self.agent.version(),
+            "enforcer": self.enforcer(),
+        });
+        value["context"] = json!(self.cluster.context());
+        value["user"] = json!(self.cluster.user());
+        value["rights"] = self.rights.iter().copied().collect();
+        value["window"] = json!(LearningWindow::of(self.objects()));
+        value["gaps"] = json!(self.gaps());
+        value["problems"] = json!(find_problems(&self.agent));
+        value
+    }
+
+    fn text(&self) -> String {
+        let right = |(name, is_held): &(&str, bool)| {
+            format!("{name} {}", if *is_held { "yes" } else { "no" })
+        };
+        let mut lines = vec![
+            format!("context     {} ({})", self.cluster.context(), self.cluster.server()),
+            format!("namespace   {}", self.namespace.unwrap_or("<all>")),
+            format!("user        {}", self.cluster.user().as_deref().unwrap_or("<unknown>")),
+            format!("rights      {}", self.rights.iter().map(right).collect::<Vec<_>>().join(", ")),
+            format!("agent       {}", self.agent_text()),
+            format!("enforcer    {}", self.enforcer().unwrap_or("<unknown>")),
+        ];
+        lines.extend(self.agent.lines());
+        if let Some(session) = &self.session {
+            let gaps = self.gaps();
+            lines.extend([objects(session), LearningWindow::of(self.objects()).line()]);
+            lines.push(format!("gaps        {}", gaps.len()));
+            lines.extend(gaps.into_iter().take(SHOWN).map(gap_text));
+        }
+        escaped(&(lines.join("\n") + "\n"))
+    }
+
+    fn agent_text(&self) -> String {
+        let name = match &self.agent.leader {
+            Ok(leader) => format!("{}/{}", leader.namespace, leader.pod),
+            Err(_) if self.agent.absence().is_some() => "not running".to_owned(),
+            Err(_) => "<unknown>".to_owned(),
+        };
+        let Some(version) = self.agent.version() else { return name };
+        format!("{name}, {}", version_skew(version).unwrap_or(format!("version {version}")))
+    }
+}
+
+fn gap_text(gap: &Gap) -> String {
+    let since = gap.since.as_ref().map(|time| format!(" from {}", time.0)).unwrap_or_default();
+    let until = gap.until.as_ref().map(|time| format!(" to {}", time.0)).unwrap_or_default();
+    format!("  {:<21} {}{since}{until}", gap.node.as_deref().unwrap_or("all nodes"), gap.reason)
+}

@@ -1,0 +1,36 @@
+//! The time that the evidence of objects covers.
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_store::Resource;
+use serde::Serialize;
+
+use crate::clock;
+
+/// The first and the last connection.
+#[derive(Debug, Default, Serialize)]
+pub(crate) struct LearningWindow {
+    first: Option<Time>,
+    last: Option<Time>,
+}
+
+// === impl LearningWindow ===
+
+impl LearningWindow {
+    pub(crate) fn of<'a>(objects: impl Iterator<Item = &'a Resource> + Clone) -> Self {
+        let times = objects.flat_map(|object| {
+            let rules = object.evidence().iter().flat_map(|it| [&it.first_seen, &it.last_seen]);
+            let uncovered =
+                object.uncovered().iter().flat_map(|it| [&it.first_seen, &it.last_seen]);
+            rules.chain(uncovered).flatten().map(|time| time.0)
+        });
+        Self { first: times.clone().min().map(Time), last: times.max().map(Time) }
+    }
+
+    pub(crate) fn line(&self) -> String {
+        let (Some(Time(first)), Some(Time(last))) = (&self.first, &self.last) else {
+            return "window      none: no flow with a time was learned".to_owned();
+        };
+        let length = clock::format_duration(last.as_second() - first.as_second());
+        format!("window      {length} ({first} to {last})")
+    }
+}

@@ -1,0 +1,61 @@
+//! The flows of the agent in a cluster.
+
+use std::ops::ControlFlow;
+
+use netenf_client::{Agent, ClientError, Connection, FlowStream};
+use netenf_proto::netenf::v1::{FlowFilter, WatchFlowsRequest};
+
+use crate::args::GlobalArgs;
+use crate::error::{CommandError, Exit};
+
+pub(crate) use netenf_client::FlowEvent;
+
+/// Passes the latest flows of the selected namespace to `handle`, and then new ones, until it breaks.
+pub(crate) fn follow(
+    global: &GlobalArgs,
+    mut handle: impl FnMut(FlowEvent) -> ControlFlow<()>,
+) -> Result<(), CommandError> {
+    let request = WatchFlowsRequest { follow: true, ..request(global.selected_namespace()) };
+    for event in FlowStream::start(agent(global)?, request) {
+        if handle(event?).is_break() {
+            break;
+        }
+    }
+    Ok(())
+}
+
+/// A request for the flows with an endpoint in a namespace, or for all.
+pub(crate) fn request(namespace: Option<&str>) -> WatchFlowsRequest {
+    let ends = namespace.iter().map(|name| format!("namespace/{name}")).collect();
+    let filter = Some(FlowFilter { ends, ..FlowFilter::default() });
+    WatchFlowsRequest { filter, ..WatchFlowsRequest::default() }
+}
+
+/// The agent of `--direct`, else that of the cluster.
+pub(crate) fn agent(global: &GlobalArgs) -> Result<Agent, ClientError> {
+    match (&global.kube.direct, &global.cluster) {
+        (Some(address), _) => Agent::direct(address, &global.kube.options()),
+        (None, Some(cluster)) => Ok(Agent::in_cluster(cluster)),
+        (None, None) => Err(ClientError::NoCluster),
+    }
+}
+
+/// Connects to the cluster for a verb that was given no recording.
+pub(crate) fn connect(
+    global: &GlobalArgs,
+    verb: &str,
+) -> Result<(GlobalArgs, Connection), CommandError> {
+    let needs_recording = |alternative: &str| {
+        CommandError::usage(format!("{verb} needs a recording"))
+            .with_hint("give --input-file FILE, or --input-file - to read standard input")
+            .with_hint(format!("for the traffic of a cluster, {alternative}"))
+    };
+    let global = global.with_store().map_err(|error| {
+        if error.exit() == Exit::Usage { needs_recording("set KUBECONFIG") } else { error }
+    })?;
+    let cluster = global
+        .cluster
+        .clone()
+        .ok_or_else(|| needs_recording("run without --dir and NETENF_DIR"))?;
+    Ok((global, cluster))
+}

@@ -1,0 +1,164 @@
+//! Finds the leading agent by its Lease. That needs no right to list pods.
+
+use std::fmt::Debug;
+
+use jiff::Timestamp;
+use k8s_openapi::NamespaceResourceScope;
+use k8s_openapi::api::coordination::v1::Lease;
+use kube::api::ListParams;
+use kube::{Api, Resource, ResourceExt as _};
+use netenf_api::leader::{self, LeaderDetails};
+use netenf_api::{FlowSource, FlowSourceStatus, flow_source};
+use serde::de::DeserializeOwned;
+
+use crate::connection::Connection;
+use crate::error::ClientError;
+
+/// Where the agent is looked for by users who may not search all namespaces.
+const DEFAULT_NAMESPACE: &str = "netenf";
+
+/// The gRPC port of agents that do not publish theirs.
+const DEFAULT_PORT: u16 = 9443;
+
+/// The replica of the agent that learns and writes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Leader {
+    /// The agent's namespace.
+    pub namespace: String,
+    /// The name of the pod.
+    pub pod: String,
+    /// Its version, if it publishes it.
+    pub version: Option<String>,
+    /// The port of its gRPC service; `None` if that is turned off.
+    pub(crate) port: Option<u16>,
+}
+
+/// A warning if the agent's major or minor version is not that of this program.
+pub fn version_skew(agent: &str) -> Option<String> {
+    let own = env!("CARGO_PKG_VERSION");
+    own.split('.').take(2).ne(agent.split('.').take(2)).then(|| {
+        format!("the agent has version {agent} and this plugin {own}; upgrade the older one")
+    })
+}
+
+// === impl Connection ===
+
+impl Connection {
+    /// Finds the leading agent. Fails with [`ClientError::Agent`] if none leads.
+    pub fn leader(&self) -> Result<Leader, ClientError> {
+        self.block_on(self.find_leader())
+    }
+
+    /// One sentence with the next step if no agent leads; `None` if one does, or if that is unknown.
+    pub fn agent_problem(&self) -> Option<String> {
+        let Err(ClientError::Agent { problem, next_step }) = self.leader() else { return None };
+        Some(format!("{problem}; {next_step}"))
+    }
+
+    /// A warning if the leading agent is known to have another version than this program.
+    pub fn version_warning(&self) -> Option<String> {
+        version_skew(&self.leader().ok()?.version?)
+    }
+
+    /// The state of the source as the agent last wrote it, if the user may read it.
+    pub fn flow_source(&self, leader: Option<&Leader>) -> Option<FlowSourceStatus> {
+        let namespace = leader.map(|it| it.namespace.as_str()).or(self.agent_namespace());
+        let found = self.block_on(self.find_named::<FlowSource>(flow_source::NAME, namespace));
+        let [source] = <[FlowSource; 1]>::try_from(found.ok()?).ok()?;
+        source.status
+    }
+
+    pub(super) async fn find_leader(&self) -> Result<Leader, ClientError> {
+        let leases: Vec<Lease> = self.find_named(leader::LEASE, self.agent_namespace()).await?;
+        let now = self.server_time();
+        let leaders: Vec<Leader> = leases.iter().filter_map(|lease| holder(lease, now)).collect();
+        match leaders.as_slice() {
+            [leader] => Ok(leader.clone()),
+            [] => {
+                Err(leases.iter().max_by_key(|it| renewal(it)).map_or_else(not_installed, stopped))
+            }
+            // Anyone who may create a Lease somewhere could otherwise pose as the agent.
+            [first, second, ..] => Err(ClientError::config(
+                format!(
+                    "agents lead in the namespaces {} and {}",
+                    first.namespace, second.namespace
+                ),
+                "choose one with --agent-namespace NAMESPACE",
+            )),
+        }
+    }
+
+    /// The objects with this name in a namespace, or else in all that the user may read.
+    async fn find_named<K>(
+        &self,
+        name: &str,
+        namespace: Option<&str>,
+    ) -> Result<Vec<K>, ClientError>
+    where
+        K: Resource<DynamicType = (), Scope = NamespaceResourceScope>
+            + Clone
+            + Debug
+            + DeserializeOwned,
+    {
+        const OPERATION: &str = "find the agent";
+        if namespace.is_none() {
+            // With this selector, a role that is limited to the name is enough.
+            let parameters = ListParams::default().fields(&format!("metadata.name={name}"));
+            match self.request(OPERATION, Api::<K>::all(self.client()).list(&parameters)).await {
+                Err(error) if error.code() == Some(403) => {}
+                result => return Ok(result?.items),
+            }
+        }
+        let api = Api::<K>::namespaced(self.client(), namespace.unwrap_or(DEFAULT_NAMESPACE));
+        Ok(self.request(OPERATION, api.get_opt(name)).await?.into_iter().collect())
+    }
+}
+
+/// The holder of a Lease that has not expired.
+fn holder(lease: &Lease, now: Timestamp) -> Option<Leader> {
+    let spec = lease.spec.as_ref()?;
+    let pod = spec.holder_identity.clone().filter(|name| is_pod_name(name))?;
+    if now.duration_since(renewal(lease)?).as_secs() > i64::from(spec.lease_duration_seconds?) {
+        return None;
+    }
+    let details = lease.annotations().get(leader::ANNOTATION);
+    let details = details.and_then(|text| serde_json::from_str::<LeaderDetails>(text).ok());
+    let details = details.filter(|details| details.pod == pod);
+    Some(Leader {
+        namespace: lease.namespace()?,
+        pod,
+        port: details.as_ref().map_or(Some(DEFAULT_PORT), |details| details.grpc_port),
+        version: details.map(|details| details.version),
+    })
+}
+
+/// The name becomes a part of a URL.
+fn is_pod_name(name: &str) -> bool {
+    name.starts_with(|first: char| first.is_ascii_alphanumeric())
+        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte))
+}
+
+fn renewal(lease: &Lease) -> Option<Timestamp> {
+    Some(lease.spec.as_ref()?.renew_time.as_ref()?.0)
+}
+
+fn not_installed() -> ClientError {
+    ClientError::agent(
+        format!("no agent is running: there is no Lease {}", leader::LEASE),
+        "install the Helm chart network-enforcer, or check its pods with \
+         kubectl get pods -A -l app.kubernetes.io/name=network-enforcer",
+    )
+}
+
+fn stopped(lease: &Lease) -> ClientError {
+    let namespace = lease.namespace().unwrap_or_default();
+    let time = renewal(lease).map(|time| format!(" at {time:.0}")).unwrap_or_default();
+    let cause = match lease.spec.as_ref().and_then(|spec| spec.holder_identity.as_deref()) {
+        None | Some("") => format!("the last one was stopped or scaled to 0{time}"),
+        Some(pod) => format!("the Lease expired after the pod {pod} last renewed it{time}"),
+    };
+    ClientError::agent(
+        format!("no agent is running: {cause}"),
+        format!("check it with kubectl get deployments,pods -n {namespace}"),
+    )
+}
