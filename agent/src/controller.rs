@@ -18,10 +18,11 @@ use netenf_cluster::queue::Queue;
 use netenf_cluster::watch::Change;
 use netenf_learn::Timestamp;
 use netenf_objects::Index;
+use netenf_reconcile::reconcile_revert;
 use tokio::sync::{mpsc, watch};
 use tokio::time::interval;
 
-use crate::clock::now;
+use crate::clock::{now, now_in_seconds};
 use crate::enforcement::Enforcement;
 use crate::object_cache::SharedObjectCache;
 use crate::object_key::ObjectKey;
@@ -44,6 +45,9 @@ const RECONCILED_KINDS: [Kind; 8] = [
     Kind::Node,
     Kind::Pod,
 ];
+
+/// How often time limits of protect mode are checked.
+const DEADLINE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The state of the loop.
 pub(crate) struct Controller {
@@ -79,6 +83,7 @@ impl Controller {
     pub(crate) async fn run(&mut self, shutdown: impl Future<Output = ()>) {
         tokio::pin!(shutdown);
         let (mut cleanup, mut resync) = (interval(CLEANUP_INTERVAL), interval(RESYNC_INTERVAL));
+        let mut deadlines = interval(DEADLINE_INTERVAL);
         let mut leads = false;
         loop {
             tokio::select! {
@@ -87,6 +92,7 @@ impl Controller {
                     None => return,
                 },
                 _ = cleanup.tick() => self.index_mut().remove_expired(now()),
+                _ = deadlines.tick() => self.enqueue_expired(),
                 _ = resync.tick() => {
                     self.cache.lock().pending.retry_given_up();
                     self.enqueue_all();
@@ -140,6 +146,16 @@ impl Controller {
                 "cannot read an object; another version of the agent may have written it"
             ),
         }
+    }
+
+    /// Queues the policies whose time in protect mode has passed.
+    fn enqueue_expired(&self) {
+        let (cache, now) = (self.cache.lock(), now_in_seconds());
+        let policies = cache.policies.iter();
+        let expired = policies.filter(|(_, policy)| !reconcile_revert(policy, &now).is_empty());
+        let keys = expired.map(|(key, _)| key.clone()).collect();
+        drop(cache);
+        self.enqueue(keys);
     }
 
     fn enqueue_all(&self) {

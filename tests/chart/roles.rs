@@ -8,8 +8,8 @@ use crate::{items, shop, wait};
 const ROLES: [&str; 3] = ["viewer", "reviewer", "promoter"];
 
 /// The first of [`ROLES`] that may run a command; the later ones may too.
-const COMMANDS: [(&str, &str); 19] = [
-    ("viewer", "get wnp,wnpp,flowsources"),
+const COMMANDS: [(&str, &str); 21] = [
+    ("viewer", "get wnp,wnpp,wnpr,flowsources"),
     ("reviewer", "patch wnpp/learned ADD_RULE"),
     ("reviewer", "delete wnpp/learned"),
     ("reviewer", "patch wnp/monitored ADD_RULE"),
@@ -27,6 +27,8 @@ const COMMANDS: [(&str, &str); 19] = [
         "promoter",
         r#"patch wnp/protected -p={"metadata":{"ownerReferences":[{"apiVersion":"v1","kind":"Pod","name":"gone","uid":"1"}]}}"#,
     ),
+    ("promoter", "annotate wnp/protected networkenforcer.kubewarden.io/revert-after=1s"),
+    ("promoter", "annotate wnp/protected networkenforcer.kubewarden.io/revert-at=now"),
     ("promoter", "delete wnp/protected"),
     ("nobody", r#"patch wnp/protected --subresource=status -p={"status":{}}"#),
     ("nobody", "get wnp -n=default"),

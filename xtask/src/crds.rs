@@ -3,7 +3,9 @@
 use std::path::Path;
 
 use kube::CustomResourceExt;
-use netenf_api::{FlowSource, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
+use netenf_api::{
+    FlowSource, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal, WorkloadNetworkPolicyRevision,
+};
 
 use crate::Generated;
 
@@ -12,6 +14,7 @@ pub fn generate() -> anyhow::Result<Vec<Generated>> {
     Ok(vec![
         definition::<WorkloadNetworkPolicyProposal>()?,
         definition::<WorkloadNetworkPolicy>()?,
+        definition::<WorkloadNetworkPolicyRevision>()?,
         definition::<FlowSource>()?,
     ])
 }

@@ -1,10 +1,13 @@
 //! Plans the next steps for a key from the cached objects.
 
+use kube::ResourceExt;
 use netenf_analysis::root_policy::Reach;
+use netenf_api::metadata::DECISIONS_ANNOTATION;
 use netenf_api::{Backend, Mode, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_learn::{self as learn, Limits};
 use netenf_objects::Enforcer;
 use netenf_objects::istio::DryRunSupport;
+use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::NativePolicyKind;
 use netenf_reconcile::{self as reconcile, LearnedChange, Step};
 
@@ -37,7 +40,8 @@ struct ClusterState {
 // === impl Reconciler ===
 
 impl Reconciler {
-    /// Plans the first of these that needs steps: pending changes, requests of a person together
+    /// Plans the first of these that needs steps: time limits and decisions, pending changes,
+    /// requests of a person together
     /// with the native policy and the status, and the removal of violations that the policy allows
     /// now.
     ///
@@ -54,6 +58,10 @@ impl Reconciler {
         let is_refused = cache.pending.is_refused(key);
         let proposal = cache.proposal(key);
         let proposal = proposal.as_ref();
+        let steps = self.plan_annotated(key, proposal, cache.policies.get(key));
+        if !steps.is_empty() {
+            return Plan { steps, draft: None };
+        }
         if !is_refused && let Some(plan) = plan_learned(&mut cache, key, proposal) {
             return plan;
         }
@@ -69,6 +77,24 @@ impl Reconciler {
         drop(cache);
         let steps = policy.map(|policy| self.enforcement.clear_allowed_violations(&policy));
         Plan { steps: steps.unwrap_or_default(), draft: None }
+    }
+
+    /// Plans what annotations ask for. Decisions come before learning, because they belong to the
+    /// spec that was written with them.
+    fn plan_annotated(
+        &self,
+        key: &ObjectKey,
+        proposal: Option<&WorkloadNetworkPolicyProposal>,
+        policy: Option<&WorkloadNetworkPolicy>,
+    ) -> Vec<Step> {
+        let revert = policy.map(|policy| reconcile::reconcile_revert(policy, &now_in_seconds()));
+        if let Some(steps) = revert.filter(|steps| !steps.is_empty()) {
+            return steps;
+        }
+        let Some(object) = with_decisions(proposal).or_else(|| with_decisions(policy)) else {
+            return Vec::new();
+        };
+        reconcile::reconcile_decisions(&object, self.refusals().get(key).map(String::as_str))
     }
 
     /// Plans promotion, acknowledgements, the native policy and the status.
@@ -163,6 +189,12 @@ pub(crate) fn plan_learned(
     };
     cache.pending.finish_draft(key, &draft, outcome);
     None
+}
+
+/// A copy of the object if it has the annotation with decisions.
+fn with_decisions<K: ResourceExt + Clone + Into<Resource>>(object: Option<&K>) -> Option<Resource> {
+    let object = object.filter(|object| object.annotations().contains_key(DECISIONS_ANNOTATION));
+    object.cloned().map(Into::into)
 }
 
 /// The time until which the policy counts, or the proposal if there is no policy.

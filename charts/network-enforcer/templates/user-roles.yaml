@@ -6,7 +6,7 @@ kind: ClusterRole
 {{ include "netenf.clusterMetadata" (list $ $role) }}
 rules:
 - apiGroups: [networkenforcer.kubewarden.io]
-  resources: [flowsources, workloadnetworkpolicies, workloadnetworkpolicyproposals]
+  resources: [flowsources, workloadnetworkpolicies, workloadnetworkpolicyproposals, workloadnetworkpolicyrevisions]
   verbs: [get, list, watch]
 {{- if eq $role "reviewer" }}
 - apiGroups: [networkenforcer.kubewarden.io]
@@ -15,12 +15,39 @@ rules:
 - apiGroups: [networkenforcer.kubewarden.io]
   resources: [workloadnetworkpolicies]
   verbs: [update, patch]
+- apiGroups: [networkenforcer.kubewarden.io]
+  resources: [workloadnetworkpolicyrevisions]
+  verbs: [create]
 {{- else if eq $role "promoter" }}
 - apiGroups: [networkenforcer.kubewarden.io]
   resources: [workloadnetworkpolicies, workloadnetworkpolicyproposals]
   verbs: [create, update, patch, delete]
+# A policy that is demoted to a proposal keeps its evidence.
+- apiGroups: [networkenforcer.kubewarden.io]
+  resources: [workloadnetworkpolicyproposals/status]
+  verbs: [patch]
+- apiGroups: [networkenforcer.kubewarden.io]
+  resources: [workloadnetworkpolicyrevisions]
+  verbs: [create, delete]
 {{- end }}
 {{- end }}
+---
+# What kubectl netenf evaluates policies with, in check, explain and the preflight. It is a role of
+# its own because pods and workloads may have secrets in their environment.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+{{ include "netenf.clusterMetadata" (list . "cluster-reader") }}
+rules:
+- {apiGroups: [''], resources: [namespaces, nodes, pods, services], verbs: [list]}
+- {apiGroups: [apps], resources: [daemonsets, deployments, replicasets, statefulsets], verbs: [list]}
+- {apiGroups: [batch], resources: [cronjobs, jobs], verbs: [list]}
+- {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list]}
+- {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [list]}
+- {apiGroups: [policy.networking.k8s.io], resources: [adminnetworkpolicies, baselineadminnetworkpolicies, clusternetworkpolicies], verbs: [list]}
+- {apiGroups: [security.istio.io], resources: [authorizationpolicies], verbs: [list]}
+- {apiGroups: [cilium.io], resources: [ciliumclusterwidenetworkpolicies, ciliumnetworkpolicies], verbs: [list]}
+- {apiGroups: [crd.projectcalico.org], resources: [globalnetworkpolicies, networkpolicies], verbs: [list]}
+- {apiGroups: [networkenforcer.kubewarden.io], resources: [flowsources, workloadnetworkpolicies, workloadnetworkpolicyproposals], verbs: [list]}
 {{- $policy := list . "promotion-rights" }}
 {{- $hint := print "ask for the ClusterRole " (include "netenf.name" (list . "promoter")) }}
 ---
@@ -64,6 +91,12 @@ spec:
       [object, oldObject].all(it, dyn(it.spec).?mode.orValue('monitor') == 'monitor')
     reason: Forbidden
     message: {{ print "changing the mode, or the rules in protect mode, needs the right to create workloadnetworkpolicies: " $hint | quote }}
+  - expression: >-
+      !variables.isPolicy ||
+      ['networkenforcer.kubewarden.io/revert-after', 'networkenforcer.kubewarden.io/revert-at'].all(name,
+      dyn(object.metadata).?annotations[?name] == dyn(oldObject.metadata).?annotations[?name])
+    reason: Forbidden
+    message: {{ print "changing the time limit of protect mode needs the right to create workloadnetworkpolicies: " $hint | quote }}
   # Kubernetes deletes a policy whose owner does not exist.
   - expression: >-
       !variables.isPolicy ||

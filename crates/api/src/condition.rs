@@ -68,6 +68,8 @@ words! {
         DeniesObserved = "DeniesObserved",
         /// The proposal was promoted to a policy.
         Promoted = "Promoted",
+        /// Protect mode had a time limit, and nobody confirmed it.
+        Reverted = "Reverted",
         /// Connections were learned during the promotion.
         LearnedLate = "LearnedLate",
         /// An annotation does not acknowledge a violation, for example because of an unknown ID.

@@ -22,6 +22,7 @@ pub mod metadata;
 pub mod policy;
 pub mod proposal;
 pub mod reference;
+pub mod revision;
 pub mod violation;
 
 mod promotion;
@@ -41,6 +42,7 @@ pub use proposal::{
     WorkloadNetworkPolicyProposalStatus,
 };
 pub use reference::{Direction, PeerRef, Protocol, TargetKind, TargetRef};
+pub use revision::WorkloadNetworkPolicyRevision;
 pub use string_enum::UnknownWord;
 pub use violation::{AcknowledgedViolation, DecidingPolicy, Tier, Violation, ViolationReason};
 

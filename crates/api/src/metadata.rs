@@ -10,6 +10,20 @@ pub const PROMOTED_FROM_LABEL: &str = "networkenforcer.kubewarden.io/promoted-fr
 /// value is the reason.
 pub const ACKNOWLEDGE_ANNOTATION_PREFIX: &str = "networkenforcer.kubewarden.io/acknowledge-";
 
+/// Annotation on a proposal or policy: changes to its status that a user asks the agent to make.
+pub const DECISIONS_ANNOTATION: &str = "networkenforcer.kubewarden.io/decisions";
+
+/// Annotation on a policy: limits protect mode to a duration such as `10m`. The agent replaces it
+/// with [`REVERT_AT_ANNOTATION`].
+pub const REVERT_AFTER_ANNOTATION: &str = "networkenforcer.kubewarden.io/revert-after";
+
+/// Annotation on a policy: the time at which the agent returns it to monitor mode. Removing it
+/// confirms protect mode.
+pub const REVERT_AT_ANNOTATION: &str = "networkenforcer.kubewarden.io/revert-at";
+
+/// Label on a revision: a hash of the name of its proposal or policy.
+pub const HISTORY_LABEL: &str = "networkenforcer.kubewarden.io/history";
+
 /// Label on a `NetworkPolicy` or `AuthorizationPolicy` that `kubectl netenf export` wrote.
 pub const EXPORTED_LABEL: &str = "networkenforcer.kubewarden.io/exported";
 

@@ -55,6 +55,7 @@ impl EventKind {
             | ConditionReason::InvalidMode
             | ConditionReason::AlreadyExists
             | ConditionReason::NoRules
+            | ConditionReason::Reverted
             | ConditionReason::LearnedLate
             | ConditionReason::DeniesObserved
             | ConditionReason::Unreadable

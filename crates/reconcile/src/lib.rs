@@ -18,23 +18,27 @@ use netenf_proposals::native_policy::NativePolicy;
 
 mod acknowledgement;
 mod condition;
+mod decisions;
 mod effect;
 mod event;
 mod learned;
 mod policy;
 mod proposal;
 mod resolved_violation;
+mod revert;
 #[cfg(test)]
 mod sample;
 
 use condition::{ConditionStatus, ConditionUpdate};
 
 pub use acknowledgement::reconcile_acknowledgements;
+pub use decisions::reconcile_decisions;
 pub use event::{Event, EventKind};
 pub use learned::{LearnedChange, LearnedState, reconcile_learned};
 pub use policy::{PolicyState, reconcile_policy};
 pub use proposal::{ProposalState, reconcile_proposal};
 pub use resolved_violation::{clear_allowed_violations, has_violations};
+pub use revert::reconcile_revert;
 
 /// An object that the agent writes.
 #[derive(Debug, Clone, PartialEq)]

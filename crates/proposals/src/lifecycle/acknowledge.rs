@@ -3,7 +3,7 @@
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::violation::{MAX_REASON_LENGTH, MAX_VIOLATIONS};
 use netenf_api::{
-    AcknowledgedViolation, WorkloadNetworkPolicy, WorkloadNetworkPolicyStatus, metadata,
+    AcknowledgedViolation, Violation, WorkloadNetworkPolicy, WorkloadNetworkPolicyStatus, metadata,
 };
 
 use super::identifier;
@@ -64,7 +64,8 @@ pub fn unacknowledge(
     let ids = status.acknowledged_violations.iter().map(|entry| entry.violation.id.as_str());
     match identifier::find(ids, id) {
         Ok(position) => {
-            restore(status, position);
+            let entry = status.acknowledged_violations.remove(position);
+            add_active(status, entry.violation);
             Ok(policy)
         }
         Err(reason) => Err(refusal("undo an acknowledgement of", policy, reason)),
@@ -116,10 +117,17 @@ fn acknowledge_one(
         previous_mode: None,
     };
     status.active_violation_count = (status.active_violation_count - 1).max(0);
-    status.acknowledged_violations.insert(0, entry.clone());
+    add_acknowledged(status, entry.clone());
+    Ok(entry)
+}
+
+pub(super) fn add_acknowledged(
+    status: &mut WorkloadNetworkPolicyStatus,
+    entry: AcknowledgedViolation,
+) {
+    status.acknowledged_violations.insert(0, entry);
     let removed = truncate(&mut status.acknowledged_violations);
     add_truncated(&mut status.acknowledged_violations_truncated, removed);
-    Ok(entry)
 }
 
 /// Says that a violation is already acknowledged, if this is why its id is unknown.
@@ -133,9 +141,8 @@ fn explain(status: &WorkloadNetworkPolicyStatus, id: &str, reason: RefusalReason
     }
 }
 
-fn restore(status: &mut WorkloadNetworkPolicyStatus, position: usize) {
-    let violation = status.acknowledged_violations.remove(position).violation;
-    let older = |other: &netenf_api::Violation| other.last_seen < violation.last_seen;
+pub(super) fn add_active(status: &mut WorkloadNetworkPolicyStatus, violation: Violation) {
+    let older = |other: &Violation| other.last_seen < violation.last_seen;
     let position = status.violations.iter().position(older).unwrap_or(status.violations.len());
     status.violations.insert(position, violation);
     status.active_violation_count = status.active_violation_count.saturating_add(1);

@@ -4,10 +4,11 @@ use std::fmt;
 use std::sync::Arc;
 
 use k8s_openapi::api::networking::v1::NetworkPolicySpec;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, MicroTime, ObjectMeta, Time};
 use netenf_api::{
-    Backend, Direction, Gap, IstioPolicySpec, RuleEvidence, Suggestion, TargetRef, UncoveredPeer,
-    WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal,
+    AcknowledgedViolation, Backend, Direction, Gap, IstioPolicySpec, Mode, RuleEvidence,
+    Suggestion, TargetRef, UncoveredPeer, Violation, WorkloadNetworkPolicy,
+    WorkloadNetworkPolicyProposal,
 };
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
@@ -237,6 +238,65 @@ impl Resource {
                 proposal.status.as_ref().map_or(&[], |status| &status.suggestions)
             }
             Self::Policy(_) => &[],
+        }
+    }
+
+    /// The mode of a policy.
+    pub fn mode(&self) -> Option<Mode> {
+        self.as_policy().map(|policy| policy.spec.mode)
+    }
+
+    /// The active violations of a policy.
+    pub fn violations(&self) -> &[Violation] {
+        let status = self.as_policy().and_then(|policy| policy.status.as_ref());
+        status.map_or(&[], |status| &status.violations)
+    }
+
+    /// The acknowledged violations of a policy.
+    pub fn acknowledged(&self) -> &[AcknowledgedViolation] {
+        let status = self.as_policy().and_then(|policy| policy.status.as_ref());
+        status.map_or(&[], |status| &status.acknowledged_violations)
+    }
+
+    /// When learning began, and the time of the newest counted observation.
+    pub fn learned_period(&self) -> (Option<&Time>, Option<&MicroTime>) {
+        let period = match self {
+            Self::Proposal(own) => {
+                own.status.as_ref().map(|it| (&it.learned_since, &it.learned_until))
+            }
+            Self::Policy(own) => {
+                own.status.as_ref().map(|it| (&it.learned_since, &it.learned_until))
+            }
+        };
+        period.map_or((None, None), |(since, until)| (since.as_ref(), until.as_ref()))
+    }
+
+    /// Whether both have the same kind, rules and mode.
+    pub fn has_same_spec(&self, other: &Self) -> bool {
+        self.as_policy().map(|it| &it.spec) == other.as_policy().map(|it| &it.spec)
+            && self.as_proposal().map(|it| &it.spec) == other.as_proposal().map(|it| &it.spec)
+    }
+
+    /// The value of an annotation.
+    pub fn annotation(&self, name: &str) -> Option<&str> {
+        self.metadata().annotations.as_ref()?.get(name).map(String::as_str)
+    }
+
+    /// Sets an annotation, or removes it.
+    pub fn set_annotation(&mut self, name: &str, value: Option<String>) {
+        let annotations = &mut self.metadata_mut().annotations;
+        match value {
+            Some(value) => annotations.get_or_insert_default().insert(name.to_owned(), value),
+            None => annotations.get_or_insert_default().remove(name),
+        };
+        annotations.take_if(|all| all.is_empty());
+    }
+
+    /// The metadata, to change it.
+    pub fn metadata_mut(&mut self) -> &mut ObjectMeta {
+        match self {
+            Self::Proposal(proposal) => &mut Arc::make_mut(proposal).metadata,
+            Self::Policy(policy) => &mut Arc::make_mut(policy).metadata,
         }
     }
 

@@ -1,0 +1,52 @@
+//! Ends protect mode when its time limit passes without a confirmation.
+
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_api::metadata::{REVERT_AFTER_ANNOTATION, REVERT_AT_ANNOTATION};
+use netenf_api::{ConditionReason, Mode, WorkloadNetworkPolicy};
+use netenf_proposals::lifecycle::{Resource, set_time_limit};
+
+use crate::event::Event;
+use crate::{ManagedObject, Step};
+
+/// Turns a new time limit into a deadline, and returns the policy to monitor mode at the deadline.
+///
+/// The deadline is stored in the policy, so that the next leader knows it. A limit that cannot be
+/// read counts as passed: the user did not ask for protect mode without one.
+pub fn reconcile_revert(policy: &WorkloadNetworkPolicy, now: &Time) -> Vec<Step> {
+    let annotation = |name: &str| policy.metadata.annotations.as_ref()?.get(name);
+    let (after, at) = (annotation(REVERT_AFTER_ANNOTATION), annotation(REVERT_AT_ANNOTATION));
+    match (policy.spec.mode, after, at) {
+        (Mode::Monitor, _, None) | (Mode::Protect, None, None) => Vec::new(),
+        (Mode::Monitor, _, Some(_)) => vec![set_deadline(policy.clone(), None)],
+        (Mode::Protect, Some(after), _) => {
+            match after.parse::<SignedDuration>().and_then(|after| now.0.checked_add(after)) {
+                Ok(deadline) => vec![set_deadline(policy.clone(), Some(deadline))],
+                Err(_) => revert(policy, &format!("{after:?} is not a duration such as 10m")),
+            }
+        }
+        (Mode::Protect, None, Some(at)) => match at.parse::<Timestamp>() {
+            Ok(deadline) if now.0 < deadline => Vec::new(),
+            Ok(_) => revert(policy, &format!("protect mode was not confirmed by {at}")),
+            Err(_) => revert(policy, &format!("{at:?} is not a time")),
+        },
+    }
+}
+
+fn set_deadline(policy: WorkloadNetworkPolicy, deadline: Option<Timestamp>) -> Step {
+    let mut policy = Resource::from(policy);
+    set_time_limit(&mut policy, None);
+    policy.set_annotation(REVERT_AT_ANNOTATION, deadline.map(|time| time.to_string()));
+    Step::Replace(ManagedObject::CustomResource(policy))
+}
+
+fn revert(policy: &WorkloadNetworkPolicy, cause: &str) -> Vec<Step> {
+    let message = format!("returned to monitor mode: {cause}");
+    let event = Event::new(crate::policy::policy_key(policy), ConditionReason::Reverted, &message);
+    let mut policy = policy.clone();
+    policy.spec.mode = Mode::Monitor;
+    vec![set_deadline(policy, None), Step::Event(event)]
+}
+
+#[cfg(test)]
+mod tests;
