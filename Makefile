@@ -13,7 +13,7 @@ LOCAL_CLUSTER := $${CARGO_TARGET_DIR:-target}/debug/local-cluster
 HOST = $(shell rustc --print host-tuple)
 CA_BUNDLE ?= $(firstword $(wildcard /etc/pki/tls/certs/ca-bundle.crt) /etc/ssl/certs/ca-certificates.crt)
 
-.PHONY: help toolchain peers fuzzers local-cluster deps cluster cluster-down demo-cluster conformance soak test-e2e build static-agent image demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources bench-cluster doc clean
+.PHONY: help toolchain peers fuzzers local-cluster deps cluster cluster-down demo-cluster conformance soak test-e2e build static-agent image demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources bench-plugin bench-cluster doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -151,6 +151,10 @@ bench-agent: toolchain ## The agent at 10,000 pods and 100,000 edges on a genuin
 bench-sources: toolchain ## Flows a second from Hubble, Goldmane and OTLP, beside the hubble CLI; about three minutes
 	[ -n "$${NETENF_BENCH_AGENT:-}" ] || $(CARGO) build --locked --release -p netenf-agent
 	$(CARGO) test --locked $(ALL) --test cluster -- --ignored --nocapture live::benchmark
+
+bench-plugin: toolchain ## The start of the command line, and get on 5,000 proposals, beside kubectl
+	$(CARGO) build --locked --release -p kubectl-netenf
+	NETENF_BENCH_PLUGIN="$$PWD/target/release/kubectl-netenf" $(CARGO) test --locked $(ALL) --test cluster -- --ignored --nocapture store::benchmark
 
 bench-cluster: deps image ## Start times of a local cluster and of the agent's pod, as root; about four minutes
 	CI=1 NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked $(ALL) --test e2e -- --ignored --nocapture

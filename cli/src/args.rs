@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use clap::{Args, ValueEnum};
 use netenf_client::Connection;
-use netenf_store::Resource;
+use netenf_store::{Resource, Scope};
 
 use crate::error::CommandError;
 
@@ -37,6 +37,9 @@ pub(crate) struct GlobalArgs {
     /// Work in all namespaces and ignore -n
     #[arg(short = 'A', long, global = true, help_heading = GLOBAL)]
     pub(crate) all_namespaces: bool,
+    /// How long a change waits for the agent's answer; 0s does not wait
+    #[arg(long, global = true, help_heading = GLOBAL, value_name = "TIME", default_value = "30s", value_parser = crate::clock::parse_seconds)]
+    pub(crate) timeout: i64,
     /// When to colour the output
     #[arg(
         long,
@@ -81,6 +84,23 @@ impl GlobalArgs {
         self.namespace.as_deref().filter(|_| !self.all_namespaces)
     }
 
+    /// The objects of the selected namespace.
+    pub(crate) fn scope(&self) -> Scope<'_> {
+        self.selected_namespace().map_or(Scope::All, Scope::Namespace)
+    }
+
+    /// The store, for messages.
+    pub(crate) fn store_name(&self) -> &'static str {
+        if self.cluster.is_some() { "the cluster" } else { "the folder" }
+    }
+
+    /// The folder, for a command that has no cluster.
+    pub(crate) fn required_folder(&self) -> Result<&Path, CommandError> {
+        self.folder().ok_or_else(|| {
+            CommandError::usage("no folder is given").with_hint("add --dir DIR, or set NETENF_DIR")
+        })
+    }
+
     /// The folder to work on. An empty `NETENF_DIR` counts as not set.
     pub(crate) fn folder(&self) -> Option<&Path> {
         self.dir.as_deref().filter(|dir| !dir.as_os_str().is_empty())
@@ -103,4 +123,19 @@ pub(crate) enum ColorChoice {
 pub(crate) enum DryRun {
     /// Print what would be written
     Client,
+    /// Also let the API server check it
+    Server,
+}
+
+// === impl DryRun ===
+
+impl DryRun {
+    /// The end of a line that reports a change, as kubectl prints it.
+    pub(crate) fn suffix(dry_run: Option<Self>) -> &'static str {
+        match dry_run {
+            None => "",
+            Some(Self::Client) => " (dry run)",
+            Some(Self::Server) => " (server dry run)",
+        }
+    }
 }

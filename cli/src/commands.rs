@@ -8,6 +8,7 @@ mod allow;
 mod check;
 mod complete;
 mod completion;
+mod confirm;
 mod demote;
 mod diff;
 mod explain;
@@ -64,6 +65,7 @@ verbs! {
     Check: check(global),
     Explain: explain(global),
     Promote: promote(global),
+    Confirm: confirm(global),
     Demote: demote(global),
     Violations: violations(global),
     Ack: ack(global),

@@ -17,6 +17,7 @@ pub(crate) mod recording_report;
 pub(crate) mod selection;
 pub(crate) mod session;
 pub(crate) mod violation;
+pub(crate) mod watch;
 
 pub(crate) use cluster_state::{GET_STATE, read_cluster_state};
 pub(crate) use flow_input::FlowInput;

@@ -38,6 +38,7 @@ mod rbac;
 mod retries;
 mod saved_counts;
 mod scale;
+mod store;
 mod telemetry;
 mod violations;
 mod watch;

@@ -49,3 +49,14 @@ pub(crate) fn istio_policy(name: &str, mode: &str) -> Value {
         },
     })
 }
+
+/// A violation of such a policy: `web` connects to an external address.
+pub(crate) fn violation(port: u16) -> Value {
+    json!({
+        "id": format!("v{port:08}"), "direction": "Egress", "protocol": "TCP", "dstPort": port,
+        "source": {"kind": "Deployment", "namespace": "shop", "name": "web"},
+        "dest": {"kind": "External", "address": "203.0.113.7"},
+        "action": "monitor", "reason": "NoRule", "count": 1,
+        "firstSeen": "2026-09-01T10:00:00Z", "lastSeen": "2026-09-01T10:00:00Z",
+    })
+}

@@ -18,7 +18,7 @@ use crate::{admin, apply, connect, create_namespace, refusal};
 const TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Creates a namespace, an account with all permissions in it, and a proxy for the account.
-fn proxied(namespace: &str) -> (Proxy, Client) {
+pub(crate) fn proxied(namespace: &str) -> (Proxy, Client) {
     create_namespace(namespace);
     apply(&format!(
         "apiVersion: v1

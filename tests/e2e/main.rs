@@ -11,6 +11,7 @@ mod learning;
 mod namespace;
 mod protection;
 mod release;
+mod roles;
 mod soak;
 mod summary;
 

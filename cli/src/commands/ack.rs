@@ -15,7 +15,7 @@ use crate::args::{DryRun, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, pluralize, print, report};
-use crate::wiring::session::{self, Session};
+use crate::wiring::session::Session;
 use crate::wiring::violation::{self, EndpointFilter, Entry};
 
 /// Acknowledge violations, so that they are no longer reported
@@ -55,7 +55,7 @@ pub(crate) struct Args {
     #[arg(short, long)]
     yes: bool,
     /// Show the changes without making them
-    #[arg(long, value_name = "client", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
+    #[arg(long, value_name = "client|server", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
     dry_run: Option<DryRun>,
     /// Output: name
     #[arg(short, long, value_enum, value_name = "FORMAT")]
@@ -80,9 +80,12 @@ struct Plan {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    let store = global.with_store()?;
+    // An ID needs no namespace, so that of the context only limits --all.
+    let global = if args.all { &store } else { global };
     let namespace = global.selected_namespace();
     let endpoints = args.endpoints.patterns(global, namespace)?;
-    let session = Session::open_for_change(global, "ack", args.dry_run.is_some())?;
+    let session = Session::open_for_change(&store, "ack", args.dry_run)?;
     let objects: Vec<&Stored> = session.listing().objects.iter().collect();
     let mut entries = violation::stored_violations(&objects);
     entries.retain(|entry| endpoints.matches(entry));
@@ -98,7 +101,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     for (key, entries) in by_policy {
         let name = output::policy_name(&key, global.is_all_namespaces());
-        args.change_policy(&entries, &name, &mut plan);
+        args.change_policy(&session, &entries, &name, &mut plan);
     }
     session.write(plan.changes, plan.records)?;
     print(&plan.lines)?;
@@ -106,7 +109,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         report(&format!("undo with kubectl netenf ack {} --undo", plan.changed.join(" ")));
     }
     plan.errors.iter().for_each(output::report_error);
-    Ok(if plan.errors.is_empty() { Exit::Done } else { Exit::Negative })
+    session.await_agent(global, if plan.errors.is_empty() { Exit::Done } else { Exit::Negative })
 }
 
 // === impl Args ===
@@ -156,13 +159,19 @@ impl Args {
     }
 
     /// Changes the policy that contains `entries`.
-    fn change_policy(&self, entries: &[&Entry<'_>], name: &str, plan: &mut Plan) {
+    fn change_policy(
+        &self,
+        session: &Session,
+        entries: &[&Entry<'_>],
+        name: &str,
+        plan: &mut Plan,
+    ) {
         let [first, ..] = entries else { return };
         let Some(policy) = first.policy.object.as_policy() else { return };
         let mut policy = policy.clone();
         let mut ids = Vec::new();
         for entry in entries {
-            match self.change_violation(&policy, entry) {
+            match self.change_violation(session, &policy, entry) {
                 Ok(changed) => {
                     policy = changed;
                     ids.push(entry.violation.id.as_str());
@@ -185,12 +194,13 @@ impl Args {
 
     fn change_violation(
         &self,
+        session: &Session,
         policy: &WorkloadNetworkPolicy,
         entry: &Entry<'_>,
     ) -> Result<WorkloadNetworkPolicy, CommandError> {
         let id = &entry.violation.id;
         if !self.undo {
-            let (author, time) = (session::author(), Time(clock::now()));
+            let (author, time) = (session.author(), Time(clock::now()));
             let reason = self.reason.as_deref().unwrap_or_default();
             let acknowledgement =
                 Acknowledgement { reason, author: author.as_deref(), time: &time };
@@ -205,7 +215,7 @@ impl Args {
 
     fn line(&self, id: &str, policy: &str) -> String {
         let object = output::violation_name(id);
-        let dry = if self.dry_run.is_some() { " (dry run)" } else { "" };
+        let dry = DryRun::suffix(self.dry_run);
         match (self.output, self.undo) {
             (Some(Format::Name), _) => format!("{object}\n"),
             (None, false) => format!("{object} acknowledged ({policy}){dry}\n"),

@@ -63,13 +63,14 @@ pub(crate) struct Args {
     #[arg(long, group = "choice")]
     peer: bool,
     /// Show the changes without making them
-    #[arg(long, value_name = "client", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
+    #[arg(long, value_name = "client|server", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
     dry_run: Option<DryRun>,
 }
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let session = Session::open_for_change(global, "allow", args.dry_run.is_some())?;
+    // An ID needs no namespace, so that of the context does not limit the search.
+    let session = Session::open_for_change(&global.with_store()?, "allow", args.dry_run)?;
     let namespace = global.selected_namespace();
     let mut changed: Vec<(&Stored, Resource, Vec<String>)> = Vec::new();
     // What the rules for earlier IDs also cover.
@@ -85,7 +86,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             }
         };
         let (_, object, ids) = &mut changed[index];
-        let dry = if args.dry_run.is_some() { " (dry run)" } else { "" };
+        let dry = DryRun::suffix(args.dry_run);
         let name = output::object_name(&object.key(), global.is_all_namespaces());
         if !has_id(object, id)
             && let Some(known) = covered.iter().find(|known| is_id_match(known, id))
@@ -116,7 +117,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let changes = changed.into_iter().map(|(stored, object, _)| stored.replace(object)).collect();
     session.write(changes, records)?;
     print(&lines)?;
-    Ok(Exit::Done)
+    session.await_agent(global, Exit::Done)
 }
 
 // === impl Args ===
@@ -210,11 +211,7 @@ fn peer<'a>(object: &'a Resource, id: &str) -> Option<&'a PeerRef> {
 
 /// The violations of a policy, including acknowledged ones.
 fn violations(object: &Resource) -> impl Iterator<Item = &Violation> {
-    let status = object.as_policy().and_then(|policy| policy.status.as_ref());
-    status.into_iter().flat_map(|status| {
-        let acknowledged = status.acknowledged_violations.iter().map(|one| &one.violation);
-        status.violations.iter().chain(acknowledged)
-    })
+    object.violations().iter().chain(object.acknowledged().iter().map(|one| &one.violation))
 }
 
 /// Finds the object that contains this id, which may be a unique prefix.

@@ -54,6 +54,7 @@ pub(crate) struct Args {
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let (destination, port, protocol) = parse_destination(&args.to)?;
+    let global = &args.input.with_store(global)?;
     let policies = args.input.read_for_query(global)?;
     let context = policies.query_context(global);
     let query = Query::parse(&context, &args.from, destination, (protocol, port))?;

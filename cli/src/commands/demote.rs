@@ -39,7 +39,7 @@ pub(crate) struct Args {
     #[arg(long, value_enum, value_name = "STATE")]
     to: Option<Target>,
     /// Show the changes without making them
-    #[arg(long, value_name = "client", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
+    #[arg(long, value_name = "client|server", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
     dry_run: Option<DryRun>,
 }
 
@@ -53,7 +53,8 @@ enum Target {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let session = Session::open_for_change(global, "demote", args.dry_run.is_some())?;
+    let global = &global.with_store()?;
+    let session = Session::open_for_change(global, "demote", args.dry_run)?;
     let mut found = args.selection.find_for_change(&session, global, args.all)?;
     found.retain(|stored| stored.object.as_policy().is_some());
     if found.is_empty() {
@@ -67,7 +68,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     for stored in found {
         let state = args.demote(&session, stored, &mut changes, &mut records)?;
         undo.entry(promotion(&stored.object)).or_default().push(stored.object.key());
-        let dry = if args.dry_run.is_some() { " (dry run)" } else { "" };
+        let dry = DryRun::suffix(args.dry_run);
         lines.push_str(&format!(
             "{} demoted ({state}){dry}\n",
             output::object_name(&stored.object.key(), global.is_all_namespaces())
@@ -86,7 +87,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         let commands = undo.iter().flat_map(|(verb, keys)| output::commands_for(verb, keys));
         commands.for_each(|command| report(&format!("undo with {command}")));
     }
-    Ok(Exit::Done)
+    session.await_agent(global, Exit::Done)
 }
 
 /// The command that leads back to the mode of `policy`.
@@ -124,7 +125,8 @@ impl Args {
         };
         match demoted? {
             Demoted::Policy(policy) => {
-                let object = Resource::from(policy);
+                let mut object = Resource::from(policy);
+                lifecycle::set_time_limit(&mut object, None);
                 records.push(Session::history_record(Verb::Demote, &object, "protect to monitor"));
                 changes.push(stored.replace(object));
                 Ok("monitor")

@@ -55,7 +55,7 @@ pub(crate) struct Args {
     against_traffic: bool,
     /// Compare which workloads may connect by all policies together: now and once everything
     /// protects, or with -f in the two folders
-    #[arg(long, group = "evaluation")]
+    #[arg(long, group = "evaluation", conflicts_with = "selector")]
     connectivity: bool,
     #[command(flatten)]
     evaluation: connectivity::EvaluationArgs,
@@ -80,6 +80,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     if args.connectivity {
         return args.compare_connectivity(global);
     }
+    let global = &global.with_store()?;
     let session = Session::open(global)?;
     if args.against_traffic {
         return args.compare_traffic(global, &session);

@@ -73,6 +73,7 @@ struct ExplainedDirection {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    let global = &args.input.with_store(global)?;
     let policies = args.input.read(global)?;
     let context = policies.query_context(global);
     let reachability = policies.reachability();

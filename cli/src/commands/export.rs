@@ -7,6 +7,7 @@ use clap::ValueEnum;
 use netenf_analysis::root_policy::find_reach;
 use netenf_api::{Mode, WorkloadNetworkPolicy};
 use netenf_objects::Index;
+use netenf_proposals::lifecycle;
 use netenf_proposals::native_policy;
 use netenf_proposals::native_policy::NativePolicy;
 use netenf_store::{Resource, Stored};
@@ -14,7 +15,6 @@ use netenf_store::{Resource, Stored};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, pluralize, print, report};
-use crate::wiring;
 use crate::wiring::field_warning::report_field_warnings;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
@@ -83,10 +83,11 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         ))
         .with_hint("write --form native or --form wnp"));
     }
+    let global = &global.with_store()?;
     let session = Session::open(global)?;
     session.require_readable()?;
     let selected = args.selection.find(&session, global)?;
-    let index = wiring::read_cluster_state(&args.cluster_state, global.selected_namespace())?;
+    let index = session.index(&args.cluster_state, global)?;
     let mut files = Vec::new();
     let mut skipped = Vec::new();
     for stored in &selected {
@@ -120,7 +121,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 impl Args {
     /// The policies whose files may be removed if they are no longer exported.
     fn removal_scope(&self, global: &GlobalArgs, selected: &[&Stored]) -> folder::RemovalScope {
-        let scope = if !self.selection.names.is_empty() || self.selection.direction.is_some() {
+        let scope = if self.selection.is_given() || self.selection.direction.is_some() {
             let keys = selected.iter().map(|stored| stored.object.key());
             folder::Scope::Objects(keys.map(|key| (key.namespace, key.name)).collect())
         } else {
@@ -206,7 +207,12 @@ fn check_reach(index: &Index, object: &Resource) -> Result<(), CommandError> {
 
 fn wnp(mut policy: WorkloadNetworkPolicy) -> Result<File, CommandError> {
     policy.status = None;
-    let object = Resource::from(policy);
+    let mut object = Resource::from(policy);
+    // A manifest is applied again and again, and may go to another cluster.
+    lifecycle::set_time_limit(&mut object, None);
+    let metadata = object.metadata_mut();
+    (metadata.uid, metadata.resource_version) = (None, None);
+    (metadata.creation_timestamp, metadata.generation) = (None, None);
     let key = object.key();
     let text = output::yaml_documents(std::iter::once(object))?;
     Ok(File { name: format!("{}.{}.policy.yaml", key.namespace, key.name), text })

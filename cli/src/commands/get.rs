@@ -11,6 +11,7 @@ use crate::error::{CommandError, Exit};
 use crate::output::{self, Table, print, report};
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
+use crate::wiring::watch::WatchArgs;
 
 /// List proposals and policies
 ///
@@ -33,6 +34,8 @@ pub(crate) struct Args {
     /// Show only objects in this state (repeatable)
     #[arg(long, value_enum, value_name = "STATE")]
     state: Vec<State>,
+    #[command(flatten)]
+    watch: WatchArgs,
     /// Print no column titles
     #[arg(long)]
     no_headers: bool,
@@ -60,29 +63,21 @@ enum Format {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let session = Session::open(global)?;
+    let global = &global.with_store()?;
+    let mut session = Session::open_namespace(global)?;
+    // The objects of other namespaces give the hint for an empty one.
+    let needs_others = args.selection.names_a_namespace() || session.listing().objects.is_empty();
+    if needs_others && !session.has_all_namespaces() {
+        session = Session::open(global)?;
+    }
     let mut search = args.selection.search([&*session.listing().objects], global)?;
     let mut found = std::mem::take(&mut search.objects);
-    found.retain(|stored| args.state.is_empty() || args.state.contains(&state(&stored.object)));
-    print(&match args.output {
-        None => args.table(global, &found, false),
-        Some(Format::Wide) => args.table(global, &found, true),
-        Some(Format::Json) => output::json(&json!({
-            "apiVersion": "v1",
-            "kind": "List",
-            "metadata": {},
-            "items": found.iter().map(|stored| &stored.object).collect::<Vec<_>>(),
-        }))?,
-        Some(Format::Yaml) => {
-            output::yaml_documents(found.iter().map(|stored| stored.object.clone()))?
-        }
-        Some(Format::Name) => found
-            .iter()
-            .map(|stored| {
-                output::object_name(&stored.object.key(), global.is_all_namespaces()) + "\n"
-            })
-            .collect(),
-    })?;
+    found.retain(|stored| args.has_state(stored));
+    if args.watch.is_given() {
+        search.report_missing(Exit::Done);
+        return args.follow(global, &session).map(|()| Exit::Done);
+    }
+    print(&args.text(global, &found, &mut Vec::new())?)?;
     if found.is_empty() && search.missing.is_empty() {
         report(
             "nothing found; kubectl netenf learn creates proposals, kubectl netenf status shows what was seen",
@@ -94,7 +89,60 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 // === impl Args ===
 
 impl Args {
-    fn table(&self, global: &GlobalArgs, found: &[&Stored], wide: bool) -> String {
+    fn has_state(&self, stored: &Stored) -> bool {
+        self.state.is_empty() || self.state.contains(&state(&stored.object))
+    }
+
+    /// Prints objects when they change, and reports those that are deleted.
+    fn follow(&self, global: &GlobalArgs, session: &Session) -> Result<(), CommandError> {
+        let all_namespaces = global.all_namespaces || self.selection.names_a_namespace();
+        let watched = GlobalArgs { all_namespaces, ..global.clone() };
+        let is_selected =
+            |stored: &Stored| self.selection.matches(stored, global) && self.has_state(stored);
+        let mut widths = Vec::new();
+        self.watch.follow(&watched, &session.listing().objects, |update| {
+            for (key, stored) in &update.before {
+                if is_selected(stored) && !update.after.contains_key(key) {
+                    report(&output::escaped(&format!("{key} deleted")));
+                }
+            }
+            let changed: Vec<&Stored> =
+                update.after.values().filter(|it| is_selected(it)).collect();
+            print(&self.text(global, &changed, &mut widths)?)
+        })
+    }
+
+    /// Formats objects. `widths` are those of the rows that were printed before.
+    fn text(
+        &self,
+        global: &GlobalArgs,
+        found: &[&Stored],
+        widths: &mut Vec<usize>,
+    ) -> Result<String, CommandError> {
+        let objects = found.iter().map(|stored| &stored.object);
+        match self.output {
+            None | Some(Format::Wide) => {
+                Ok(self.table(global, found).next_rows(!self.no_headers, widths))
+            }
+            Some(Format::Json) if self.watch.is_given() => objects.map(output::json_line).collect(),
+            Some(Format::Json) => output::json(&json!({
+                "apiVersion": "v1",
+                "kind": "List",
+                "metadata": {},
+                "items": objects.collect::<Vec<_>>(),
+            })),
+            Some(Format::Yaml) if self.watch.is_given() => {
+                objects.map(|object| Ok(output::yaml(object)? + output::YAML_SEPARATOR)).collect()
+            }
+            Some(Format::Yaml) => output::yaml_documents(objects.cloned()),
+            Some(Format::Name) => Ok(objects
+                .map(|object| output::object_name(&object.key(), global.is_all_namespaces()) + "\n")
+                .collect()),
+        }
+    }
+
+    fn table(&self, global: &GlobalArgs, found: &[&Stored]) -> Table {
+        let wide = self.output == Some(Format::Wide);
         let namespaced = global.is_all_namespaces();
         let mut titles = vec!["NAME", "STATE", "RULES", "UNCOVERED", "NEW", "LAST-SEEN", "AGE"];
         if namespaced {
@@ -114,7 +162,7 @@ impl Args {
             }
             table.row(row);
         }
-        if table.is_empty() { String::new() } else { table.text(!self.no_headers) }
+        table
     }
 }
 
@@ -163,7 +211,7 @@ fn row(object: &Resource) -> Vec<String> {
         uncovered(object),
         if new > 0 { format!("+{new}") } else { "0".to_owned() },
         clock::age(seen),
-        clock::age(since(object)),
+        clock::age(object.learned_period().0),
     ]
 }
 
@@ -174,14 +222,6 @@ fn uncovered(object: &Resource) -> String {
         (open, 0) => open.to_string(),
         (0, accepted) => format!("accepted({accepted})"),
         (open, accepted) => format!("{open}+accepted({accepted})"),
-    }
-}
-
-fn since(object: &Resource) -> Option<&k8s_openapi::apimachinery::pkg::apis::meta::v1::Time> {
-    match (object.as_proposal(), object.as_policy()) {
-        (Some(proposal), _) => proposal.status.as_ref()?.learned_since.as_ref(),
-        (_, Some(policy)) => policy.status.as_ref()?.learned_since.as_ref(),
-        (None, None) => None,
     }
 }
 

@@ -32,6 +32,7 @@ pub(crate) struct Args {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    let global = &global.with_store()?;
     let session = Session::open(global)?;
     let mut table = Table::new(&["NAME", "REVISION", "TIME", "VERB", "BY", "SUMMARY"]);
     let mut items = Vec::new();

@@ -21,7 +21,6 @@ use crate::args::{DryRun, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, JsonFormat, escaped, print, report};
-use crate::wiring;
 use crate::wiring::denied_traffic;
 use crate::wiring::field_warning::report_field_warnings;
 use crate::wiring::learned_state::LearnedState;
@@ -37,6 +36,8 @@ use preflight_table::print_preflight;
 /// By default a policy only monitors: it reports the connections that it would deny. With --protect
 /// a preflight is printed first, and nothing is changed unless every check passes or is accepted. It
 /// counts what policies in protect mode allow, and not what others only monitor.
+///
+/// On a cluster, without workloads, it selects everything in the namespace and asks before a change.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Report what a workload's policies would deny
@@ -77,8 +78,14 @@ pub(crate) struct Args {
     /// Protect even without any rule, which denies everything
     #[arg(long, requires = "protect")]
     deny_all: bool,
+    /// Let the agent return to monitor mode after this time, unless you run confirm
+    #[arg(long, value_name = "TIME", requires = "protect", value_parser = clock::parse_seconds)]
+    revert_after: Option<i64>,
+    /// Do not ask for confirmation if no workloads are given
+    #[arg(short, long)]
+    yes: bool,
     /// Show the changes without making them
-    #[arg(long, value_name = "client", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
+    #[arg(long, value_name = "client|server", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
     dry_run: Option<DryRun>,
     /// Output: json (the preflight)
     #[arg(short, long, value_enum, value_name = "FORMAT")]
@@ -96,19 +103,18 @@ struct Plan<'a> {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let session = Session::open_for_change(global, "promote", args.dry_run.is_some())?;
-    let found = args.selection.find_for_change(&session, global, args.all)?;
+    let global = &global.with_store()?;
+    if args.revert_after.is_some() && global.cluster.is_none() {
+        return Err(CommandError::usage("--revert-after needs the agent, and a folder has none")
+            .with_hint("run the command on a cluster, without --dir"));
+    }
+    let session = Session::open_for_change(global, "promote", args.dry_run)?;
+    let found =
+        args.selection.find_for_change(&session, global, args.all || global.cluster.is_some())?;
     args.check_ids(&found)?;
     if found.is_empty() {
         report("nothing to promote; kubectl netenf learn creates proposals");
     }
-    let state = session.state()?;
-    if let Some(warning) = state.warning().filter(|_| args.protect) {
-        report(&warning);
-    }
-    let index = wiring::read_cluster_state(&args.cluster_state, global.selected_namespace())?;
-    let index = state.complete(index);
-    let cluster = ClusterChecks::new(&index);
     let mut plans = Vec::new();
     let mut refusals = Vec::new();
     for stored in found {
@@ -121,17 +127,19 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             Err(error) => refusals.push(error),
         }
     }
-    if args.protect {
-        args.run_preflight(&session, &state, &cluster, &mut plans);
+    if args.protect && !plans.is_empty() {
+        let (state, index) = session.recorded_traffic(&args.cluster_state, global)?;
+        args.run_preflight(&session, &state, &ClusterChecks::new(&index), &mut plans);
     }
     print_preflight(&plans, args.mode(), args.output)?;
     fail_unless_all_pass(&plans)?;
     refusals.iter().for_each(output::report_error);
     // One refusal prevents all changes to protect mode; changes to monitor mode are still made.
     if refusals.is_empty() || !args.protect {
+        args.confirm(&plans)?;
         args.write(global, &session, plans)?;
     }
-    Ok(if refusals.is_empty() { Exit::Done } else { Exit::Negative })
+    session.await_agent(global, if refusals.is_empty() { Exit::Done } else { Exit::Negative })
 }
 
 /// The help of `--accept`, with its values.
@@ -163,6 +171,19 @@ impl Args {
         if self.protect { Mode::Protect } else { Mode::Monitor }
     }
 
+    /// Asks before it promotes objects that the user did not select.
+    fn confirm(&self, plans: &[Plan<'_>]) -> Result<(), CommandError> {
+        let is_selected = self.all || self.selection.is_given();
+        if is_selected || self.yes || self.dry_run.is_some() || plans.is_empty() {
+            return Ok(());
+        }
+        for plan in plans {
+            report(&escaped(&plan.object.key().to_string()));
+        }
+        let objects = output::pluralize(plans.len(), "object");
+        output::confirm(&format!("promote {objects} to {} mode", self.mode()))
+    }
+
     /// A note if the policy is in the requested mode already, or protects.
     fn already_promoted(&self, object: &Resource) -> Option<&'static str> {
         match (object.as_policy()?.spec.mode, self.mode()) {
@@ -189,7 +210,8 @@ impl Args {
             Err(refusal) => return Err(refusal.into()),
         };
         report_field_warnings(&object);
-        let policy = Resource::from(policy);
+        let mut policy = Resource::from(policy);
+        lifecycle::set_time_limit(&mut policy, self.revert_after);
         Ok(Plan { stored, object, policy, items: rules.into_iter().collect() })
     }
 
@@ -204,7 +226,6 @@ impl Args {
     ) {
         let index = cluster.index();
         let edges = state.edges();
-        let recorded = state.recorded();
         let workloads = RecordedWorkloads::new(&edges);
         // A full folder does not know the connections of all workloads.
         let is_complete = state.warning().is_none();
@@ -227,7 +248,7 @@ impl Args {
             let reach = find_reach(index, &plan.policy, &edges);
             let input = PreflightInput {
                 object: &plan.object,
-                recorded: &recorded,
+                recorded: &state.recorded_for(&plan.object),
                 denied: (!edges.is_empty()).then_some(denied.as_slice()),
                 is_recorded: !is_complete || workloads.contain(&plan.object),
                 index,
@@ -320,7 +341,7 @@ impl Args {
         let mut records = Vec::new();
         let mut lines = String::new();
         let mut undo: BTreeMap<&str, Vec<ResourceKey>> = BTreeMap::new();
-        let dry = if self.dry_run.is_some() { " (dry run)" } else { "" };
+        let dry = DryRun::suffix(self.dry_run);
         for plan in plans {
             undo.entry(self.demotion(&plan.stored.object)).or_default().push(plan.policy.key());
             records.push(record(self.mode(), &plan.policy));

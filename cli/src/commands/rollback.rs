@@ -34,13 +34,14 @@ pub(crate) struct Args {
     #[arg(long, value_name = "N")]
     to_revision: Option<u64>,
     /// Show the changes without making them
-    #[arg(long, value_name = "client", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
+    #[arg(long, value_name = "client|server", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
     dry_run: Option<DryRun>,
 }
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let session = Session::open_for_change(global, "rollback", args.dry_run.is_some())?;
+    let global = &global.with_store()?;
+    let session = Session::open_for_change(global, "rollback", args.dry_run)?;
     if args.selection.names.is_empty() {
         return Err(CommandError::usage("rollback needs the name of a proposal or policy")
             .with_hint("kubectl netenf get lists the names, for example deployment-web-egress"));
@@ -86,8 +87,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     let keeps_monitoring = keep_monitoring(&stored.object, &mut object);
     let stops_blocking =
-        mode(&stored.object) == Some(Mode::Protect) && mode(&object) == Some(Mode::Monitor);
-    let removed = if mode(&object) == Some(Mode::Protect) {
+        stored.object.mode() == Some(Mode::Protect) && object.mode() == Some(Mode::Monitor);
+    let removed = if object.mode() == Some(Mode::Protect) {
         count_missing_rules(&stored.object, &object)
     } else {
         0
@@ -98,7 +99,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         format!("back to revision {}", revision.number),
     );
     session.write(vec![stored.replace(object)], vec![record])?;
-    let dry = if args.dry_run.is_some() { " (dry run)" } else { "" };
+    let dry = DryRun::suffix(args.dry_run);
     print(&format!(
         "{} rolled back to revision {}{dry}\n",
         output::object_name(&key, global.is_all_namespaces()),
@@ -120,11 +121,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             "the policy still only monitors; kubectl netenf promote --protect makes it deny connections",
         );
     }
-    Ok(Exit::Done)
-}
-
-fn mode(object: &Resource) -> Option<Mode> {
-    object.as_policy().map(|policy| policy.spec.mode)
+    session.await_agent(global, Exit::Done)
 }
 
 /// Counts the peers and ports that `current` allows in a rule of their own, and `restored` does not.

@@ -16,10 +16,13 @@ use crate::wiring::recording_report;
 use crate::wiring::selection::{self, Selection};
 use crate::wiring::session::Session;
 use crate::wiring::violation::{self, EndpointFilter, Entry};
+use crate::wiring::watch::WatchArgs;
+
+mod watch;
 
 /// List connections that policies deny, or would deny in protect mode
 ///
-/// By default these are the violations that learn stored in the policies of the folder. With
+/// By default these are the violations that the agent, or learn, stored in the policies. With
 /// --input-file they are found in a recording, and nothing is written. Acknowledged violations are
 /// hidden by default. With -n either endpoint can be in the namespace.
 ///
@@ -49,8 +52,10 @@ pub(crate) struct Args {
     #[arg(long)]
     acknowledged: bool,
     /// Exit with 1 if a violation is listed
-    #[arg(long)]
+    #[arg(long, conflicts_with = "watching")]
     exit_code: bool,
+    #[command(flatten)]
+    watch: WatchArgs,
     /// Print no column titles
     #[arg(long)]
     no_headers: bool,
@@ -70,6 +75,7 @@ enum Format {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    let global = &global.with_store()?;
     let since =
         args.since.as_deref().map(|text| clock::parse_time(text, clock::now())).transpose()?;
     // Without names, -n selects violations by either endpoint, so search policies of all
@@ -84,6 +90,14 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         let last = violation.last_seen.0.as_nanosecond();
         since.is_none_or(|since| last >= i128::from(since.0))
     };
+    if args.watch.is_given() {
+        search.report_missing(Exit::Done);
+        return args.follow(global, &session, |entry| {
+            args.selection.matches(entry.policy, &scope)
+                && endpoints.matches(entry)
+                && is_recent(&entry.violation)
+        });
+    }
     let (mut entries, mut denials) = args.entries(&session, &search.objects)?;
     entries.retain(|entry| endpoints.matches(entry) && is_recent(&entry.violation));
     denials.retain(|denial| {
@@ -104,10 +118,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         let hidden = pluralize(hidden, "acknowledged violation");
         report(&format!("hidden: {hidden}; --acknowledged also shows these"));
     } else if entries.is_empty() && denials.is_empty() && search.missing.is_empty() {
-        if let Some(namespace) = global.selected_namespace() {
-            selection::report_empty_namespace(namespace, session.listing().objects.iter());
-        }
-        report(args.no_violations_message(&search.objects));
+        selection::report_empty_namespace(global, session.listing().objects.iter());
+        report(args.no_violations_message(global, &search.objects));
     }
     let exit = if args.exit_code && !entries.is_empty() { Exit::Negative } else { Exit::Done };
     Ok(session.fail_if_unreadable(search.report_missing(exit)))
@@ -124,7 +136,7 @@ impl Args {
     ) -> Result<(Vec<Entry<'a>>, Vec<Violation>), CommandError> {
         if !self.recording.is_given() {
             objects.iter().copied().for_each(warn_truncated);
-            let denials = session.state()?.denied_by_others;
+            let denials = session.denied_by_others()?;
             return Ok((violation::stored_violations(objects), denials));
         }
         let index = self.recording.index()?;
@@ -140,10 +152,11 @@ impl Args {
     }
 
     /// The message if nothing is listed, with the next command if one helps.
-    fn no_violations_message(&self, objects: &[&Stored]) -> &'static str {
+    fn no_violations_message(&self, global: &GlobalArgs, objects: &[&Stored]) -> &'static str {
         let has_policies = objects.iter().any(|stored| stored.object.as_policy().is_some());
         match (has_policies, self.recording.is_given()) {
             (true, true) => "no violations found in this recording",
+            (true, false) if global.cluster.is_some() => "no violations found",
             (true, false) => {
                 "no violations found; --input-file finds those of a recording, kubectl netenf learn stores them"
             }
@@ -156,7 +169,7 @@ impl Args {
     /// Whether the names and the direction of the command line select a denial: it must be of the
     /// same workload and direction as one of `objects`.
     fn selects_denial(&self, denial: &Violation, objects: &[&Stored]) -> bool {
-        if self.selection.names.is_empty() {
+        if !self.selection.is_given() {
             return self.selection.direction.is_none_or(|it| it.direction() == denial.direction);
         }
         let subject = match denial.direction {
@@ -181,7 +194,9 @@ impl Args {
         denials: &[Violation],
     ) -> Result<String, CommandError> {
         Ok(match self.output {
-            Format::Table | Format::Wide => self.table(global, entries, denials),
+            Format::Table | Format::Wide => {
+                self.table(global, entries, denials).next_rows(!self.no_headers, &mut Vec::new())
+            }
             Format::Json => output::json(&as_json(entries, denials))?,
             Format::Yaml => output::yaml_value(&as_json(entries, denials))?,
             Format::Name => entries
@@ -191,7 +206,7 @@ impl Args {
         })
     }
 
-    fn table(&self, global: &GlobalArgs, entries: &[Entry<'_>], denials: &[Violation]) -> String {
+    fn table(&self, global: &GlobalArgs, entries: &[Entry<'_>], denials: &[Violation]) -> Table {
         let is_wide = self.output == Format::Wide;
         let mut titles = vec!["ID", "LAST", "COUNT", "FROM", "TO", "PORT", "DIR", "MODE", "REASON"];
         if global.is_all_namespaces() {
@@ -227,7 +242,7 @@ impl Args {
             }
             table.row(row);
         }
-        if table.is_empty() { String::new() } else { table.text(!self.no_headers) }
+        table
     }
 }
 

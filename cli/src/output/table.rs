@@ -32,18 +32,33 @@ impl Table {
 
     /// The table as text, with or without the line of titles.
     pub(crate) fn text(&self, titles: bool) -> String {
+        self.render(titles, &mut Vec::new())
+    }
+
+    /// The next rows of a table that is printed in parts. `widths` are those of the columns so far,
+    /// and empty before the first row.
+    pub(crate) fn next_rows(&self, titles: bool, widths: &mut Vec<usize>) -> String {
+        if self.is_empty() {
+            String::new()
+        } else {
+            self.render(titles && widths.is_empty(), widths)
+        }
+    }
+
+    fn render(&self, titles: bool, widths: &mut Vec<usize>) -> String {
+        widths.resize(self.titles.len(), 0);
         let width = |column: usize| {
             let cells = self.rows.iter().filter_map(|row| row.get(column));
-            let title = if titles { self.titles[column].len() } else { 0 };
+            let title = if titles { self.titles[column].len() } else { widths[column] };
             cells.map(|cell| cell.chars().count()).max().unwrap_or(0).max(title)
         };
-        let widths: Vec<usize> = (0..self.titles.len()).map(width).collect();
+        *widths = (0..self.titles.len()).map(width).collect();
         let mut text = String::new();
         if titles {
-            push_line(&mut text, self.titles.iter().copied(), &widths);
+            push_line(&mut text, self.titles.iter().copied(), widths);
         }
         for row in &self.rows {
-            push_line(&mut text, row.iter().map(String::as_str), &widths);
+            push_line(&mut text, row.iter().map(String::as_str), widths);
         }
         text
     }

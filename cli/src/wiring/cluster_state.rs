@@ -1,9 +1,10 @@
-//! Reads Kubernetes objects from files, folders and standard input.
+//! Reads Kubernetes objects from files, folders, standard input and a cluster.
 
 use std::io::BufReader;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use netenf_client::Connection;
 use netenf_input::Input;
 use netenf_objects::object::{Detail, Entry, read_objects};
 use netenf_objects::{Diagnostic, Index, Object};
@@ -30,6 +31,8 @@ pub(super) struct ClusterObjects {
     pub(super) policies: Vec<Object>,
     /// Problems, in the order of the files.
     pub(super) diagnostics: Vec<Diagnostic>,
+    /// Whether the user may not list some objects of the cluster.
+    pub(super) is_incomplete: bool,
     count: usize,
 }
 
@@ -44,9 +47,46 @@ pub(crate) fn read_cluster_state(
     Ok(objects.index)
 }
 
+/// Reads the objects of a cluster, and reports those that are missing or not valid.
+pub(super) fn fetch_cluster_state(
+    cluster: &Connection,
+    namespace: Option<&str>,
+) -> Result<Index, CommandError> {
+    let mut objects = ClusterObjects::default();
+    objects.fetch(cluster, namespace)?;
+    report_diagnostics(objects.diagnostics.iter().chain(objects.index.diagnostics()));
+    Ok(objects.index)
+}
+
 // === impl ClusterObjects ===
 
 impl ClusterObjects {
+    /// Adds the objects of a cluster, or those of `namespace` if the user may not list all.
+    pub(super) fn fetch(
+        &mut self,
+        cluster: &Connection,
+        namespace: Option<&str>,
+    ) -> Result<(), CommandError> {
+        let location = "the cluster";
+        let forbidden = cluster.list_objects(namespace, |list| {
+            // Reading from memory does not fail.
+            let _ =
+                read_objects(location, list.as_bytes(), Detail::Used, &mut |entry| match entry {
+                    Entry::Object(object) => self.add(object, None),
+                    Entry::Diagnostic(diagnostic) => self.diagnostics.push(diagnostic),
+                });
+        })?;
+        self.is_incomplete = !forbidden.is_empty();
+        if self.is_incomplete {
+            let message = format!(
+                "you may not list all {}; ask for the chart's ClusterRole that ends with -cluster-reader",
+                forbidden.join(", ")
+            );
+            self.diagnostics.insert(0, Diagnostic { location: location.to_owned(), message });
+        }
+        Ok(())
+    }
+
     /// Adds the objects of `paths`, which are the values of `flag`. A folder is read with its
     /// subfolders, and `-` is standard input. Objects without a namespace belong to `namespace`.
     pub(super) fn read(

@@ -12,9 +12,11 @@ use netenf_objects::Index;
 use netenf_objects::index::Enforcement;
 use netenf_objects::time::{api_time, earlier, later};
 use netenf_proposals::render;
+use netenf_store::{Listing, Resource};
 use serde::{Deserialize, Serialize};
 
 mod edge;
+mod evidence;
 
 use edge::Edge;
 
@@ -63,6 +65,9 @@ pub(crate) struct LearnedState {
     /// What the last `--cluster-state` with a network plugin showed about it.
     #[serde(skip_serializing_if = "Option::is_none")]
     enforcement: Option<Enforcement>,
+    /// In a cluster, the last second in which the agent is known to have received flows.
+    #[serde(skip)]
+    observed_until: Option<i64>,
 }
 
 /// The number of entries over the limits. An entry that is learned again is counted again.
@@ -93,6 +98,23 @@ pub(crate) struct Unassigned {
 // === impl LearnedState ===
 
 impl LearnedState {
+    /// What the objects of a cluster show about its traffic.
+    pub(super) fn of_cluster(
+        listing: &Listing,
+        index: &Index,
+        last_flow: Option<jiff::Timestamp>,
+    ) -> Self {
+        let counted = listing.objects.iter().filter_map(|stored| stored.object.learned_period().1);
+        let observed_until =
+            counted.map(|time| time.0).chain(last_flow).max().map(jiff::Timestamp::as_second);
+        Self { edges: evidence::edges(listing, index), observed_until, ..Self::default() }
+    }
+
+    /// The time in which flows were recorded for an object.
+    pub(crate) fn recorded_for(&self, object: &Resource) -> RecordedTime {
+        self.observed_until.map_or_else(|| self.recorded(), |end| evidence::recorded(object, end))
+    }
+
     /// Adds the result of another recording, which covers the time `recorded`.
     pub(crate) fn add(&mut self, learned: &LearningResult, recorded: &RecordedTime) {
         let mut all = self.recorded();

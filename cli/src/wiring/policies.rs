@@ -45,7 +45,7 @@ pub(crate) struct PolicyInput {
 /// Policies and objects, ready to be evaluated.
 pub(crate) struct LoadedPolicies {
     pub(crate) index: Index,
-    /// The folder, if one is given.
+    /// The store, unless only files are given.
     session: Option<Session>,
     /// Proposals and policies of netenf. For each name, the folder comes before `--filename`, and
     /// that before `--cluster-state`.
@@ -58,11 +58,25 @@ pub(crate) struct LoadedPolicies {
     istio_policies: Vec<IstioPolicy>,
     diagnostics: Vec<Diagnostic>,
     ignored: Vec<IgnoredPolicy>,
+    /// Whether the user may not list some objects of the cluster.
+    is_incomplete: bool,
 }
 
 // === impl PolicyInput ===
 
 impl PolicyInput {
+    /// The flags with the cluster as the store, unless files or a folder are given.
+    pub(crate) fn with_store(&self, global: &GlobalArgs) -> Result<GlobalArgs, CommandError> {
+        if !self.filename.is_empty() || !self.cluster_state.is_empty() {
+            return Ok(global.clone());
+        }
+        global.with_store().map_err(|error| {
+            error.with_hint(format!(
+                "or give -f or --cluster-state, such as the output of {GET_STATE}"
+            ))
+        })
+    }
+
     /// Reads policies and objects, and reports problems.
     pub(crate) fn read(&self, global: &GlobalArgs) -> Result<LoadedPolicies, CommandError> {
         let mut policies = self.load(global)?;
@@ -95,13 +109,15 @@ impl PolicyInput {
     }
 
     fn load(&self, global: &GlobalArgs) -> Result<LoadedPolicies, CommandError> {
-        let session = global.folder().map(|_| Session::open(global)).transpose()?;
+        let has_store = global.folder().is_some() || global.cluster.is_some();
+        let session = has_store.then(|| Session::open(global)).transpose()?;
         if session.is_none() && self.filename.is_empty() && self.cluster_state.is_empty() {
             return Err(CommandError::usage("no policies are given").with_hint(format!(
                 "add --dir, -f or --cluster-state, for example with the output of {GET_STATE}"
             )));
         }
-        let ClusterObjects { index, policies, mut diagnostics, .. } = self.read_objects(global)?;
+        let ClusterObjects { index, policies, mut diagnostics, is_incomplete, .. } =
+            self.read_objects(global)?;
         let resources = unique_resources(&policies, session.as_ref());
         diagnostics.extend(index.diagnostics().cloned());
         diagnostics.extend(equal_priorities(&index));
@@ -128,6 +144,7 @@ impl PolicyInput {
             istio_policies,
             diagnostics,
             ignored,
+            is_incomplete,
         })
     }
 
@@ -135,6 +152,9 @@ impl PolicyInput {
     fn read_objects(&self, global: &GlobalArgs) -> Result<ClusterObjects, CommandError> {
         let namespace = global.selected_namespace();
         let mut objects = ClusterObjects::default();
+        if let Some(cluster) = &global.cluster {
+            objects.fetch(cluster, namespace)?;
+        }
         objects.read(&self.cluster_state, "--cluster-state", namespace)?;
         let in_state = objects.policies.len();
         objects.read(&self.filename, "--filename", namespace)?;
@@ -289,6 +309,10 @@ impl LoadedPolicies {
         if unreadable > 0 {
             let number = pluralize(unreadable, "object");
             report(&format!("error: cannot read {number}, so the result may be wrong"));
+            return Exit::Failed;
+        }
+        if self.is_incomplete {
+            report("error: objects of the cluster are missing, so the result may be wrong");
             return Exit::Failed;
         }
         self.session.as_ref().map_or(exit, |session| session.fail_if_unreadable(exit))

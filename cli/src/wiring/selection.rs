@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use netenf_analysis::endpoint::parse_workload;
 use netenf_analysis::suggestion::similar_names;
 use netenf_api::Direction;
+use netenf_policy::Selector;
 use netenf_store::{Resource, Stored};
 
 use super::session::Session;
@@ -12,6 +13,7 @@ use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output;
 
+mod label_selector;
 mod object_reference;
 
 use object_reference::ObjectReference;
@@ -22,6 +24,9 @@ pub(crate) struct Selection {
     /// Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies
     #[arg(value_name = "WORKLOAD")]
     pub(crate) names: Vec<String>,
+    /// Select by the labels of the objects and of their pod selectors, such as app=web
+    #[arg(short = 'l', long, value_name = "SELECTOR", conflicts_with = "names", value_parser = label_selector::parse)]
+    selector: Option<Selector>,
     /// Select only this direction
     #[arg(long, value_enum, value_name = "DIRECTION")]
     pub(crate) direction: Option<DirectionName>,
@@ -47,7 +52,32 @@ pub(crate) struct SearchResult<'a> {
 // === impl Selection ===
 
 impl Selection {
-    /// Finds the selected objects of the folder, sorted by name. Fails if one is not found.
+    /// Whether names or labels select the objects.
+    pub(crate) fn is_given(&self) -> bool {
+        !self.names.is_empty() || self.selector.is_some()
+    }
+
+    /// Whether a name includes its namespace, which need not be the selected one.
+    pub(crate) fn names_a_namespace(&self) -> bool {
+        self.names.iter().any(|name| name.matches('/').count() > 1)
+    }
+
+    /// Whether the flags select an object.
+    pub(crate) fn matches(&self, stored: &Stored, global: &GlobalArgs) -> bool {
+        let is_named = |name: &String| {
+            ObjectReference::parse(name, global.selected_namespace())
+                .is_ok_and(|it| it.matches(stored))
+        };
+        let has_labels =
+            |selector: &Selector| selector.matches(&label_selector::labels(&stored.object));
+        let is_listed =
+            self.names.is_empty() && global.scope().contains(&stored.object.key().namespace);
+        (is_listed || self.names.iter().any(is_named))
+            && self.selector.as_ref().is_none_or(has_labels)
+            && self.has_direction(stored)
+    }
+
+    /// Finds the selected objects, sorted by name. Fails if one is not found.
     pub(crate) fn find<'a>(
         &self,
         session: &'a Session,
@@ -60,14 +90,14 @@ impl Selection {
         }
     }
 
-    /// Finds the selected objects for a change, which needs names or `--all`.
+    /// Finds the selected objects for a change, which needs names, labels or `--all`.
     pub(crate) fn find_for_change<'a>(
         &self,
         session: &'a Session,
         global: &GlobalArgs,
         all: bool,
     ) -> Result<Vec<&'a Stored>, CommandError> {
-        if self.names.is_empty() && !all {
+        if !self.is_given() && !all {
             return Err(CommandError::usage("no workloads are given")
                 .with_hint("name workloads such as deployment/web, or add --all"));
         }
@@ -85,14 +115,8 @@ impl Selection {
         let objects = || listings.into_iter().flatten();
         let mut found = SearchResult::default();
         if self.names.is_empty() {
-            let is_selected = |stored: &&Stored| {
-                namespace.is_none_or(|namespace| stored.object.key().namespace == namespace)
-                    && self.has_direction(stored)
-            };
-            found.objects = objects().filter(is_selected).collect();
-            if let Some(namespace) = namespace {
-                report_empty_namespace(namespace, objects());
-            }
+            found.objects = objects().filter(|stored| self.matches(stored, global)).collect();
+            report_empty_namespace(global, objects());
             return Ok(found);
         }
         for name in &self.names {
@@ -103,7 +127,7 @@ impl Selection {
             if matching.peek().is_none() {
                 found.missing.push(match named.first() {
                     Some(other) => self.only_other_direction(name, other),
-                    None => not_found(name, namespace, objects()),
+                    None => not_found(name, global, objects()),
                 });
             }
             for one in matching {
@@ -161,9 +185,10 @@ impl SearchResult<'_> {
 /// Notes that only other namespaces have objects. The namespace may be misspelled, and an empty
 /// result would look like a success.
 pub(crate) fn report_empty_namespace<'a>(
-    namespace: &str,
+    global: &GlobalArgs,
     objects: impl Iterator<Item = &'a Stored>,
 ) {
+    let Some(namespace) = global.selected_namespace() else { return };
     let namespaces: BTreeSet<String> =
         objects.map(|stored| stored.object.key().namespace).collect();
     if namespaces.is_empty() || namespaces.contains(namespace) {
@@ -171,22 +196,25 @@ pub(crate) fn report_empty_namespace<'a>(
     }
     let similar = similar_names(namespace, namespaces.iter().map(String::as_str));
     let hint = match similar.as_slice() {
+        [] if global.cluster.is_some() => "; add -n NAMESPACE, or -A for all".to_owned(),
         [] => String::new(),
         similar => format!("; did you mean {}?", similar.join(" or ")),
     };
     output::report(&output::escaped(&format!(
-        "note: the folder has no objects in namespace {namespace}{hint}"
+        "note: {} has no objects in namespace {namespace}{hint}",
+        global.store_name()
     )));
 }
 
 /// The error for a name that no object has, with similar names as a hint.
 fn not_found<'a>(
     name: &str,
-    namespace: Option<&str>,
+    global: &GlobalArgs,
     objects: impl Iterator<Item = &'a Stored>,
 ) -> CommandError {
-    let place =
-        namespace.map_or("the folder".to_owned(), |namespace| format!("namespace {namespace}"));
+    let namespace = global.selected_namespace();
+    let place = namespace
+        .map_or(global.store_name().to_owned(), |namespace| format!("namespace {namespace}"));
     let error = CommandError::negative(format!("{name:?} not found in {place}"));
     if is_kind(name) {
         return error

@@ -1,98 +1,148 @@
-//! The folder of proposals and policies while a command works on it.
+//! The folder or the cluster while a command works on it.
 
+use std::cell::RefCell;
 use std::path::Path;
 use std::time::Duration;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_api::Backend;
+use netenf_client::ClusterStore;
 use netenf_store::{
-    Batch, Change, DirStore, Listing, MissingFolder, NewRevision, Resource, ResourceKey, Revision,
-    SavedState, Scope, Severity, Store as _, Verb, Writer,
+    Batch, Change, Diagnostic, DirStore, Listing, MissingFolder, NewRevision, Resource,
+    ResourceKey, Revision, SavedState, Scope, Severity, Store, StoreError, Verb, Writer,
 };
 
 use super::learned_state::LearnedState;
-use crate::args::GlobalArgs;
+use crate::args::{DryRun, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{escaped, pluralize, report};
 
+mod agent_answer;
 mod learn;
+mod traffic;
 
 pub(crate) use learn::{LearnOptions, LearnResult, LearnTotals, ObjectChange};
 
 /// Name of the file in the folder that holds the learned state.
 const STATE: &str = "learned";
 
-/// The folder, opened for one command.
+/// The store, opened for one command.
 pub(crate) struct Session {
     /// `None` in a dry run on a folder that does not exist.
-    store: Option<DirStore>,
+    store: Option<OpenStore>,
     listing: Listing,
-    dry_run: bool,
+    has_all_namespaces: bool,
+    dry_run: Option<DryRun>,
+    /// The objects for which the agent's answer is awaited.
+    written: RefCell<Vec<ResourceKey>>,
+}
+
+enum OpenStore {
+    Folder(DirStore),
+    Cluster(ClusterStore),
 }
 
 // === impl Session ===
 
 impl Session {
-    /// Opens the folder for reading.
+    /// Opens the store for reading. It lists all namespaces, since peers may be in any of them, or
+    /// the selected one if the user may not list all.
     pub(crate) fn open(global: &GlobalArgs) -> Result<Self, CommandError> {
-        let store = DirStore::open(folder(global)?)?;
-        Self::list(store, true)
+        let Some(cluster) = &global.cluster else {
+            let store = OpenStore::Folder(DirStore::open(global.required_folder()?)?);
+            return Ok(Self::list(store, Scope::All)?);
+        };
+        match Self::list(OpenStore::Cluster(ClusterStore::new(cluster.clone())), Scope::All) {
+            Err(StoreError::Cluster { code: Some(403), .. }) => Self::open_namespace(global),
+            other => Ok(other?),
+        }
     }
 
-    /// Opens and locks the folder for a change. A dry run only reads it.
+    /// Opens the store for reading, and lists only the selected namespace of a cluster.
+    pub(crate) fn open_namespace(global: &GlobalArgs) -> Result<Self, CommandError> {
+        let Some(cluster) = &global.cluster else { return Self::open(global) };
+        Ok(Self::list(OpenStore::Cluster(ClusterStore::new(cluster.clone())), global.scope())?)
+    }
+
+    /// Opens the store for a change, and locks it if it is a folder. A dry run only reads it.
     pub(crate) fn open_for_change(
         global: &GlobalArgs,
         command: &str,
-        dry_run: bool,
+        dry_run: Option<DryRun>,
     ) -> Result<Self, CommandError> {
-        Self::open_to_write(folder(global)?, command, MissingFolder::Refuse, dry_run)
+        let session = match &global.cluster {
+            Some(cluster) => {
+                if let Some(warning) = cluster.version_warning() {
+                    report(&escaped(&format!("warning: {warning}")));
+                }
+                Self { dry_run, ..Self::open(global)? }
+            }
+            None => Self::lock(global.required_folder()?, command, MissingFolder::Refuse, dry_run)?,
+        };
+        global.reviewed.iter().try_for_each(|object| session.require_unchanged(object))?;
+        Ok(session)
     }
 
     /// Opens and locks the folder for learning, and creates it if it is missing. A dry run only
     /// reads it.
     pub(crate) fn open_for_learning(dir: &Path, dry_run: bool) -> Result<Self, CommandError> {
         if dry_run && !dir.exists() {
-            return Ok(Self { store: None, listing: Listing::default(), dry_run });
+            return Ok(Self::new(None, Listing::default(), Scope::All));
         }
-        Self::open_to_write(dir, "learn", MissingFolder::Create, dry_run)
+        Self::lock(dir, "learn", MissingFolder::Create, dry_run.then_some(DryRun::Client))
     }
 
-    fn open_to_write(
+    fn lock(
         dir: &Path,
         command: &str,
         missing: MissingFolder,
-        dry_run: bool,
+        dry_run: Option<DryRun>,
     ) -> Result<Self, CommandError> {
-        let store = if dry_run {
-            DirStore::open(dir)?
-        } else {
-            let command = format!("kubectl netenf {command}");
-            DirStore::lock(dir, Writer { command: &command, wait: Duration::ZERO, missing })?
+        let store = match dry_run {
+            None => {
+                let command = format!("kubectl netenf {command}");
+                DirStore::lock(dir, Writer { command: &command, wait: Duration::ZERO, missing })?
+            }
+            Some(DryRun::Client) => DirStore::open(dir)?,
+            Some(DryRun::Server) => {
+                return Err(CommandError::usage("--dry-run=server needs a cluster")
+                    .with_hint("use --dry-run=client with --dir"));
+            }
         };
-        let session = Self::list(store, dry_run)?;
+        let session = Self { dry_run, ..Self::list(OpenStore::Folder(store), Scope::All)? };
         session.require_readable()?;
         Ok(session)
     }
 
-    fn list(store: DirStore, dry_run: bool) -> Result<Self, CommandError> {
-        let listing = list_objects(&store)?;
-        Ok(Self { store: Some(store), listing, dry_run })
+    fn list(store: OpenStore, scope: Scope<'_>) -> Result<Self, StoreError> {
+        let listing = store.as_store().list(scope)?;
+        report_problems(&listing.diagnostics);
+        Ok(Self::new(Some(store), listing, scope))
     }
 
-    /// The objects of the folder.
+    fn new(store: Option<OpenStore>, listing: Listing, scope: Scope<'_>) -> Self {
+        let (has_all_namespaces, dry_run) = (scope == Scope::All, Some(DryRun::Client));
+        Self { store, listing, has_all_namespaces, dry_run, written: RefCell::default() }
+    }
+
+    /// The objects of the store.
     pub(crate) fn listing(&self) -> &Listing {
         &self.listing
     }
 
-    /// The counters and connections of all recordings that were learned.
-    pub(crate) fn state(&self) -> Result<LearnedState, CommandError> {
-        parse_state(self.blob()?.as_ref())
+    /// Whether the listing has the objects of all namespaces.
+    pub(crate) fn has_all_namespaces(&self) -> bool {
+        self.has_all_namespaces
+    }
+
+    fn cluster(&self) -> Option<&ClusterStore> {
+        if let Some(OpenStore::Cluster(store)) = &self.store { Some(store) } else { None }
     }
 
     fn blob(&self) -> Result<Option<SavedState>, CommandError> {
-        Ok(self.store.as_ref().map_or(Ok(None), |store| store.state(STATE))?)
+        Ok(self.store.as_ref().map_or(Ok(None), |store| store.as_store().state(STATE))?)
     }
 
     /// The revisions of the objects with this name.
@@ -102,7 +152,7 @@ impl Session {
         name: &str,
     ) -> Result<Vec<Revision>, CommandError> {
         let Some(store) = &self.store else { return Ok(Vec::new()) };
-        let history = store.history(namespace, name)?;
+        let history = store.as_store().history(namespace, name)?;
         for one in &history.diagnostics {
             report(&escaped(&format!("warning: {one}; {}", one.next_step)));
         }
@@ -115,19 +165,34 @@ impl Session {
         changes: Vec<Change>,
         records: Vec<NewRevision>,
     ) -> Result<(), CommandError> {
-        self.apply(&Batch { changes, records, states: Vec::new() })
+        let author = self.author();
+        let records =
+            records.into_iter().map(|record| NewRevision { author: author.clone(), ..record });
+        self.apply(&Batch { changes, records: records.collect(), states: Vec::new() })
     }
 
     fn apply(&self, batch: &Batch) -> Result<(), CommandError> {
-        if let Some(store) = self.writable_store() {
-            store.apply(batch)?;
+        match (&self.store, self.dry_run) {
+            (Some(store), None) => {
+                let applied = store.as_store().apply(batch)?;
+                report_problems(&applied.diagnostics);
+                self.written.borrow_mut().extend(applied.written.into_iter().map(|(key, _)| key));
+            }
+            (Some(OpenStore::Cluster(store)), Some(DryRun::Server)) => store.dry_run(batch)?,
+            (None, _) | (Some(_), Some(DryRun::Client | DryRun::Server)) => {}
         }
         Ok(())
     }
 
-    /// The store, unless this is a dry run.
+    /// The folder, unless this is a dry run.
     fn writable_store(&self) -> Option<&DirStore> {
-        self.store.as_ref().filter(|_| !self.dry_run)
+        let Some(OpenStore::Folder(store)) = &self.store else { return None };
+        self.dry_run.is_none().then_some(store)
+    }
+
+    /// The user as the API server knows them, or the local user for a folder.
+    pub(crate) fn author(&self) -> Option<String> {
+        self.cluster().map_or_else(local_user, |store| store.connection().user())
     }
 
     /// A history record with the current time and user.
@@ -139,13 +204,13 @@ impl Session {
         NewRevision {
             time: Time(clock::now()),
             verb,
-            author: author(),
+            author: local_user(),
             summary: summary.into(),
             object: object.clone(),
         }
     }
 
-    /// The folder's policies whose keys `is_wanted` accepts, ready to be evaluated.
+    /// The policies whose keys `is_wanted` accepts, ready to be evaluated.
     pub(crate) fn monitored_policies(
         &self,
         is_wanted: impl Fn(&ResourceKey) -> bool,
@@ -179,6 +244,15 @@ impl Session {
         .with_hint("use another folder with --dir"))
     }
 
+    /// Fails if the rules or the mode of an object are no longer those that the user reviewed.
+    fn require_unchanged(&self, reviewed: &Resource) -> Result<(), StoreError> {
+        let key = reviewed.key();
+        match self.listing.find(&key) {
+            Some(stored) if stored.object.has_same_spec(reviewed) => Ok(()),
+            Some(_) | None => Err(StoreError::Changed { location: format!("the {key}") }),
+        }
+    }
+
     /// Fails if a file could not be read: a change could conflict with what it holds.
     pub(crate) fn require_readable(&self) -> Result<(), CommandError> {
         let count = count_unreadable(&self.listing);
@@ -193,6 +267,17 @@ impl Session {
     }
 }
 
+// === impl OpenStore ===
+
+impl OpenStore {
+    fn as_store(&self) -> &dyn Store {
+        match self {
+            Self::Folder(store) => store,
+            Self::Cluster(store) => store,
+        }
+    }
+}
+
 /// The number of files or objects that could not be read.
 pub(crate) fn count_unreadable(listing: &Listing) -> usize {
     listing.diagnostics.iter().filter(|one| one.severity == Severity::Error).count()
@@ -201,7 +286,13 @@ pub(crate) fn count_unreadable(listing: &Listing) -> usize {
 /// Lists the objects of a folder, and reports those that could not be read.
 pub(crate) fn list_objects(store: &DirStore) -> Result<Listing, CommandError> {
     let listing = store.list(Scope::All)?;
-    for one in &listing.diagnostics {
+    report_problems(&listing.diagnostics);
+    Ok(listing)
+}
+
+/// Prints the problems of a store.
+pub(super) fn report_problems(diagnostics: &[Diagnostic]) {
+    for one in diagnostics {
         let severity = match one.severity {
             Severity::Error => "error",
             Severity::Warning => "warning",
@@ -209,7 +300,6 @@ pub(crate) fn list_objects(store: &DirStore) -> Result<Listing, CommandError> {
         };
         report(&escaped(&format!("{severity}: {one}; {}", one.next_step)));
     }
-    Ok(listing)
 }
 
 /// Parses the learned state; it is empty before the first recording.
@@ -222,14 +312,8 @@ fn parse_state(blob: Option<&SavedState>) -> Result<LearnedState, CommandError> 
     })
 }
 
-fn folder(global: &GlobalArgs) -> Result<&Path, CommandError> {
-    global.folder().ok_or_else(|| {
-        CommandError::usage("no folder is given").with_hint("add --dir DIR, or set NETENF_DIR")
-    })
-}
-
 /// The name of the user from the environment, for the history.
-pub(crate) fn author() -> Option<String> {
+fn local_user() -> Option<String> {
     ["NETENF_AUTHOR", "USER", "LOGNAME"]
         .iter()
         .find_map(|name| std::env::var(name).ok())

@@ -171,7 +171,7 @@ pub(crate) fn denials_by_others(session: &Session, learned: &LearningResult) -> 
 
 /// The error for a change of a denial by a policy of others; `None` if `id` is not one.
 pub(crate) fn denied_by_others(session: &Session, id: &str) -> Option<CommandError> {
-    let denials = session.state().ok()?.denied_by_others;
+    let denials = session.denied_by_others().ok()?;
     let denial = denials.iter().find(|one| is_id_match(&one.id, parse_id(id)))?;
     let policy = deciding_policy(denial);
     Some(

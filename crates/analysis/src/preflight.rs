@@ -416,7 +416,7 @@ fn enforcer(input: &PreflightInput<'_>) -> Check {
             ),
             ..item("enforcer", CheckResult::Fail, format!("no enforcer: {why}"))
         },
-        Enforcer::Unknown if input.cluster_state.is_empty() => item(
+        Enforcer::Unknown if input.cluster_state.is_empty() && input.index.is_empty() => item(
             "enforcer",
             CheckResult::Warn,
             "enforcer: unknown, because --cluster-state is not specified".to_owned(),

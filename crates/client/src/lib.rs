@@ -6,8 +6,15 @@
 mod agent;
 mod connection;
 mod error;
+mod list;
+mod objects;
+mod resource;
 mod runtime;
+mod store;
+mod watch;
 
 pub use agent::{Agent, FlowEvent, FlowStream, Leader, version_skew};
 pub use connection::{Connection, Notice, Options};
 pub use error::ClientError;
+pub use store::{Answer, ClusterStore};
+pub use watch::WatchEvent;

@@ -61,6 +61,24 @@ pub enum StoreError {
         /// The files that keep their new content.
         written: Vec<String>,
     },
+    /// A request to the API server failed.
+    #[error("{message}")]
+    Cluster {
+        /// The HTTP status code, if the server answered.
+        code: Option<u16>,
+        /// The operation and the cause.
+        message: String,
+        /// What the user can do about it.
+        next_step: String,
+    },
+    /// A write to a cluster failed after others of its batch were made.
+    #[error("{cause}; already changed: {}", written.join(", "))]
+    Partial {
+        /// The write that failed.
+        cause: Box<StoreError>,
+        /// The objects that were changed.
+        written: Vec<String>,
+    },
     /// The file or object changed since it was read.
     #[error("{location} changed since it was read")]
     Changed {
@@ -174,6 +192,8 @@ impl StoreError {
             Self::NotRestored { .. } => {
                 "check `git status` for changed files, then run the command again"
             }
+            Self::Cluster { next_step, .. } => next_step,
+            Self::Partial { cause, .. } => return cause.next_step(),
             Self::Changed { .. } => "check the change, then run the command again",
             Self::Exists { .. } => "see it with `get`; delete or demote it first",
             Self::PathExists { .. } | Self::NotFile { .. } => {

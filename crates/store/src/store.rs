@@ -16,7 +16,7 @@ pub trait Store {
     /// Returns the object with this key, if it exists.
     fn get(&self, key: &ResourceKey) -> Result<Option<Stored>, StoreError>;
 
-    /// Makes all changes of `batch`, or none if one of them fails.
+    /// Makes all changes of `batch`, or none if one of them is refused.
     fn apply(&self, batch: &Batch) -> Result<Applied, StoreError>;
 
     /// Returns the revisions of the objects with this name, oldest first.
@@ -102,6 +102,8 @@ pub struct Applied {
     pub revisions: Vec<(ResourceKey, u64)>,
     /// Proposals that an earlier, interrupted promotion left behind, and that were deleted.
     pub finished: Vec<ResourceKey>,
+    /// Problems that did not prevent the changes.
+    pub diagnostics: Vec<Diagnostic>,
 }
 
 /// The history of the objects with one name.
@@ -149,7 +151,15 @@ impl Version {
 
 // === impl Scope ===
 
-impl Scope<'_> {
+impl<'a> Scope<'a> {
+    /// The namespace; `None` for all.
+    pub fn namespace(self) -> Option<&'a str> {
+        match self {
+            Self::All => None,
+            Self::Namespace(namespace) => Some(namespace),
+        }
+    }
+
     /// Whether objects of `namespace` are in scope.
     pub fn contains(self, namespace: &str) -> bool {
         match self {

@@ -44,6 +44,8 @@ enum Change {
 impl Args {
     /// Prints the connections that only one side allows, or on other ports.
     pub(super) fn compare_connectivity(&self, global: &GlobalArgs) -> Result<Exit, CommandError> {
+        let has_files = self.filename.is_some() || !self.evaluation.cluster_state.is_empty();
+        let global = &if has_files { global.clone() } else { global.with_store()? };
         let (before, after) = self.sides(global)?;
         let (reach_before, reach_after) = (before.reachability(), after.reachability());
         let (mut old, mut new) = (

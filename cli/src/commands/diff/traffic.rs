@@ -16,8 +16,8 @@ use super::{Args, Format, no_graph};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, markdown_cell, print, report};
+use crate::wiring::denied_traffic;
 use crate::wiring::session::Session;
-use crate::wiring::{self, denied_traffic};
 
 /// The denied connections.
 struct TrafficReport<'a> {
@@ -45,22 +45,16 @@ impl Args {
         session: &Session,
     ) -> Result<Exit, CommandError> {
         let found = self.selection.find(session, global)?;
-        let state = session.state()?;
-        if let Some(warning) = state.warning() {
-            report(&warning);
-        }
+        let (state, index) = session.recorded_traffic(&self.evaluation.cluster_state, global)?;
         let edges = state.edges();
-        if edges.is_empty() {
+        if edges.is_empty() && global.cluster.is_some() {
+            report("the agent has recorded no connections; kubectl netenf status shows why");
+        } else if edges.is_empty() {
             report(
                 "the folder has no recorded connections; add some with kubectl netenf learn --dir",
             );
         }
         let objects: Vec<&Resource> = found.iter().map(|stored| &stored.object).collect();
-        let index = wiring::read_cluster_state(
-            &self.evaluation.cluster_state,
-            global.selected_namespace(),
-        )?;
-        let index = state.complete(index);
         let denied = TrafficReport::new(session, &objects, &index, &edges);
         print(&match self.output {
             Format::Json => denied.json()?,

@@ -17,17 +17,17 @@ use serde::{Deserialize, Serialize};
 pub(super) struct Edge {
     /// Shared, because many edges have the same endpoints.
     pub(super) source: Arc<Endpoint>,
-    destination: Arc<Endpoint>,
-    protocol: Protocol,
-    port: u16,
+    pub(super) destination: Arc<Endpoint>,
+    pub(super) protocol: Protocol,
+    pub(super) port: u16,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    port_names: Vec<String>,
+    pub(super) port_names: Vec<String>,
     pub(super) count: u64,
-    observations: u64,
+    pub(super) observations: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    first: Option<Time>,
+    pub(super) first: Option<Time>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    last: Option<Time>,
+    pub(super) last: Option<Time>,
 }
 
 /// An endpoint of an edge, with the labels that policies select by.
@@ -35,7 +35,7 @@ pub(super) struct Edge {
 pub(super) struct Endpoint {
     pub(super) peer: PeerRef,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    labels: Option<BTreeMap<String, String>>,
+    pub(super) labels: Option<BTreeMap<String, String>>,
 }
 
 // === impl Edge ===

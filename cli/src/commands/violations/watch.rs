@@ -1,0 +1,67 @@
+//! `violations --watch`: prints violations when they are new, and when they happen again.
+
+use netenf_store::Stored;
+
+use super::{Args, Format, as_json};
+use crate::args::GlobalArgs;
+use crate::error::{CommandError, Exit};
+use crate::output::{self, escaped, print, report};
+use crate::wiring::session::Session;
+use crate::wiring::violation::{Entry, stored_violations};
+use crate::wiring::watch::Update;
+
+// === impl Args ===
+
+impl Args {
+    pub(super) fn follow(
+        &self,
+        global: &GlobalArgs,
+        session: &Session,
+        is_selected: impl Fn(&Entry<'_>) -> bool,
+    ) -> Result<Exit, CommandError> {
+        if self.recording.is_given() {
+            return Err(CommandError::usage("--watch cannot follow a recording")
+                .with_hint("run the command without --input-file, or without --watch"));
+        }
+        report(&escaped(&match global.selected_namespace() {
+            Some(namespace) => {
+                format!("watching violations in namespace {namespace}; -A watches all, Ctrl-C ends")
+            }
+            None => "watching violations in all namespaces; Ctrl-C ends".to_owned(),
+        }));
+        let watched = GlobalArgs { all_namespaces: session.has_all_namespaces(), ..global.clone() };
+        let mut widths = Vec::new();
+        self.watch.follow(&watched, &session.listing().objects, |update| {
+            let mut entries = changed(update);
+            entries
+                .retain(|it| is_selected(it) && (self.acknowledged || it.acknowledged.is_none()));
+            let list = as_json(&entries, &[]);
+            let items = list["items"].as_array().into_iter().flatten();
+            print(&match self.output {
+                Format::Table | Format::Wide => {
+                    Ok(self.table(global, &entries, &[]).next_rows(!self.no_headers, &mut widths))
+                }
+                Format::Json => items.map(output::json_line).collect(),
+                Format::Yaml => items
+                    .map(|item| Ok(output::yaml_value(item)? + output::YAML_SEPARATOR))
+                    .collect(),
+                Format::Name => self.text(global, &entries, &[]),
+            }?)
+        })?;
+        Ok(Exit::Done)
+    }
+}
+
+/// The violations that differ from those of the earlier policies, the latest last.
+fn changed(update: &Update) -> Vec<Entry<'_>> {
+    let is_known = |entry: &Entry<'_>| {
+        update.before.get(&entry.policy.object.key()).is_some_and(|before| {
+            match entry.acknowledged {
+                Some(acknowledged) => before.object.acknowledged().contains(acknowledged),
+                None => before.object.violations().contains(&entry.violation),
+            }
+        })
+    };
+    let policies: Vec<&Stored> = update.after.values().collect();
+    stored_violations(&policies).into_iter().rev().filter(|entry| !is_known(entry)).collect()
+}

@@ -1,0 +1,23 @@
+use rstest::rstest;
+use serde_json::{Value, json};
+
+use super::*;
+
+fn at(hour: u8) -> String {
+    format!("1970-01-01T{hour:02}:00:00Z")
+}
+
+#[rstest]
+#[case::no_gap(json!([]), 20)]
+#[case::source_down(json!([{"reason": "", "since": at(4), "until": at(10)}]), 14)]
+#[case::still_down(json!([{"reason": "", "since": at(4)}]), 2)]
+#[case::before_learning(json!([{"reason": "", "since": at(0), "until": at(5)}]), 17)]
+#[case::one_node(json!([{"reason": "", "node": "n1", "since": at(4), "until": at(10)}]), 20)]
+fn the_window_leaves_out_times_without_flows(#[case] gaps: Value, #[case] hours: i64) {
+    let object = json!({
+        "kind": "WorkloadNetworkPolicy", "metadata": {}, "spec": {"backend": "kubernetes"},
+        "status": {"learnedSince": at(2), "gaps": gaps},
+    });
+    let recorded = recorded(&serde_json::from_value(object).unwrap(), 22 * 3_600);
+    assert_eq!(recorded.window(), Some(hours * 3_600));
+}

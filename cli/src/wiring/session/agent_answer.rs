@@ -1,0 +1,119 @@
+//! Waits until the agent has acted on the changes of a command, and reports what it answers.
+
+use std::time::{Duration, Instant};
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+use netenf_api::metadata::REVERT_AT_ANNOTATION;
+use netenf_api::{ConditionReason, ConditionType, Mode};
+use netenf_client::{Answer, ClusterStore};
+use netenf_proposals::native_policy::NativePolicyKind;
+use netenf_store::{Resource, ResourceKey, Store as _};
+
+use super::Session;
+use crate::args::GlobalArgs;
+use crate::error::{CommandError, Exit};
+use crate::output::{self, escaped, report};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// After this time without an answer, the user is told what the command waits for.
+const QUIET_TIME: Duration = Duration::from_secs(3);
+
+// === impl Session ===
+
+impl Session {
+    /// Waits for the agent's answer to what was written. Returns `exit`, or `Negative` if a policy
+    /// does not do what its mode says.
+    pub(crate) fn await_agent(
+        &self,
+        global: &GlobalArgs,
+        exit: Exit,
+    ) -> Result<Exit, CommandError> {
+        let timeout = Duration::from_secs(global.timeout.unsigned_abs());
+        let Some(store) = self.cluster().filter(|_| !timeout.is_zero()) else { return Ok(exit) };
+        let mut exit = exit;
+        for key in self.written.take() {
+            let object = await_answer(store, &key, timeout)?;
+            if let Err(error) = report_answer(&object) {
+                output::report_error(&error);
+                exit = Exit::Negative;
+            }
+        }
+        Ok(exit)
+    }
+}
+
+fn await_answer(
+    store: &ClusterStore,
+    key: &ResourceKey,
+    timeout: Duration,
+) -> Result<Resource, CommandError> {
+    let (started, mut is_reported) = (Instant::now(), false);
+    loop {
+        match store.answer(key)? {
+            Answer::Done(object) => return Ok(object),
+            Answer::Deleted => {
+                return Err(CommandError::negative(format!(
+                    "the {key} was deleted after the change"
+                ))
+                .with_hint("kubectl netenf get shows what exists now"));
+            }
+            Answer::Pending if started.elapsed() >= timeout => return Err(unanswered(store, key)),
+            Answer::Pending => {}
+        }
+        if started.elapsed() >= QUIET_TIME && !std::mem::replace(&mut is_reported, true) {
+            let problem = store.connection().agent_problem().map(|problem| format!(": {problem}"));
+            let (seconds, problem) = (timeout.as_secs(), problem.unwrap_or_default());
+            report(&escaped(&format!("waiting up to {seconds}s for the agent{problem}")));
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    }
+}
+
+fn unanswered(store: &ClusterStore, key: &ResourceKey) -> CommandError {
+    let problem = store.connection().agent_problem();
+    let error = CommandError::failed(format!(
+        "the change of the {key} is stored, but the agent has not acted on it"
+    ))
+    .with_hint(problem.unwrap_or_else(|| "check the agent with kubectl netenf status".to_owned()));
+    match store.get(key) {
+        Ok(Some(stored)) if is_still_enforced(&stored.object) => {
+            let kind = NativePolicyKind::of(stored.object.backend()).as_str().to_lowercase();
+            let ResourceKey { namespace, name, .. } = key;
+            error.with_hint(format!(
+                "connections are still denied; end that now with kubectl delete {kind} {name} -n {namespace}"
+            ))
+        }
+        Ok(_) | Err(_) => error,
+    }
+}
+
+/// Whether the policy was demoted, and its native policy may still exist.
+fn is_still_enforced(object: &Resource) -> bool {
+    let enforced = condition(object, ConditionType::Enforced);
+    object.mode() == Some(Mode::Monitor) && enforced.is_some_and(|it| it.status != "False")
+}
+
+fn report_answer(object: &Resource) -> Result<(), CommandError> {
+    let key = object.key();
+    if let Some(ready) = condition(object, ConditionType::Ready).filter(|it| it.status == "False") {
+        return Err(CommandError::negative(format!("the {key} is not ready: {}", ready.message))
+            .with_hint(format!("see kubectl describe wnp {} -n {}", key.name, key.namespace)));
+    }
+    let enforced = condition(object, ConditionType::Enforced);
+    if let Some(enforced) = enforced.filter(|it| it.reason != ConditionReason::Monitoring.as_str())
+    {
+        let severity = if enforced.status == "True" { "" } else { "warning: " };
+        report(&escaped(&format!("{severity}{key}: {}", enforced.message)));
+    }
+    if let Some(time) = object.annotation(REVERT_AT_ANNOTATION) {
+        let command = output::commands_for("confirm", &[object.key()]).concat();
+        report(&escaped(&format!("it returns to monitor mode at {time} unless you run {command}")));
+    }
+    Ok(())
+}
+
+fn condition(object: &Resource, type_: ConditionType) -> Option<&Condition> {
+    let conditions = &object.as_policy()?.status.as_ref()?.conditions;
+    conditions.iter().find(|condition| condition.type_ == type_.as_str())
+}

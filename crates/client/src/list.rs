@@ -1,0 +1,83 @@
+//! Lists objects page by page.
+
+use kube::api::ListParams;
+use kube::core::{ListMeta, Request};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use serde::Deserialize;
+use serde_json::value::RawValue;
+
+use crate::connection::Connection;
+use crate::error::ClientError;
+
+/// The number of objects in a page, as for kubectl.
+const PAGE_SIZE: u32 = 500;
+
+/// Characters that no valid namespace has.
+const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-');
+
+/// The objects of one resource, in a namespace or in all.
+#[derive(Debug, Clone)]
+pub(crate) struct Collection {
+    pub(crate) requests: Request,
+    /// The name for messages.
+    pub(crate) name: String,
+}
+
+/// A part of a list. The items are parsed later, so that an invalid one does not affect others.
+#[derive(Deserialize)]
+pub(crate) struct Page<'a> {
+    metadata: ListMeta,
+    #[serde(borrow)]
+    pub(crate) items: Vec<&'a RawValue>,
+    /// The whole answer.
+    #[serde(skip)]
+    pub(crate) text: &'a str,
+}
+
+// === impl Collection ===
+
+impl Collection {
+    pub(crate) fn new(api_version: &str, resource: &str, namespace: Option<&str>) -> Self {
+        let root = if api_version == "v1" { "api" } else { "apis" };
+        let (path, name) = match namespace {
+            Some(namespace) => {
+                let segment = utf8_percent_encode(namespace, RESERVED);
+                let name = format!("{resource} in namespace {namespace}");
+                (format!("namespaces/{segment}/{resource}"), name)
+            }
+            None => (resource.to_owned(), resource.to_owned()),
+        };
+        Self { requests: Request::new(format!("/{root}/{api_version}/{path}")), name }
+    }
+
+    /// One of our custom resources.
+    pub(crate) fn ours(resource: &str, namespace: Option<&str>) -> Self {
+        Self::new(&format!("{}/{}", netenf_api::GROUP, netenf_api::VERSION), resource, namespace)
+    }
+
+    /// Passes each page to `add`, and returns the version from which a watch continues.
+    pub(crate) async fn list(
+        &self,
+        connection: &Connection,
+        mut add: impl FnMut(&Page<'_>),
+    ) -> Result<String, ClientError> {
+        let operation = format!("list {}", self.name);
+        let mut parameters = ListParams::default().limit(PAGE_SIZE);
+        loop {
+            let page = async {
+                let request = self.requests.list(&parameters).map_err(kube::Error::BuildRequest)?;
+                let text = connection.client().request_text(request).await?;
+                let page: Page<'_> =
+                    serde_json::from_str(&text).map_err(kube::Error::SerdeError)?;
+                let page = Page { text: &text, ..page };
+                add(&page);
+                Ok(page.metadata)
+            };
+            let metadata = connection.request(&operation, page).await?;
+            parameters.continue_token = metadata.continue_.filter(|token| !token.is_empty());
+            if parameters.continue_token.is_none() {
+                return Ok(metadata.resource_version.unwrap_or_default());
+            }
+        }
+    }
+}

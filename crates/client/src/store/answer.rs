@@ -1,0 +1,50 @@
+//! Finds out whether the agent has acted on a change.
+
+use netenf_api::Mode;
+use netenf_api::metadata::{DECISIONS_ANNOTATION, REVERT_AFTER_ANNOTATION};
+use netenf_proposals::lifecycle::is_leftover;
+use netenf_store::{Resource, ResourceKey, ResourceKind};
+
+use super::ClusterStore;
+use crate::error::ClientError;
+use crate::resource;
+
+/// What became of a changed object.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Answer {
+    /// The agent has not acted on all of the change yet.
+    Pending,
+    /// The status of the object describes the change.
+    Done(Resource),
+    /// Somebody deleted the object.
+    Deleted,
+}
+
+// === impl ClusterStore ===
+
+impl ClusterStore {
+    /// Reads the agent's answer to the last change of an object.
+    pub fn answer(&self, key: &ResourceKey) -> Result<Answer, ClientError> {
+        let read = |key: &ResourceKey| -> Result<Option<Resource>, ClientError> {
+            let document = resource::get(&self.connection, key)?;
+            Ok(document.and_then(|document| serde_json::from_value(document).ok()))
+        };
+        let proposal = read(&key.with_kind(ResourceKind::Proposal))?;
+        let Some(object) = read(key)? else { return Ok(Answer::Deleted) };
+        let is_pending = is_pending(&object, proposal.as_ref());
+        Ok(if is_pending { Answer::Pending } else { Answer::Done(object) })
+    }
+}
+
+fn is_pending(object: &Resource, proposal: Option<&Resource>) -> bool {
+    let has = |annotation| object.annotation(annotation).is_some();
+    has(DECISIONS_ANNOTATION)
+        || object.as_policy().is_some_and(|policy| {
+            let observed = policy.status.as_ref().and_then(|status| status.observed_generation);
+            observed < policy.metadata.generation
+                || (policy.spec.mode == Mode::Protect && has(REVERT_AFTER_ANNOTATION))
+                || proposal
+                    .and_then(Resource::as_proposal)
+                    .is_some_and(|it| is_leftover(it, policy))
+        })
+}

@@ -1,0 +1,8 @@
+//! `kubectl netenf` with a cluster as its store.
+
+mod benchmark;
+mod failure;
+mod parity;
+mod user;
+mod watch;
+mod workflow;

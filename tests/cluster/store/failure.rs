@@ -1,0 +1,84 @@
+//! Changes that meet other changes, refusals and broken connections.
+
+use std::sync::Once;
+
+use netenf_testkit::control_plane::proxy::{Action, Stage};
+use rstest::rstest;
+use serde_json::{Value, json};
+
+use super::user::{PROTECT, User};
+use crate::admin;
+use crate::kubectl::Kubectl;
+use crate::namespace::{NAME, POLICY};
+use crate::objects::{policy, violation};
+use crate::proxy::proxied;
+
+#[rstest]
+#[case::counts("newer-counts", json!({"status": {"violationCount": 7}}), "protect")]
+#[case::label("newer-label", json!({"metadata": {"labels": {"team": "a"}}}), "protect")]
+#[case::rules("newer-rules", json!({"spec": {"kubernetes": {"egress": [{}]}}}), "monitor")]
+#[case::violation("newer-violation", json!({"status": {"violations": [violation(80)]}}), "monitor")]
+fn only_what_the_preflight_showed_is_enforced(
+    #[case] namespace: &'static str,
+    #[case] patch: Value,
+    #[case] mode: &str,
+) {
+    let (proxy, client) = proxied(namespace);
+    let kubectl = Kubectl::new(admin(), namespace);
+    kubectl.apply(&policy(NAME, "monitor"));
+    let change = move || {
+        kubectl.patch(POLICY, &patch);
+        kubectl.patch_status(POLICY, &patch);
+    };
+    let (once, concurrent_change) = (Once::new(), change.clone());
+    proxy.decide(move |request, _| {
+        if request.method == "PUT" && !request.path.contains("dryRun") {
+            once.call_once(&concurrent_change);
+        }
+        Action::Pass
+    });
+    let (code, message) =
+        if mode == "protect" { (0, "") } else { (3, "changed since it was read") };
+    User { client: &client, namespace }.expect(&format!("{PROTECT} --timeout 0s"), code, message);
+    let stored = kubectl.get(POLICY).unwrap();
+    assert_eq!(stored["spec"]["mode"], mode);
+    change();
+    assert_eq!(kubectl.get(POLICY).unwrap(), stored, "the other change was kept");
+}
+
+#[test]
+fn a_refusal_changes_nothing_and_an_interruption_names_what_changed() {
+    let namespace = "partly-written";
+    let (proxy, client) = proxied(namespace);
+    let (kubectl, user) = (Kubectl::new(admin(), namespace), User { client: &client, namespace });
+    for name in ["first", "second"] {
+        kubectl.apply(&policy(name, "protect"));
+    }
+    for (is_dry_run, message, first) in [
+        (true, "cannot change the policy partly-written/second", "protect"),
+        (false, "already changed: policy partly-written/first", "monitor"),
+    ] {
+        proxy.decide(move |request, stage| {
+            let fails = request.is_write()
+                && request.path.contains("second")
+                && request.path.contains("dryRun") == is_dry_run;
+            if fails && stage == Stage::Request { Action::Cut } else { Action::Pass }
+        });
+        user.expect("demote --all", 3, message);
+        assert_eq!(user.column("get", "STATE"), [first, "protect"]);
+    }
+}
+
+#[test]
+fn an_answer_without_all_objects_is_no_success() {
+    let namespace = "one-namespace";
+    let (_proxy, client) = proxied(namespace);
+    Kubectl::new(admin(), namespace).apply(&policy(NAME, "protect"));
+    let user = User { client: &client, namespace };
+    user.expect("violations -A --exit-code", 3, "forbidden");
+    user.expect(
+        "check --from deployment/web --to 203.0.113.7:443",
+        3,
+        "you may not list all namespaces",
+    );
+}

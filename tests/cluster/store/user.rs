@@ -1,0 +1,51 @@
+//! Runs `kubectl netenf` in one namespace.
+
+use std::process::Command;
+
+use netenf_testkit::binary::workspace_program;
+use netenf_testkit::control_plane::Client;
+
+/// Protects the egress of `web` after a short time of learning, in a cluster without DNS.
+pub(super) const PROTECT: &str =
+    "promote deployment-web-egress --protect --accept window,quiet,enforcer,dns";
+
+#[derive(Clone, Copy)]
+pub(super) struct User<'a> {
+    pub(super) client: &'a Client,
+    pub(super) namespace: &'a str,
+}
+
+impl User<'_> {
+    pub(super) fn command(self, words: &str) -> Command {
+        let mut command = Command::new(workspace_program("kubectl-netenf"));
+        command.env_clear().env("KUBECONFIG", self.client.kubeconfig());
+        command.args(words.split(' ')).args(["-n", self.namespace]);
+        command
+    }
+
+    /// Returns standard output.
+    #[track_caller]
+    pub(super) fn run(self, words: &str) -> String {
+        self.expect(words, 0, "")
+    }
+
+    /// Checks the exit code and a part of either output, and returns standard output.
+    #[track_caller]
+    pub(super) fn expect(self, words: &str, code: i32, part: &str) -> String {
+        let output = self.command(words).output().unwrap();
+        let [out, errors] = [output.stdout, output.stderr].map(|it| String::from_utf8(it).unwrap());
+        let has_part = out.contains(part) || errors.contains(part);
+        let status = output.status;
+        assert!(status.code() == Some(code) && has_part, "{words}: {status}\n{out}{errors}");
+        out
+    }
+
+    /// The values of a column in a table.
+    #[track_caller]
+    pub(super) fn column(self, words: &str, title: &str) -> Vec<String> {
+        let table = self.run(words);
+        let mut rows = table.lines().map(str::split_whitespace);
+        let column = rows.next().and_then(|mut titles| titles.position(|it| it == title));
+        rows.map(|mut row| row.nth(column.unwrap()).unwrap().to_owned()).collect()
+    }
+}

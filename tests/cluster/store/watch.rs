@@ -1,0 +1,76 @@
+//! `get --watch` and `violations --watch` in a pipe.
+
+use std::io::{BufRead as _, BufReader};
+use std::process::{Child, Stdio};
+use std::sync::mpsc::{Receiver, channel};
+
+use netenf_testkit::deadline::wait_for;
+use serde_json::{Value, json};
+
+use super::user::User;
+use crate::kubectl::{Kubectl, TIMEOUT};
+use crate::namespace::{NAME, POLICY};
+use crate::objects::{policy, violation};
+use crate::plane;
+
+/// A command whose first lines are read, as by `head`.
+struct Head {
+    child: Child,
+    lines: Receiver<String>,
+}
+
+impl Head {
+    fn start(user: User<'_>, words: &str, count: usize) -> Self {
+        let mut child =
+            user.command(words).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+        let (output, (sender, lines)) = (BufReader::new(child.stdout.take().unwrap()), channel());
+        let mut first = output.lines().map_while(Result::ok).take(count);
+        std::thread::spawn(move || first.try_for_each(|line| sender.send(line)));
+        Self { child, lines }
+    }
+
+    fn line(&self) -> String {
+        self.lines.recv_timeout(TIMEOUT).unwrap()
+    }
+
+    fn port(&self) -> Value {
+        serde_json::from_str::<Value>(&self.line()).unwrap()["dstPort"].take()
+    }
+}
+
+impl Drop for Head {
+    fn drop(&mut self) {
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}
+
+#[test]
+fn each_change_is_printed_once_although_the_server_restarts_and_forgets_its_history() {
+    let mut plane = plane();
+    let admin = plane.user("ada", Some("system:masters")).unwrap();
+    let (kubectl, user) =
+        (Kubectl::in_new_namespace(&admin, "shop"), User { client: &admin, namespace: "shop" });
+    let report = |last: u16| {
+        let violations: Vec<Value> = (1..=last).map(violation).collect();
+        kubectl.patch_status(POLICY, &json!({"status": {"violations": violations}}));
+    };
+    kubectl.apply(&policy(NAME, "monitor"));
+    report(1);
+    let mut violations = Head::start(user, "violations --watch -o json", 3);
+    let table = Head::start(user, "get -w", 3);
+    let (titles, row) = (table.line(), table.line());
+    assert_eq!((violations.port(), titles.find("STATE")), (json!(1), row.find("monitor")));
+    kubectl.apply(&policy(NAME, "protect"));
+    assert_eq!(table.line(), row.replace("monitor", "protect"));
+
+    report(2);
+    assert_eq!(violations.port(), 2);
+    plane.forget_history().unwrap();
+    report(3);
+    assert_eq!(violations.port(), 3);
+
+    report(4);
+    let status = wait_for(TIMEOUT, "the command ends", || Ok(violations.child.try_wait()?));
+    assert_eq!(status.unwrap().code(), Some(0));
+}

@@ -1,0 +1,106 @@
+//! The verbs that change objects, together with the agent.
+
+use serde_json::json;
+
+use super::user::{PROTECT, User};
+use crate::kubectl::Kubectl;
+use crate::namespace::{Environment, NAME, NATIVE, Namespace, POLICY, PROPOSAL};
+
+#[test]
+fn a_proposal_goes_to_protect_mode_and_back() {
+    let Environment { plane, feed, agent, .. } = Environment::start();
+    let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
+    let user = User { client: plane.admin(), namespace: shop.name };
+    shop.learn("db:5432");
+    promote_to_monitor(&shop, user);
+    acknowledge_and_allow(&shop, user);
+    protect_and_demote(&shop, user);
+    assert_eq!(
+        user.column(&format!("history {NAME}"), "VERB").join(" "),
+        "promote acknowledge acknowledge allow rollback acknowledge promote demote demote promote",
+        "the last ten"
+    );
+    assert_eq!(agent.warnings(), [""; 0]);
+}
+
+fn promote_to_monitor(shop: &Namespace<'_>, user: User<'_>) {
+    user.expect("promote", 2, "promote 2 objects to monitor mode?");
+    user.expect("promote -l app=web --dry-run=server", 0, "promoted (monitor) (server dry run)");
+    assert_eq!(shop.kubectl.run("get wnp,wnpr -o name"), "");
+
+    user.run("promote -l app=web");
+    assert_eq!(user.column("get", "STATE"), ["learning", "monitor"]);
+    assert_eq!(shop.kubectl.get(POLICY).unwrap()["status"]["rules"][0]["count"], 1);
+}
+
+fn acknowledge_and_allow(shop: &Namespace<'_>, user: User<'_>) {
+    shop.connect("cache:6379");
+    shop.assert_violation("monitor", 6379);
+    user.expect(PROTECT, 1, "recorded connections that would be denied: 1");
+    let id = user.column("violations", "ID").concat();
+
+    user.run(&format!("ack {id} --reason known --as ada --as-group system:masters"));
+    let policy = shop.kubectl.get(POLICY).unwrap();
+    assert_eq!(policy["status"]["acknowledgedViolations"][0]["acknowledgedBy"], "ada");
+    assert_eq!(policy["metadata"]["annotations"], json!(null));
+    user.run(&format!("ack {id} --undo"));
+    shop.assert_violation("monitor", 6379);
+
+    user.run(&format!("allow {id}"));
+    assert_eq!(shop.ports(POLICY), [6379, 5432]);
+    user.run("violations --exit-code");
+    user.run(&format!("rollback {NAME}"));
+    assert_eq!(shop.ports(POLICY), [5432]);
+    shop.assert_violation("monitor", 6379);
+    user.run("ack --all --yes --reason known");
+}
+
+fn protect_and_demote(shop: &Namespace<'_>, user: User<'_>) {
+    user.run(PROTECT);
+    assert!(shop.kubectl.get(NATIVE).is_some());
+    user.run("check --from deployment/web --to deployment/db:5432");
+    user.expect("check --from deployment/web --to deployment/db:5433", 1, NAME);
+    let manifest = user.run("export --as wnp");
+    assert!(!manifest.contains("uid") && !manifest.contains("resourceVersion"), "{manifest}");
+    user.client.kubectl_with_input(&manifest, &["diff", "--server-side", "-f", "-"]).unwrap();
+
+    user.expect("demote deployment/web", 0, "demoted (monitor)");
+    assert_eq!(shop.kubectl.get(NATIVE), None);
+    user.expect("demote deployment/web", 0, "demoted (proposal)");
+    shop.connect("cache:6379");
+    shop.learn("db:5433");
+    assert_eq!(shop.ports(PROPOSAL), [5432, 5433], "it learns, except what was acknowledged");
+    user.run("promote deployment/web");
+}
+
+#[test]
+fn the_agent_ends_protect_mode_unless_it_is_confirmed() {
+    let Environment { plane, feed, agent, account } = Environment::start();
+    let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
+    let user = User { client: plane.admin(), namespace: shop.name };
+    let kubectl = Kubectl::new(plane.admin(), shop.name);
+    shop.learn("db:5432");
+    user.expect(
+        &format!("{PROTECT} --revert-after 1h"),
+        0,
+        "unless you run kubectl netenf confirm",
+    );
+    user.expect("confirm --all --dry-run", 0, "confirmed (protect) (dry run)");
+    user.expect("confirm deployment/web", 0, "confirmed (protect)");
+    user.expect("confirm deployment/web --direction egress", 0, "without a time limit");
+    assert_eq!(kubectl.get(POLICY).unwrap()["metadata"]["annotations"], json!(null));
+
+    user.run("demote deployment/web");
+    user.run(&format!("{PROTECT} --revert-after 8s"));
+    assert!(kubectl.get(NATIVE).is_some());
+    agent.stop();
+    let agent = feed.start(&account, "two");
+    kubectl.wait("nothing is blocked", |it| it.get(NATIVE).is_none());
+    kubectl.wait("an Event reports it", |it| it.events().contains("Warning Reverted"));
+    user.expect("confirm deployment/web", 1, "its time limit may have passed");
+
+    user.run(PROTECT);
+    agent.stop();
+    let hint = format!("end that now with kubectl delete networkpolicy {NAME} -n shop");
+    user.expect("demote deployment/web --timeout 1s", 3, &hint);
+}
