@@ -40,6 +40,7 @@ use crate::violations::monitored_policies;
 mod convert;
 mod explain;
 mod filter;
+mod record;
 mod status;
 mod watch;
 

@@ -48,6 +48,15 @@ impl fmt::Display for ListenAddress {
 }
 
 impl ListenAddress {
+    /// The port; `None` if nothing listens.
+    pub(crate) fn port(self) -> Option<u16> {
+        match self {
+            Self::Disabled => None,
+            Self::AllInterfaces(port) => Some(port),
+            Self::Socket(address) => Some(address.port()),
+        }
+    }
+
     /// Starts to listen; `None` if the address is disabled. Without IPv6, all addresses are the
     /// IPv4 ones.
     pub(crate) async fn listen(self) -> std::io::Result<Option<TcpListener>> {

@@ -24,6 +24,7 @@ async fn candidate(client: &Client, identity: &str) -> (Elector, Leadership) {
         namespace: "default".to_owned(),
         name: "controller".to_owned(),
         identity: identity.to_owned(),
+        holder_annotations: Vec::new(),
         timing: TIMING,
         annotation: None,
     };

@@ -31,6 +31,10 @@ pub(super) struct FlowSelection {
     since: Option<Timestamp>,
     /// Whether the client also wants new observations.
     pub(super) follow: bool,
+    /// Whether an empty response precedes the new observations.
+    pub(super) mark_live: bool,
+    /// Whether observations include their record.
+    pub(super) with_json: bool,
 }
 
 #[derive(Debug, Default, PartialEq)]
@@ -85,6 +89,8 @@ impl FlowSelection {
             last: request.last,
             since: since.transpose()?,
             follow: request.follow,
+            mark_live: request.mark_live,
+            with_json: request.with_json,
         })
     }
 

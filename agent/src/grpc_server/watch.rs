@@ -15,7 +15,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
 use super::filter::{FlowContext, FlowSelection};
-use super::{LimitedService, convert};
+use super::{LimitedService, convert, record};
 use crate::flow_buffer::{Batch, Event, Reader};
 
 /// Maximum number of events that are evaluated at once. The index is locked during that time.
@@ -69,6 +69,9 @@ impl FlowWatch {
         }
         if !self.selection.follow {
             return Ok(());
+        }
+        if self.selection.mark_live {
+            self.sender.send(Ok(v1::WatchFlowsResponse::default())).await.map_err(|_| Closed)?;
         }
         loop {
             tokio::select! {
@@ -172,8 +175,13 @@ fn messages(
         Ok((observation, position)) => {
             let flow = &flows[position];
             let is_selected = selection.matches(FlowContext { observation, flow, index: &index });
-            is_selected
-                .then(|| Message::Observation(convert::observation(observation, flow, &policies)))
+            is_selected.then(|| {
+                let mut message = convert::observation(observation, flow, &policies);
+                if selection.with_json {
+                    message.json = record::json(observation, flow);
+                }
+                Message::Observation(message)
+            })
         }
     });
     messages.collect()

@@ -5,6 +5,7 @@ use std::sync::{Arc, RwLock};
 use anyhow::Context as _;
 use kube::{Client, Config};
 use netenf_api::Backend;
+use netenf_api::leader::{self, LeaderDetails};
 use netenf_api::metadata::LEARNED_UNTIL_ANNOTATION;
 use netenf_cluster::event::EventRecorder;
 use netenf_cluster::health::{self, ServerHealth};
@@ -39,9 +40,6 @@ use crate::source::{History, Source};
 use crate::source_report::SourceReporter;
 use crate::status::SharedStatus;
 use crate::unreadable_objects::UnreadableObjects;
-
-/// Name of the Lease that the replicas compete for.
-const LEASE: &str = "netenf-controller";
 
 /// Number of objects that are written at the same time. The API server takes longer than the agent
 /// for each.
@@ -302,9 +300,15 @@ fn elect(
     let (Some(identity), Some(metrics)) = (arguments.pod_name.clone(), metrics) else {
         return (None, Leadership::without_election());
     };
+    let details = serde_json::json!(LeaderDetails {
+        pod: identity.clone(),
+        version: env!("CARGO_PKG_VERSION").to_owned(),
+        grpc_port: arguments.grpc_bind_address.0.port(),
+    });
     let config = ElectionConfig {
         namespace: agent_namespace(arguments, client),
-        name: LEASE.to_owned(),
+        name: leader::LEASE.to_owned(),
+        holder_annotations: vec![(leader::ANNOTATION.to_owned(), details.to_string())],
         identity,
         timing: Timing::default(),
         annotation,

@@ -58,6 +58,8 @@ pub struct ElectionConfig {
     pub timing: Timing,
     /// The annotation that the leader keeps on the Lease.
     pub annotation: Option<LeaseAnnotation>,
+    /// Annotations that describe this replica. It sets them while it holds the Lease.
+    pub holder_annotations: Vec<(String, String)>,
 }
 
 /// An annotation on the Lease that a leader leaves for the next one.

@@ -24,6 +24,7 @@ pub(super) struct Election {
     identity: String,
     timing: Timing,
     annotation: Option<LeaseAnnotation>,
+    holder_annotations: Vec<(String, String)>,
     /// The Lease as it was last read or written, and since when it has not changed.
     seen: Option<(Lease, Instant)>,
     /// Whether `seen` is up to date. False while the result of a write is unknown.
@@ -56,6 +57,7 @@ impl Election {
             identity: config.identity.clone(),
             timing: config.timing,
             annotation: config.annotation.clone(),
+            holder_annotations: config.holder_annotations.clone(),
             seen: None,
             is_current: false,
             leads_until: None,
@@ -121,6 +123,9 @@ impl Election {
     /// Sets the annotation to `value`. Without a value, keeps the existing one if its prefix is
     /// known, and otherwise sets the initial one.
     fn annotated(&self, mut metadata: ObjectMeta, value: Option<String>) -> ObjectMeta {
+        for (key, value) in self.holder_annotations.iter().cloned() {
+            metadata.annotations.get_or_insert_default().insert(key, value);
+        }
         let Some(LeaseAnnotation { key, initial_value, prefix }) = &self.annotation else {
             return metadata;
         };

@@ -16,6 +16,7 @@ fn election(identity: &str) -> Election {
         namespace: "netenf".to_owned(),
         name: "controller".to_owned(),
         identity: identity.to_owned(),
+        holder_annotations: Vec::new(),
         timing: Timing::default(),
         annotation: Some(LeaseAnnotation {
             key: ANNOTATION,
