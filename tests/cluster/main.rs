@@ -1,6 +1,6 @@
 //! Tests against a real Kubernetes API server, started by `netenf_testkit::control_plane`.
 //!
-//! `agent`, `feed`, `kubectl`, `namespace`, `objects` and `foreign_crds` are helpers; the other
+//! `agent`, `background`, `feed`, `kubectl`, `namespace`, `objects` and `foreign_crds` are helpers; the other
 //! modules are tests. Tests that pause, restart or configure the API server start a control plane
 //! of their own ([`plane`]); the others share one ([`admin`]).
 #![expect(clippy::panic, clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
@@ -8,6 +8,7 @@
 mod admission;
 mod agent;
 mod agent_process;
+mod background;
 mod compatibility;
 mod concurrent_edits;
 mod control_plane;
@@ -22,11 +23,13 @@ mod grpc;
 mod guide;
 mod invalid_objects;
 mod istio;
+mod kubeconfig;
 mod kubectl;
 mod lease;
 mod lifecycle;
 mod lifecycle_table;
 mod live;
+mod live_verbs;
 mod long_names;
 mod metrics;
 mod namespace;

@@ -3,11 +3,14 @@
 //! `release`, `namespace` and `summary` are helpers; the other modules are tests.
 #![expect(clippy::panic, clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
+#[path = "../cluster/background.rs"]
+mod background;
 mod benchmark;
 mod chart;
 mod command_line;
 mod failure;
 mod learning;
+mod live_flows;
 mod namespace;
 mod protection;
 mod release;

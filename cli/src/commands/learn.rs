@@ -1,4 +1,4 @@
-//! `learn`: creates proposals from recorded flows.
+//! `learn`: creates proposals from recorded flows, or shows those of the agent.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -21,9 +21,14 @@ use crate::wiring::recording::{ReadRecording, Recording};
 use crate::wiring::session::{self, LearnOptions, LearnTotals};
 use crate::wiring::{self, recording_report};
 
-/// Learn from recorded flows and propose policies
+mod cluster;
+
+/// Learn from traffic and propose policies
 ///
-/// Reads recordings of Hubble (hubble observe -o json), Goldmane or ztunnel. For each workload and
+/// In a cluster the agent learns all the time. This command shows its source, what it skipped and
+/// what it proposes; --watch and --for follow it.
+///
+/// With --input-file it reads recordings of Hubble (hubble observe -o json), Goldmane or ztunnel. For each workload and
 /// direction it proposes a policy that allows only the connections that were seen. Connections that
 /// no rule can express are listed as uncovered. With --dir the proposals are merged into a folder;
 /// without it they are printed and nothing is stored.
@@ -43,6 +48,12 @@ pub(crate) struct Args {
     /// Workloads to learn, as KIND/NAME; all workloads by default
     #[arg(value_name = "WORKLOAD")]
     workloads: Vec<String>,
+    /// Follow what the agent learns until Ctrl-C, then print the summary
+    #[arg(short, long, conflicts_with = "files")]
+    watch: bool,
+    /// Follow what the agent learns for a time, such as 10m, then print the summary
+    #[arg(long = "for", value_name = "DURATION", conflicts_with = "files", value_parser = crate::clock::parse_seconds)]
+    duration: Option<i64>,
     /// Namespace that gets no proposals (repeatable)
     #[arg(long, value_name = "NAMESPACE")]
     exclude_namespace: Vec<String>,
@@ -101,8 +112,7 @@ enum Format {
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     if !args.recording.is_given() {
-        return Err(CommandError::usage("learn needs a recording")
-            .with_hint("give --input-file FILE, or --input-file - to read standard input"));
+        return cluster::run(global, args);
     }
     let index = args.recording.index()?;
     let session = match global.folder() {

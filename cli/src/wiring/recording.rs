@@ -71,6 +71,18 @@ impl Recording {
         !self.input.files.is_empty()
     }
 
+    /// The flags that interpret a recording, and whether each is set.
+    pub(crate) fn given_flags(&self) -> [(&'static str, bool); 6] {
+        [
+            ("--provider", self.input.provider.is_some()),
+            ("--strict", self.input.strict),
+            ("--cluster-state", !self.cluster_state.is_empty()),
+            ("--backend", self.backend.is_some()),
+            ("--cluster-domain", self.cluster_domain != "cluster.local"),
+            ("--compat", self.compat.is_some()),
+        ]
+    }
+
     /// Reads the cluster's objects.
     pub(crate) fn index(&self) -> Result<Arc<Index>, CommandError> {
         Ok(Arc::new(read_cluster_state(&self.cluster_state, None)?))

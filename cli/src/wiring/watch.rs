@@ -77,7 +77,8 @@ impl WatchArgs {
     }
 }
 
-fn report_connection(event: &WatchEvent, is_interrupted: &mut bool) {
+/// Reports a lost or restored connection, and objects that cannot be read.
+pub(crate) fn report_connection(event: &WatchEvent, is_interrupted: &mut bool) {
     match event {
         WatchEvent::Listed(listing) => {
             if std::mem::take(is_interrupted) {

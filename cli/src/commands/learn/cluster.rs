@@ -1,0 +1,214 @@
+//! Shows what the agent learns. It learns all the time, so this changes nothing.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
+use std::time::Instant;
+
+use netenf_analysis::endpoint::parse_workload;
+use netenf_client::WatchEvent;
+use netenf_learn::{Limits, Workload};
+use netenf_store::{Resource, ResourceKey};
+
+use super::{Args, ExternalName, Format, SubjectsName, report_totals};
+use crate::args::GlobalArgs;
+use crate::clock;
+use crate::error::{CommandError, Exit};
+use crate::output::{self, escaped, pluralize, print, report};
+use crate::wiring::agent_status::AgentStatus;
+use crate::wiring::interrupt::Interrupt;
+use crate::wiring::learning_window::LearningWindow;
+use crate::wiring::live_flows;
+use crate::wiring::session::{LearnTotals, Session};
+use crate::wiring::watch::{report_connection, watch};
+
+/// The proposals and policies of the selected workloads.
+struct Learned<'a> {
+    args: &'a Args,
+    global: &'a GlobalArgs,
+    /// Empty for all.
+    workloads: Vec<Workload>,
+    objects: BTreeMap<ResourceKey, Resource>,
+}
+
+pub(super) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    reject_recording_flags(args)?;
+    let (mut global, cluster) = live_flows::connect(global, "learn")?;
+    let workloads = select_workloads(&mut global, &args.workloads)?;
+    let mut agent = AgentStatus::read(&global, &cluster)?;
+    if let Some(error) = agent.absence() {
+        return Err(CommandError::from(error.clone())
+            .with_hint("to learn from a recording, give --input-file FILE"));
+    }
+    let mut learned = Learned { args, global: &global, workloads, objects: BTreeMap::new() };
+    learned
+        .replace(Session::open(&global)?.listing().objects.iter().map(|it| it.object.clone()))?;
+    if args.watch || args.duration.is_some() {
+        agent.lines().iter().take(1).for_each(|source| report(&escaped(source)));
+        learned.follow()?;
+        agent = AgentStatus::read(&global, &cluster)?;
+    }
+    learned.summarize(&agent)?;
+    Ok(if agent.absence().is_some() { Exit::Failed } else { Exit::Done })
+}
+
+/// The agent has its own settings, so these flags would have no effect.
+fn reject_recording_flags(args: &Args) -> Result<(), CommandError> {
+    let flags = [
+        ("--exclude-namespace", !args.exclude_namespace.is_empty()),
+        ("--exclude-workload", !args.exclude_workload.is_empty()),
+        ("--subjects", args.subjects != SubjectsName::Standard),
+        ("--external", args.external != ExternalName::Uncovered),
+        ("--max-rules", args.max_rules != Limits::default().peers),
+        ("--max-ports", args.max_ports != Limits::default().ports),
+        ("--ambient-probe-prefix", args.ambient_probe_prefix != 128),
+        ("--fresh", args.fresh),
+    ];
+    let given =
+        flags.into_iter().chain(args.recording.given_flags()).find(|(_, is_given)| *is_given);
+    let Some((flag, _)) = given else { return Ok(()) };
+    Err(CommandError::usage(format!("learn {flag} needs a recording"))
+        .with_hint("give --input-file FILE; in a cluster, the values of the Helm chart set how the agent learns"))
+}
+
+/// Parses the workloads, and selects the namespace that holds them.
+fn select_workloads(
+    global: &mut GlobalArgs,
+    names: &[String],
+) -> Result<Vec<Workload>, CommandError> {
+    let parse = |name: &String| parse_workload(name, global.selected_namespace());
+    let workloads = names.iter().map(parse).collect::<Result<Vec<_>, _>>()?;
+    let namespaces: BTreeSet<&str> = workloads.iter().map(|it| &*it.namespace).collect();
+    if let Some(first) = namespaces.first() {
+        global.namespace = Some((*first).to_owned());
+        global.all_namespaces |= namespaces.len() > 1;
+    }
+    Ok(workloads)
+}
+
+// === impl Learned ===
+
+impl Learned<'_> {
+    /// Applies changes until the time is up or the user interrupts.
+    fn follow(&mut self) -> Result<(), CommandError> {
+        let (interrupt, start, limit) = (Interrupt::catch()?, Instant::now(), self.args.duration);
+        let length =
+            limit.map(|it| format!(" for {}", clock::format_duration(it))).unwrap_or_default();
+        report(&format!("watching what the agent learns{length}; Ctrl-C prints the summary"));
+        let (mut result, mut is_interrupted) = (Ok(()), false);
+        watch(self.global, |event| {
+            report_connection(&event, &mut is_interrupted);
+            result = self.apply(event);
+            let is_due = limit.is_some_and(|it| start.elapsed().as_secs() >= it.unsigned_abs());
+            if is_due || interrupt.is_caught() || result.is_err() {
+                ControlFlow::Break(())
+            } else {
+                ControlFlow::Continue(())
+            }
+        })?;
+        result
+    }
+
+    fn apply(&mut self, event: WatchEvent) -> Result<(), CommandError> {
+        match event {
+            WatchEvent::Listed(listing) => {
+                self.replace(listing.objects.into_iter().map(|it| it.object))?
+            }
+            WatchEvent::Changed(stored) => {
+                let before = self.objects.remove(&stored.object.key());
+                self.insert(stored.object, before.as_ref())?;
+            }
+            WatchEvent::Deleted(key) => drop(self.objects.remove(&key)),
+            WatchEvent::Interrupted { .. } | WatchEvent::Idle => {}
+        }
+        Ok(())
+    }
+
+    fn replace(&mut self, objects: impl Iterator<Item = Resource>) -> Result<(), CommandError> {
+        let known = std::mem::take(&mut self.objects);
+        for object in objects {
+            let before = known.get(&object.key());
+            self.insert(object, before)?;
+        }
+        Ok(())
+    }
+
+    /// Keeps a selected object. Prints a proposal unless only its counts of connections changed.
+    fn insert(&mut self, object: Resource, before: Option<&Resource>) -> Result<(), CommandError> {
+        if !self.is_selected(&object) {
+            return Ok(());
+        }
+        // A new proposal gets its status with a second write.
+        let is_changed = size(&object) != before.map(size).unwrap_or_default();
+        if is_changed && object.as_proposal().is_some() && self.args.output.is_none() {
+            let name = output::policy_name(&object.key(), self.global.is_all_namespaces());
+            let (rules, uncovered) = size(&object);
+            print(&format!(
+                "{name} proposed: {}, {uncovered} uncovered\n",
+                pluralize(rules, "rule")
+            ))?;
+        }
+        self.objects.insert(object.key(), object);
+        Ok(())
+    }
+
+    fn is_selected(&self, object: &Resource) -> bool {
+        let namespace = object.key().namespace;
+        let workload = object
+            .target_ref()
+            .map(|it| Workload::new(&*namespace, it.kind.to_string(), &*it.name));
+        self.global.selected_namespace().is_none_or(|selected| selected == namespace)
+            && (self.workloads.is_empty()
+                || workload.is_some_and(|it| self.workloads.contains(&it)))
+    }
+
+    fn summarize(&self, agent: &AgentStatus) -> Result<(), CommandError> {
+        let proposals = || self.objects.values().filter(|object| object.as_proposal().is_some());
+        let name =
+            |it: &Resource| output::object_name(&it.key(), self.global.is_all_namespaces()) + "\n";
+        print(&match self.args.output {
+            Some(Format::Json) => output::json(&agent.flows)?,
+            Some(Format::Yaml) => output::yaml_documents(proposals().cloned())?,
+            Some(Format::Name) => proposals().map(name).collect(),
+            None => String::new(),
+        })?;
+        report(&escaped(&agent.lines().join("\n")));
+        report(&LearningWindow::of(self.objects.values()).line());
+        agent.report_missing();
+        let count = proposals().count();
+        let uncovered = proposals().map(|proposal| size(proposal).1).sum();
+        report_totals(LearnTotals {
+            proposals: count,
+            policies: self.objects.len() - count,
+            uncovered,
+        });
+        report(&escaped(&format!("hint: {}", self.next_step(count))));
+        Ok(())
+    }
+
+    fn next_step(&self, proposals: usize) -> String {
+        let namespace = self.global.selected_namespace();
+        let scope = namespace.map_or("-A".to_owned(), |name| format!("-n {name}"));
+        if proposals > 0 {
+            return format!(
+                "the agent keeps learning; review the proposals with kubectl netenf review {scope}"
+            );
+        }
+        if !self.objects.is_empty() {
+            return format!(
+                "everything is promoted; see new traffic with kubectl netenf violations {scope}"
+            );
+        }
+        let place = namespace
+            .map(|name| format!(" in namespace {name} (-A shows all)"))
+            .unwrap_or_default();
+        format!(
+            "nothing is proposed yet{place}; see the traffic with kubectl netenf flows --group {scope}"
+        )
+    }
+}
+
+/// The number of rules and of uncovered items.
+fn size(object: &Resource) -> (usize, usize) {
+    let rules = object.evidence().iter().filter(|rule| !rule.refused).count();
+    (rules, object.uncovered().iter().filter(|item| !item.accepted).count())
+}

@@ -1,0 +1,66 @@
+//! A command whose output is read while it runs.
+
+use std::fs;
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+use netenf_testkit::deadline::wait_for;
+use rustix::process::{Pid, Signal, kill_process};
+use tempfile::NamedTempFile;
+
+const TIMEOUT: Duration = Duration::from_mins(2);
+
+/// A running command. It is killed when this is dropped.
+pub(crate) struct Background {
+    child: Child,
+    output: NamedTempFile,
+}
+
+impl Background {
+    pub(crate) fn start(mut command: Command) -> Self {
+        let output = NamedTempFile::new().unwrap();
+        let file = || output.as_file().try_clone().unwrap();
+        let child = command.stdin(Stdio::null()).stdout(file()).stderr(file()).spawn().unwrap();
+        Self { child, output }
+    }
+
+    /// Waits until standard output or standard error contains `text`.
+    #[track_caller]
+    pub(crate) fn expect(&self, text: &str) {
+        let found = wait_for(TIMEOUT, text, || Ok(self.text().contains(text).then_some(())));
+        assert!(found.is_ok(), "no {text:?} in:\n{}", self.text());
+    }
+
+    /// Presses Ctrl-C, and returns the whole output.
+    pub(crate) fn interrupt(mut self) -> String {
+        kill_process(Pid::from_child(&self.child), Signal::INT).unwrap();
+        self.wait();
+        self.text()
+    }
+
+    /// Checks the exit code and parts of the output, and returns all of it.
+    #[track_caller]
+    pub(crate) fn ends(mut self, code: i32, parts: &[&str]) -> String {
+        let (actual, text) = (self.wait(), self.text());
+        assert_eq!(actual, Some(code), "{text}");
+        for part in parts {
+            assert!(text.contains(part), "no {part:?} in:\n{text}");
+        }
+        text
+    }
+
+    fn wait(&mut self) -> Option<i32> {
+        wait_for(TIMEOUT, "the command ends", || Ok(self.child.try_wait()?)).unwrap().code()
+    }
+
+    fn text(&self) -> String {
+        String::from_utf8_lossy(&fs::read(&self.output).unwrap()).into_owned()
+    }
+}
+
+impl Drop for Background {
+    fn drop(&mut self) {
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}

@@ -1,0 +1,58 @@
+//! The plugin's port-forward to the leading agent.
+
+use netenf_testkit::binary::workspace_program;
+use netenf_testkit::cluster::Cluster;
+
+use crate::background::Background;
+use crate::namespace::{Namespace, pod};
+use crate::release::{Agent, Release, await_settled};
+use crate::{kubectl, try_kubectl, wait};
+
+#[test]
+fn a_flow_reader_follows_flows_across_a_killed_leader() {
+    let Some(_release) = Release::exclusive() else { return };
+    let shop = Namespace::create("follow");
+    shop.add_server("Deployment", "db", "node-1");
+    shop.add("Deployment", "web", pod("node-1", "exec /agnhost pause"));
+
+    plugin("flows").ends(3, &["network-enforcer-flow-reader"]);
+    kubectl("create clusterrolebinding kim --user=kim --clusterrole=network-enforcer-agent-viewer");
+    await_right("get leases/netenf-controller");
+    plugin("status").ends(0, &["flows no", "source      cilium", "pods/portforward"]);
+    kubectl("delete clusterrolebinding kim");
+    kubectl("-n=netenf create rolebinding kim --user=kim --role=network-enforcer-flow-reader");
+    await_right("get pods --subresource=portforward");
+    plugin("status").ends(0, &["flows yes", "skipped"]);
+
+    shop.await_workloads();
+    let flows = plugin("flows -f --from deployment/web --to deployment/db -o json");
+    flows.expect("following");
+    let connect = |port: u16| {
+        wait("the Service answers", || shop.connects("web", &format!("db:{port}")));
+        flows.expect(&format!("\"destinationPort\":{port}"));
+    };
+    connect(8081);
+    let leader = Agent::leader();
+    leader.signal("KILL");
+    kubectl(&format!("-n=netenf delete pod {} --wait=false", leader.name()));
+    connect(8082);
+    flows.expect("reconnected");
+
+    let text = flows.interrupt();
+    let mut records = text.lines().filter(|line| line.starts_with('{'));
+    assert!(records.all(|record| text.matches(record).count() == 1), "{text}");
+    kubectl("-n=netenf delete rolebinding kim");
+    await_settled();
+}
+
+fn plugin(words: &str) -> Background {
+    let mut command = Cluster::shared().command(workspace_program("kubectl-netenf"));
+    command.args(["--as=kim", "-n=follow"]).args(words.split(' '));
+    Background::start(command)
+}
+
+fn await_right(right: &str) {
+    wait("the role applies", || {
+        try_kubectl(&format!("-n=netenf --as=kim auth can-i {right}")).is_ok()
+    });
+}
