@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_learn as learn;
+pub(crate) use netenf_proposals::text::format_duration;
 
 use crate::error::CommandError;
 
@@ -20,16 +21,6 @@ pub(crate) fn now() -> Timestamp {
 pub(crate) fn age(time: Option<&Time>) -> String {
     let Some(time) = time else { return "<unknown>".to_owned() };
     format_duration(now().as_second().saturating_sub(time.0.as_second()).max(0))
-}
-
-/// A duration as one number and its unit, such as `90s` or `3h`.
-pub(crate) fn format_duration(seconds: i64) -> String {
-    match seconds {
-        ..120 => format!("{seconds}s"),
-        120..7_200 => format!("{}m", seconds / 60),
-        7_200..172_800 => format!("{}h", seconds / 3_600),
-        _ => format!("{}d", seconds / 86_400),
-    }
 }
 
 /// Parses a duration such as `90s`, `10m`, `1h30m` or `7d` to seconds.

@@ -2,7 +2,6 @@
 
 mod confirm;
 pub(crate) mod connection_log;
-mod escape;
 mod name;
 mod print;
 mod rule;
@@ -12,12 +11,12 @@ mod transports;
 mod wrap;
 
 pub(crate) use netenf_learn::wording::pluralize;
+pub(crate) use netenf_proposals::text::{
+    escaped, escaped_json, markdown_cell, peer, peer_with_address, workload,
+};
 
 pub(crate) use confirm::confirm;
-pub(crate) use escape::{escaped, escaped_json, markdown_cell};
-pub(crate) use name::{
-    commands_for, object_name, peer, peer_with_address, policy_name, violation_name, workload,
-};
+pub(crate) use name::{commands_for, object_name, policy_name, violation_name};
 pub(crate) use print::{BufferedPrinter, colored, print, report, report_error, set_color};
 pub(crate) use rule::{cluster_peer, cluster_ports, peers, ports};
 pub(crate) use serialize::{YAML_SEPARATOR, json, json_line, yaml, yaml_documents, yaml_value};

@@ -17,7 +17,6 @@ mod connectivity;
 mod format;
 mod line;
 mod pair;
-mod peer_names;
 mod traffic;
 mod without_rule;
 

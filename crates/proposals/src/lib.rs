@@ -18,4 +18,5 @@ pub mod merge;
 pub mod native_policy;
 pub mod policy_body;
 pub mod render;
+pub mod text;
 pub mod waiting_counts;

@@ -1,10 +1,10 @@
 //! Compares the rules and the state of two objects.
 
 use netenf_proposals::lifecycle::{AllowedPeer, RuleWithEvidence, rules_with_evidence};
+use netenf_proposals::text::{PeerNames, port_text};
 use netenf_store::Resource;
 
 use super::line::{Change, Evidence, Line, Rule};
-use super::peer_names::{PeerNames, port_text};
 use super::without_rule;
 
 /// The lines of a comparison: removed rules, the rules of `new`, then its items without a rule.

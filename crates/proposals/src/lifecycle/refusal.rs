@@ -182,6 +182,29 @@ pub enum RefusalReason {
         /// The wanted rule.
         rule: String,
     },
+    /// The evidence does not show which pods or addresses a removed rule had.
+    #[error("the exact peer of {rule} is not known")]
+    UnknownPeer {
+        /// The wanted rule.
+        rule: String,
+    },
+    /// Only a rule for addresses has a CIDR.
+    #[error("{rule} selects pods, not addresses")]
+    SelectsPods {
+        /// The wanted rule.
+        rule: String,
+    },
+    /// Istio's rules list identities and single ports.
+    #[error("rules of the istio backend have no port ranges or CIDRs")]
+    NoRanges,
+    /// The note is empty or too long, or the rule has too many.
+    #[error("a rule has at most {count} notes of 1 to {length} characters")]
+    NoteLimit {
+        /// The most notes of a rule.
+        count: usize,
+        /// The most characters of a note.
+        length: usize,
+    },
     /// The violation is already acknowledged.
     #[error("{id} is already acknowledged")]
     AlreadyAcknowledged {
@@ -297,12 +320,18 @@ impl RefusalReason {
             Self::NamesIdentities => "allow it as a peer, or its port for everyone with --any",
             Self::DeniedElsewhere { .. } => "change that policy; status.violations names it",
             Self::NoDirection => "set spec.direction",
-            Self::AmbiguousRule { .. } | Self::WiderRule { .. } => "edit the spec by hand",
+            Self::AmbiguousRule { .. } | Self::WiderRule { .. } | Self::NoRanges => {
+                "edit the spec by hand"
+            }
+            Self::UnknownPeer { .. } => "use kubectl netenf rollback, or edit the spec by hand",
+            Self::SelectsPods { .. } => "give a port or a port range",
             Self::UnknownRule { .. } | Self::AlreadyRefused { .. } => {
                 "kubectl netenf get -o yaml shows the rules in status.rules"
             }
             Self::AlreadyAcknowledged { .. } => "status.acknowledgedViolations shows the reason",
-            Self::LongReason { .. } => "shorten it, or link to a longer text",
+            Self::LongReason { .. } | Self::NoteLimit { .. } => {
+                "shorten it, or link to a longer text"
+            }
             Self::OtherKind { .. } => "promote or demote first, then roll back",
             Self::OtherBackend { .. } | Self::OtherObject { .. } => {
                 "choose another revision; kubectl netenf history lists them"

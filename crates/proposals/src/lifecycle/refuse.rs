@@ -3,6 +3,7 @@
 use std::fmt;
 
 use netenf_api::{Backend, PeerRef, Protocol, RuleEvidence};
+use serde::{Deserialize, Serialize};
 
 use super::locate;
 use super::peer::{display_name, is_same_peer};
@@ -12,7 +13,8 @@ use crate::backend::authorization_policy;
 use crate::backend::rule;
 
 /// Identifies an evidence entry.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct RuleKey {
     /// The peer of the connections.
     pub peer: PeerRef,
@@ -47,6 +49,12 @@ impl RuleKey {
         }
     }
 
+    /// The position of its entry. A workload can have one for each of its identities.
+    pub(super) fn position(&self, evidence: &[RuleEvidence]) -> Option<usize> {
+        let exact = evidence.iter().position(|entry| self.names(entry) && entry.peer == self.peer);
+        exact.or_else(|| evidence.iter().position(|entry| self.names(entry)))
+    }
+
     /// Whether this is the key of `evidence`.
     pub fn names(&self, evidence: &RuleEvidence) -> bool {
         is_same_peer(&self.peer, &evidence.peer)
@@ -67,19 +75,17 @@ impl fmt::Display for RuleKey {
     }
 }
 
-fn remove_rule(object: &mut Resource, key: &RuleKey) -> Result<(), RefusalReason> {
+pub(super) fn remove_rule(object: &mut Resource, key: &RuleKey) -> Result<(), RefusalReason> {
     let unknown = || RefusalReason::UnknownRule { rule: key.to_string() };
-    let evidence = object.evidence().iter().find(|rule| key.names(rule)).ok_or_else(unknown)?;
-    if evidence.refused {
+    let position = key.position(object.evidence()).ok_or_else(unknown)?;
+    if object.evidence()[position].refused {
         return Err(RefusalReason::AlreadyRefused { rule: key.to_string() });
     }
     match object.backend() {
         Backend::Kubernetes => remove_port(object, key)?,
         Backend::Istio => remove_principal(object, key)?,
     }
-    if let Some(evidence) = object.evidence_mut().iter_mut().find(|rule| key.names(rule)) {
-        evidence.refused = true;
-    }
+    object.evidence_mut()[position].refused = true;
     Ok(())
 }
 

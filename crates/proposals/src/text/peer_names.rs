@@ -5,21 +5,17 @@ use k8s_openapi::api::networking::v1::{IPBlock, NetworkPolicyPeer, NetworkPolicy
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use netenf_api::RuleEvidence;
-use netenf_proposals::lifecycle::{AllowedPeer, MatchedEvidence, RuleWithEvidence};
 
-use crate::output;
+use crate::lifecycle::{AllowedPeer, MatchedEvidence, RuleWithEvidence};
 
 /// A unique name for each peer of a spec.
-pub(super) struct PeerNames(Vec<(AllowedPeer, String)>);
+pub struct PeerNames(Vec<(AllowedPeer, String)>);
 
 // === impl PeerNames ===
 
 impl PeerNames {
     /// Names the peers of `rules` after the workloads that were seen, else by their selectors.
-    pub(super) fn new<'a>(
-        rules: impl Iterator<Item = &'a RuleWithEvidence<'a>>,
-        namespace: &str,
-    ) -> Self {
+    pub fn new<'a>(rules: impl Iterator<Item = &'a RuleWithEvidence<'a>>, namespace: &str) -> Self {
         let mut names: Vec<(AllowedPeer, String)> = Vec::new();
         for rule in rules {
             let seen = workload_names(rule).unwrap_or_default();
@@ -43,7 +39,7 @@ impl PeerNames {
     }
 
     /// The name of `peer`; empty if it is none of the rules' peers.
-    pub(super) fn get(&self, peer: &AllowedPeer) -> String {
+    pub fn get(&self, peer: &AllowedPeer) -> String {
         let name = self.0.iter().find(|(known, _)| known == peer);
         name.map(|(_, name)| name.clone()).unwrap_or_default()
     }
@@ -69,7 +65,7 @@ fn workload_names(rule: &RuleWithEvidence<'_>) -> Option<String> {
         !matches!(one.peer.kind.as_deref(), Some("External" | "Probe") | None)
     };
     let mut names: Vec<String> =
-        all.iter().filter(is_named).map(|one| output::peer(&one.peer)).collect();
+        all.iter().filter(is_named).map(|one| super::peer(&one.peer)).collect();
     names.sort();
     names.dedup();
     (!names.is_empty()).then(|| names.join(" and "))
@@ -124,7 +120,7 @@ fn selector_text(selector: &LabelSelector) -> String {
 }
 
 /// A port of a spec, such as `80/TCP`; `all ports` for `None`.
-pub(super) fn port_text(port: Option<&NetworkPolicyPort>) -> String {
+pub fn port_text(port: Option<&NetworkPolicyPort>) -> String {
     let Some(port) = port else { return "all ports".to_owned() };
     let protocol = port.protocol.as_deref().unwrap_or("TCP");
     match (&port.port, port.end_port) {

@@ -3,12 +3,12 @@
 use std::fmt::Write as _;
 
 /// Escapes control characters and invisible characters, except line breaks.
-pub(crate) fn escaped(text: &str) -> String {
+pub fn escaped(text: &str) -> String {
     replace_unsafe(text, |c, out| out.extend(c.escape_unicode()))
 }
 
 /// Escapes the same characters as `\uXXXX`. The JSON or YAML document keeps its meaning.
-pub(crate) fn escaped_json(text: &str) -> String {
+pub fn escaped_json(text: &str) -> String {
     replace_unsafe(text, |c, out| {
         for unit in c.encode_utf16(&mut [0; 2]) {
             // Writing to a string cannot fail.
@@ -18,7 +18,7 @@ pub(crate) fn escaped_json(text: &str) -> String {
 }
 
 /// `text` for a cell of a Markdown table: without characters that end the cell or start markup.
-pub(crate) fn markdown_cell(text: &str) -> String {
+pub fn markdown_cell(text: &str) -> String {
     escaped(text).replace('\\', "\\\\").replace('|', "\\|").replace('<', "&lt;").replace('\n', " ")
 }
 

@@ -1,0 +1,50 @@
+//! The parts of proposals and policies as text, the same on the command line and in the review.
+
+use netenf_api::{PeerRef, TargetRef};
+
+mod escape;
+mod peer_names;
+
+pub use escape::{escaped, escaped_json, markdown_cell};
+pub use netenf_learn::wording::pluralize;
+pub use peer_names::{PeerNames, port_text};
+
+/// A workload as `KIND/NAME`, such as `deployment/web`.
+pub fn workload(target: &TargetRef) -> String {
+    format!("{}/{}", target.kind.to_string().to_lowercase(), target.name)
+}
+
+/// A peer as one word, followed by its address if the word lacks it: `shop/pod/web(10.0.0.7)`.
+pub fn peer_with_address(peer: &PeerRef) -> String {
+    let name = self::peer(peer);
+    match peer.address.as_ref().filter(|address| !name.contains(*address)) {
+        Some(address) => format!("{name}({address})"),
+        None => name,
+    }
+}
+
+/// A peer as one word, such as `shop/deployment/web` or `external/10.0.0.7`.
+pub fn peer(peer: &PeerRef) -> String {
+    let kind = peer.kind.as_deref().unwrap_or_default().to_ascii_lowercase();
+    let name =
+        peer.name.as_deref().or(peer.names.first().map(String::as_str)).or(peer.address.as_deref());
+    match (&peer.namespace, name) {
+        (Some(namespace), Some(name)) => format!("{namespace}/{kind}/{name}"),
+        (None, Some(name)) => format!("{kind}/{name}"),
+        (Some(namespace), None) => format!("{namespace}/{kind}"),
+        (None, None) => match &peer.service {
+            Some(service) => format!("{kind}/{service}"),
+            None => kind,
+        },
+    }
+}
+
+/// A duration as one number and its unit, such as `90s` or `3h`.
+pub fn format_duration(seconds: i64) -> String {
+    match seconds {
+        ..120 => format!("{seconds}s"),
+        120..7_200 => format!("{}m", seconds / 60),
+        7_200..172_800 => format!("{}h", seconds / 3_600),
+        _ => format!("{}d", seconds / 86_400),
+    }
+}
