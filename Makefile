@@ -13,7 +13,7 @@ LOCAL_CLUSTER := $${CARGO_TARGET_DIR:-target}/debug/local-cluster
 HOST = $(shell rustc --print host-tuple)
 CA_BUNDLE ?= $(firstword $(wildcard /etc/pki/tls/certs/ca-bundle.crt) /etc/ssl/certs/ca-certificates.crt)
 
-.PHONY: help toolchain peers fuzzers local-cluster deps cluster cluster-down demo-cluster conformance soak test-e2e build static-agent image demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources bench-plugin bench-cluster doc clean
+.PHONY: help toolchain peers fuzzers local-cluster deps cluster cluster-down demo-cluster conformance soak test-e2e build static-agent image demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources bench-plugin bench-review bench-cluster doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -155,6 +155,12 @@ bench-sources: toolchain ## Flows a second from Hubble, Goldmane and OTLP, besid
 bench-plugin: toolchain ## The start of the command line, and get on 5,000 proposals, beside kubectl
 	$(CARGO) build --locked --release -p kubectl-netenf
 	NETENF_BENCH_PLUGIN="$$PWD/target/release/kubectl-netenf" $(CARGO) test --locked $(ALL) --test cluster -- --ignored --nocapture store::benchmark
+
+bench-review: toolchain ## The review in tmux with 10,000 proposals and 1,000 flows a second; about five minutes
+	[ -n "$${NETENF_BENCH_PLUGIN:-}" ] || $(CARGO) build --locked --release -p kubectl-netenf
+	$(CARGO) build --locked $(ALL) --bin netenf-agent --test cluster
+	NETENF_BENCH_PLUGIN=$$(realpath "$${NETENF_BENCH_PLUGIN:-$${CARGO_TARGET_DIR:-target}/release/kubectl-netenf}") \
+	  $(CARGO) test --locked $(ALL) --test cluster -- --ignored --nocapture review::benchmark
 
 bench-cluster: deps image ## Start times of a local cluster and of the agent's pod, as root; about four minutes
 	CI=1 NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked $(ALL) --test e2e -- --ignored --nocapture

@@ -12,9 +12,13 @@ const NOW_VARIABLE: &str = "NETENF_TEST_NOW";
 
 /// The current time in whole seconds, the precision of Kubernetes timestamps.
 pub(crate) fn now() -> Timestamp {
-    let fixed = std::env::var(NOW_VARIABLE).ok().and_then(|text| text.parse::<Timestamp>().ok());
-    let now = fixed.unwrap_or_else(Timestamp::now);
+    let now = fixed().unwrap_or_else(Timestamp::now);
     Timestamp::from_second(now.as_second()).unwrap_or(now)
+}
+
+/// The time that a test has set.
+pub(crate) fn fixed() -> Option<Timestamp> {
+    std::env::var(NOW_VARIABLE).ok()?.parse().ok()
 }
 
 /// The time since `time` as kubectl prints ages: one number and its unit.

@@ -20,6 +20,7 @@ mod learn;
 mod options;
 mod promote;
 mod reference;
+mod review;
 mod rollback;
 mod status;
 mod version;
@@ -62,6 +63,7 @@ verbs! {
     Learn: learn(global),
     Get: get(global),
     Diff: diff(global),
+    Review: review(program, global),
     Check: check(global),
     Explain: explain(global),
     Promote: promote(global),

@@ -1,5 +1,6 @@
 //! Everything that is printed: data on standard output, messages on standard error.
 
+mod capture;
 mod confirm;
 pub(crate) mod connection_log;
 mod name;
@@ -15,9 +16,12 @@ pub(crate) use netenf_proposals::text::{
     escaped, escaped_json, markdown_cell, peer, peer_with_address, workload,
 };
 
+pub(crate) use capture::{HeldMessages, capture};
 pub(crate) use confirm::confirm;
 pub(crate) use name::{commands_for, object_name, policy_name, violation_name};
-pub(crate) use print::{BufferedPrinter, colored, print, report, report_error, set_color};
+pub(crate) use print::{
+    BufferedPrinter, colored, is_colored, print, report, report_error, set_color,
+};
 pub(crate) use rule::{cluster_peer, cluster_ports, peers, ports};
 pub(crate) use serialize::{YAML_SEPARATOR, json, json_line, yaml, yaml_documents, yaml_value};
 pub(crate) use table::Table;

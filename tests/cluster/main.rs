@@ -39,6 +39,7 @@ mod promotion;
 mod proxy;
 mod rbac;
 mod retries;
+mod review;
 mod saved_counts;
 mod scale;
 mod store;

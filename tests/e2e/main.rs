@@ -14,6 +14,7 @@ mod live_flows;
 mod namespace;
 mod protection;
 mod release;
+mod review;
 mod roles;
 mod soak;
 mod summary;

@@ -95,6 +95,22 @@ pub(crate) struct KubeArgs {
 // === impl KubeArgs ===
 
 impl KubeArgs {
+    /// The flags for another context. Those that name a server or credentials do not apply to it.
+    pub(crate) fn for_context(&self, context: String) -> Self {
+        let flags = self.clone();
+        Self {
+            context: Some(context),
+            kubeconfig: flags.kubeconfig,
+            as_user: flags.as_user,
+            as_group: flags.as_group,
+            as_uid: flags.as_uid,
+            request_timeout: flags.request_timeout,
+            agent_namespace: flags.agent_namespace,
+            listener: flags.listener,
+            ..Self::default()
+        }
+    }
+
     /// The settings of a connection.
     pub(crate) fn options(&self) -> Options {
         let flags = self.clone();

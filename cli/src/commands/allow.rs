@@ -169,7 +169,7 @@ fn parse_cidr(text: &str) -> Result<IpNet, String> {
 
 /// A revision of the object before the change, if it lists entries that the change clears and that
 /// the last revision does not have. Learning only records new rules, and a rollback needs the entries.
-fn unrecorded(
+pub(super) fn unrecorded(
     session: &Session,
     before: &Resource,
     after: &Resource,

@@ -2,13 +2,14 @@
 
 use std::io::IsTerminal as _;
 
+use super::capture::is_capturing;
 use super::report;
 use crate::error::CommandError;
 
 /// Asks the user to confirm `action`. Without a terminal this is an error that suggests `--yes`.
 pub(crate) fn confirm(action: &str) -> Result<(), CommandError> {
     let input = std::io::stdin();
-    if !input.is_terminal() || !std::io::stderr().is_terminal() {
+    if is_capturing() || !input.is_terminal() || !std::io::stderr().is_terminal() {
         return Err(CommandError::usage(format!(
             "cannot ask for confirmation without a terminal: {action}?"
         ))

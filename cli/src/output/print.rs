@@ -3,6 +3,7 @@
 use std::io::{IsTerminal as _, Write as _};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use super::capture::{collect_data, collect_message, is_capturing};
 use super::escaped;
 use crate::args::ColorChoice;
 use crate::error::CommandError;
@@ -24,17 +25,21 @@ pub(crate) fn set_color(choice: ColorChoice) {
     COLOR.store(is_colored, Ordering::Relaxed);
 }
 
+/// Whether the output of this thread is coloured.
+pub(crate) fn is_colored() -> bool {
+    COLOR.load(Ordering::Relaxed) && !is_capturing()
+}
+
 /// `text` in the ANSI colour `code`, or as it is if output is not coloured.
 pub(crate) fn colored(code: u8, text: &str) -> String {
-    if COLOR.load(Ordering::Relaxed) {
-        format!("\u{1b}[{code}m{text}\u{1b}[0m")
-    } else {
-        text.to_owned()
-    }
+    if is_colored() { format!("\u{1b}[{code}m{text}\u{1b}[0m") } else { text.to_owned() }
 }
 
 /// Prints data. Ends the program without an error if the reader closed the pipe, as `head` does.
 pub(crate) fn print(text: &str) -> Result<(), CommandError> {
+    if collect_data(text) {
+        return Ok(());
+    }
     let mut out = std::io::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
         Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => std::process::exit(0),
@@ -69,6 +74,9 @@ impl BufferedPrinter {
 
 /// Prints a message on standard error.
 pub(crate) fn report(text: &str) {
+    if collect_message(text) {
+        return;
+    }
     let mut out = std::io::stderr().lock();
     // There is no other place to report that standard error is closed.
     let _ = writeln!(out, "{}", text.trim_end());

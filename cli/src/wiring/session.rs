@@ -291,7 +291,7 @@ pub(crate) fn list_objects(store: &DirStore) -> Result<Listing, CommandError> {
 }
 
 /// Prints the problems of a store.
-pub(super) fn report_problems(diagnostics: &[Diagnostic]) {
+pub(crate) fn report_problems(diagnostics: &[Diagnostic]) {
     for one in diagnostics {
         let severity = match one.severity {
             Severity::Error => "error",
@@ -313,7 +313,7 @@ fn parse_state(blob: Option<&SavedState>) -> Result<LearnedState, CommandError> 
 }
 
 /// The name of the user from the environment, for the history.
-fn local_user() -> Option<String> {
+pub(crate) fn local_user() -> Option<String> {
     ["NETENF_AUTHOR", "USER", "LOGNAME"]
         .iter()
         .find_map(|name| std::env::var(name).ok())

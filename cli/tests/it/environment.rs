@@ -10,7 +10,7 @@ use std::process::{Command, Stdio};
 use tempfile::TempDir;
 
 /// The current time in all tests: half an hour after the last flow of the demo.
-const NOW: &str = "2026-09-02T12:30:00Z";
+pub(crate) const NOW: &str = "2026-09-02T12:30:00Z";
 
 /// The root folder of the repository.
 pub(crate) fn repository() -> PathBuf {

@@ -90,6 +90,8 @@ fn runs_every_example() {
             // Exit code 1 means differences or a failed preflight.
             let expected = match command.as_str() {
                 "diff" => 1,
+                // The full screen needs a terminal.
+                "review" if !example.contains("--dir") => 2,
                 "promote" if example.contains("--dry-run") => 1,
                 _ => 0,
             };

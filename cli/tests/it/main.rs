@@ -36,6 +36,7 @@ mod manual_edits;
 mod progress;
 mod promote;
 mod recording;
+mod review;
 mod shared_inputs;
 mod status;
 mod violations;

@@ -16,6 +16,7 @@ pub mod goldmane;
 pub mod hubble;
 pub mod log_shipper;
 pub mod pki;
+pub mod tmux;
 
 /// The folder of shared test data, `../shared` beside the checkout; `None` if it is missing.
 ///

@@ -1,0 +1,106 @@
+//! `review --plain`: the decisions as questions and answers, without cursor movement or colours.
+
+use std::ops::ControlFlow;
+
+use netenf_store::Resource;
+use netenf_tui::plain::{Questions, is_selected};
+use netenf_tui::{Settings, WritePlan};
+
+use super::saved::SavedDecisions;
+use super::{job, store};
+use crate::args::GlobalArgs;
+use crate::clock;
+use crate::error::{CommandError, Exit};
+use crate::output::{escaped, report};
+use crate::wiring::session::Session;
+
+pub(super) fn run(global: &GlobalArgs, settings: &Settings) -> Result<Exit, CommandError> {
+    if settings.config.read_only || store::is_forbidden(global) {
+        return Err(CommandError::negative(
+            "the review is read-only, so there is nothing to decide",
+        )
+        .with_hint("kubectl netenf diff shows the rules"));
+    }
+    let session = Session::open_namespace(global)?;
+    let mut saved = SavedDecisions::open(global)?;
+    let namespace = global.selected_namespace();
+    let mut objects = store::objects(global, session.listing());
+    objects.retain(|object| is_selected(object, namespace, &settings.filter));
+    if objects.is_empty() {
+        report("no proposal or policy is selected; kubectl netenf get -A lists all");
+        return Ok(Exit::Done);
+    }
+    report("Enter keeps a rule as it is, next skips to the next object, done shows the diff.");
+    for object in &objects {
+        if review(object, &mut saved)?.is_break() {
+            break;
+        }
+    }
+    // A script that selects one workload must not write earlier decisions on others.
+    let mut pending = saved.known.clone();
+    pending.retain(|key, _| objects.iter().any(|object| object.key() == *key));
+    let plan =
+        WritePlan::new(&pending, namespace, |key| Some(&session.listing().find(key)?.object));
+    confirm_and_write(global, &plan, &mut saved)
+}
+
+/// Asks about the rules of one object. Breaks if the user wants no more questions.
+fn review(object: &Resource, saved: &mut SavedDecisions) -> Result<ControlFlow<()>, CommandError> {
+    let key = object.key();
+    let mut questions = Questions::new(object, saved.known.get(&key).cloned().unwrap_or_default());
+    report(&escaped(&format!("\n{key}")));
+    while let Some((row, answers)) = questions.current(clock::now()) {
+        match ask(&format!("{row}\n  {answers}?"))?.as_deref() {
+            None | Some("done") => return Ok(ControlFlow::Break(())),
+            Some("next") => break,
+            Some(answer) => questions.answer(answer).or_else(|error| reject(&error))?,
+        }
+        let mut pending = saved.known.clone();
+        pending.insert(key.clone(), questions.decisions().to_vec());
+        pending.retain(|_, decisions| !decisions.is_empty());
+        saved.save(pending)?;
+    }
+    Ok(ControlFlow::Continue(()))
+}
+
+/// A person is asked again. A script ends, because its next answers are meant for other rules.
+fn reject(reason: &str) -> Result<(), CommandError> {
+    if !std::io::IsTerminal::is_terminal(&std::io::stdin()) {
+        return Err(CommandError::negative(reason).with_hint("nothing was written"));
+    }
+    report(&escaped(&format!("error: {reason}")));
+    Ok(())
+}
+
+fn confirm_and_write(
+    global: &GlobalArgs,
+    plan: &WritePlan,
+    saved: &mut SavedDecisions,
+) -> Result<Exit, CommandError> {
+    if plan.is_empty() {
+        report("no decisions to write");
+        return Ok(Exit::Done);
+    }
+    report(&plan.preview().iter().map(|line| format!("\n{}", line.text())).collect::<String>());
+    match ask("Write these changes? yes, no, discard")?.as_deref() {
+        Some("y" | "yes") => job::write(global, plan)?,
+        Some("discard") => report("the decisions are discarded"),
+        Some(_) | None => {
+            return Err(CommandError::negative("nothing was written")
+                .with_hint("the decisions are kept for the next review"));
+        }
+    }
+    let mut pending = saved.known.clone();
+    pending.retain(|key, _| plan.keys().all(|written| written != *key));
+    saved.save(pending)?;
+    Ok(Exit::Done)
+}
+
+/// The answer; `None` at the end of the input.
+fn ask(question: &str) -> Result<Option<String>, CommandError> {
+    report(question);
+    let line = std::io::stdin().lines().next().transpose();
+    let line =
+        line.map_err(|error| CommandError::failed("cannot read the answer").with_cause(error))?;
+    Ok(line.map(|line| line.trim().to_owned()))
+}

@@ -1,0 +1,59 @@
+//! Describes a folder or a cluster to the review.
+
+use netenf_api::GROUP;
+use netenf_store::{Listing, Resource};
+use netenf_tui::{Place, StoreEvent};
+
+use crate::args::GlobalArgs;
+use crate::error::CommandError;
+use crate::wiring::session::local_user;
+
+pub(super) fn place(global: &GlobalArgs) -> Place {
+    match &global.cluster {
+        Some(cluster) if cluster.context().is_empty() => Place::Server(cluster.server().to_owned()),
+        Some(cluster) => Place::Context(cluster.context().to_owned()),
+        None => Place::Folder(global.dir.clone().unwrap_or_default().display().to_string()),
+    }
+}
+
+/// The same flags for another namespace, or for all.
+pub(super) fn in_namespace(global: &GlobalArgs, namespace: Option<&str>) -> GlobalArgs {
+    let all_namespaces = namespace.is_none();
+    GlobalArgs { namespace: namespace.map(str::to_owned), all_namespaces, ..global.clone() }
+}
+
+/// Connects to another context, in its own namespace.
+pub(super) fn in_context(global: &GlobalArgs, context: String) -> Result<GlobalArgs, CommandError> {
+    let kube = global.kube.for_context(context);
+    GlobalArgs { dir: None, cluster: None, namespace: None, kube, ..global.clone() }.with_store()
+}
+
+/// The objects of the selected namespace.
+pub(super) fn objects(global: &GlobalArgs, listing: &Listing) -> Vec<Resource> {
+    let objects = listing.objects.iter().map(|stored| &stored.object);
+    objects.filter(|object| global.scope().contains(&object.key().namespace)).cloned().collect()
+}
+
+/// Who the user is, and whether changes are forbidden.
+pub(super) fn access(global: &GlobalArgs) -> Vec<StoreEvent> {
+    let user = global.cluster.as_ref().map_or_else(local_user, netenf_client::Connection::user);
+    let forbidden = is_forbidden(global).then_some(StoreEvent::Forbidden);
+    user.map(StoreEvent::User).into_iter().chain(forbidden).collect()
+}
+
+/// Whether the API server says that the user may change neither proposals nor policies.
+pub(super) fn is_forbidden(global: &GlobalArgs) -> bool {
+    let Some(cluster) = &global.cluster else { return false };
+    ["workloadnetworkpolicyproposals", "workloadnetworkpolicies"].iter().all(|plural| {
+        let answer =
+            cluster.can("update", &format!("{plural}.{GROUP}"), global.selected_namespace());
+        matches!(answer, Ok(false))
+    })
+}
+
+/// An error with its causes and hints on one line.
+pub(super) fn describe(error: &CommandError) -> String {
+    let causes = error.causes().iter().map(|cause| format!(": {cause}"));
+    let hints = error.hints().iter().map(|hint| format!("; {hint}"));
+    [error.message().to_owned()].into_iter().chain(causes).chain(hints).collect()
+}

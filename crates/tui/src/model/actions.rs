@@ -1,0 +1,97 @@
+//! What the user can do in the focused pane. Keys, footer and help all follow this.
+
+use std::collections::BTreeSet;
+
+use super::{Model, Pane, Tab};
+use crate::action::Action;
+
+impl Model {
+    pub(crate) fn offers(&self, action: Action) -> bool {
+        self.applies(action) && !(self.is_read_only() && self.is_change(action))
+    }
+
+    /// Whether the action makes a decision, or leads to a change of the store.
+    pub(crate) fn is_change(&self, action: Action) -> bool {
+        use Action::{Acknowledge, Demote, Edit, Note, Promote, Redo, Resolve, Undo, Write};
+        matches!(
+            action,
+            Edit | Note | Resolve | Write | Promote | Demote | Acknowledge | Undo | Redo
+        ) || (self.pane == Pane::Rules && matches!(action, Action::Toggle | Action::ToggleAll))
+    }
+
+    /// Whether the action has a meaning in the focused pane.
+    pub(crate) fn applies(&self, action: Action) -> bool {
+        use Action as A;
+        let has_rows = self.pane != Pane::Detail;
+        match action {
+            A::Open | A::Toggle | A::Filter | A::Sort | A::Reverse => has_rows,
+            A::ToggleAll | A::Range => has_rows && self.tab != Tab::Flows,
+            A::Edit | A::Note => self.pane == Pane::Rules,
+            A::Resolve => self.pane == Pane::Rules || self.tab == Tab::Violations,
+            A::Demote => self.tab == Tab::Policies,
+            A::Acknowledge => self.tab == Tab::Violations,
+            A::Pause | A::Follow | A::Clear => !self.tab.has_rules(),
+            A::Promote
+            | A::Diff
+            | A::Pager
+            | A::Editor
+            | A::NextPane
+            | A::PreviousPane
+            | A::Enlarge
+            | A::Shrink => self.tab.has_rules(),
+            A::Copy => self.tab != Tab::Flows,
+            A::Write
+            | A::Undo
+            | A::Redo
+            | A::Jump
+            | A::Scope
+            | A::Proposals
+            | A::Policies
+            | A::Violations
+            | A::Flows
+            | A::Down
+            | A::Up
+            | A::PageDown
+            | A::PageUp
+            | A::First
+            | A::Last
+            | A::Mouse
+            | A::ReadOnly
+            | A::Reload
+            | A::Redraw
+            | A::Suspend
+            | A::Help
+            | A::Back
+            | A::Quit => true,
+        }
+    }
+
+    /// The entries of the help that match `query`. The action of that key or name comes first.
+    pub(crate) fn help_entries(&self, query: &str) -> Vec<Action> {
+        let (bound, word) = (self.config().keys.action(query), query.to_lowercase());
+        let mut entries = Action::ALL.to_vec();
+        entries.retain(|&action| {
+            let text = format!("{} {}", action.name(), action.description()).to_lowercase();
+            self.offers(action) && (bound == Some(action) || text.contains(&word))
+        });
+        entries.sort_by_key(|&action| (bound != Some(action), !action.name().starts_with(&word)));
+        entries
+    }
+
+    /// The commands of the jump prompt that start with `prefix`.
+    pub(crate) fn completions(&self, prefix: &str) -> Vec<String> {
+        let mut all: Vec<String> = match prefix.split_once(' ') {
+            Some(("ns", _)) => {
+                let names: BTreeSet<&str> = self.objects.namespaces().chain(["all"]).collect();
+                names.iter().map(|name| format!("ns {name}")).collect()
+            }
+            Some(_) => self.settings.contexts.iter().map(|name| format!("ctx {name}")).collect(),
+            None => {
+                let tabs = Tab::ALL.map(Tab::name).into_iter();
+                tabs.chain(["messages", "ns ", "ctx ", "quit"]).map(str::to_owned).collect()
+            }
+        };
+        all.retain(|command| command.starts_with(prefix));
+        all
+    }
+}

@@ -1,0 +1,57 @@
+//! The row of a proposal or a policy.
+
+use netenf_api::Mode;
+use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::text::workload;
+
+use super::{Cell, Columns, Row, RowId, direction_name, peer_name, port_range};
+use crate::filter::Fields;
+use crate::line::Tone;
+
+pub(crate) const COLUMNS: Columns = Columns {
+    titles: &["WORKLOAD", "DIR", "STATE", "UNCOVERED", "NEW", "RULES", "AGE"],
+    required: 2,
+};
+
+/// The row has the object's namespace unless the list shows only `namespace`.
+pub(crate) fn row(object: &Resource, namespace: Option<&str>, new_rules: usize) -> Row {
+    let key = object.key();
+    let name = object.target_ref().map_or_else(|| key.name.clone(), workload);
+    let fields = fields(object);
+    let cells = vec![
+        Cell::text(if namespace.is_some() { name } else { format!("{}/{name}", key.namespace) }),
+        Cell::text(fields.direction),
+        Cell::text(fields.state),
+        Cell::count(object.uncovered().iter().filter(|item| !item.accepted).count()),
+        Cell::Increase(new_rules),
+        Cell::count(object.evidence().iter().filter(|rule| !rule.refused).count()),
+        Cell::Age(object.learned_period().0.map(|time| time.0)),
+    ];
+    let tone = if fields.state == Mode::Protect.as_str() { Tone::Good } else { Tone::Plain };
+    Row::new(RowId::Object(key), tone, cells, fields)
+}
+
+fn fields(object: &Resource) -> Fields {
+    let rules = object.evidence().iter().map(|it| (&it.peer, port_range(it.port, it.end_port)));
+    let uncovered = object.uncovered().iter().map(|it| (&it.peer, port_range(it.port, None)));
+    let all = rules.chain(uncovered);
+    let pod_labels = object.selector().and_then(|selector| selector.match_labels.clone());
+    Fields {
+        direction: direction_name(object.direction()),
+        state: state(object),
+        peers: all.clone().map(|(peer, _)| peer_name(peer) + " ").collect(),
+        ports: all.filter_map(|(_, ports)| ports).collect(),
+        labels: pod_labels.into_iter().chain(object.metadata().labels.clone()).flatten().collect(),
+    }
+}
+
+fn state(object: &Resource) -> &'static str {
+    match object {
+        Resource::Policy(policy) => policy.spec.mode.as_str(),
+        Resource::Proposal(proposal) => {
+            let mut conditions = proposal.status.iter().flat_map(|status| &status.conditions);
+            let is_stable = conditions.any(|it| it.type_ == "Stable" && it.status == "True");
+            if is_stable { "stable" } else { "learning" }
+        }
+    }
+}

@@ -1,0 +1,233 @@
+//! The way to a change of the store: choose, preview, confirm, run.
+//!
+//! Only [`start`] changes the store, and only the answer to a preview leads there.
+
+use std::collections::BTreeSet;
+
+use netenf_api::Mode;
+use netenf_proposals::lifecycle::{Resource, ResourceKind};
+use netenf_proposals::text::pluralize;
+
+use super::{decide, navigate};
+use crate::action::Action;
+use crate::command::{Command, Job, Outcome, Verb};
+use crate::dialog::{Control, Question, Step};
+use crate::diff::Diff;
+use crate::line::{Line, Tone};
+use crate::message::Effect;
+use crate::model::{Model, Pane, Place};
+use crate::write_plan::WritePlan;
+
+pub(super) const BUSY: &str = "wait until the running change has ended";
+
+pub(super) fn preview_write(model: &mut Model) {
+    let objects = &model.objects;
+    if !objects.link.is_live() {
+        return model
+            .notify(Tone::Warning, "cannot write without a connection; decisions are kept");
+    }
+    let namespace = objects.namespace.as_deref();
+    let plan = WritePlan::new(objects.decisions.pending(), namespace, |key| objects.stored(key));
+    if plan.is_empty() {
+        return model.notify(Tone::Plain, "no decisions to write in the shown namespaces");
+    }
+    let scope = namespace.map_or(vec!["-A"], |namespace| vec!["-n", namespace]);
+    let mut body = plan.preview();
+    body.push(command_line(model, &[vec!["review", "--plain"], scope].concat()));
+    let job = Job::Write(plan);
+    model.open_dialog(job.title(), body, Control::buttons(vec![('y', "Write", Step::Start(job))]));
+}
+
+pub(super) fn promote(model: &mut Model) {
+    let Some(monitor) = for_selection(model, Verb::Promote(Mode::Monitor)) else { return };
+    let protect = Command::new(Verb::Promote(Mode::Protect), monitor.objects.clone(), Vec::new());
+    let mut body = vec![
+        Tone::Plain.line("Monitor mode reports all other connections; protect mode denies them."),
+    ];
+    body.extend(monitor.objects.iter().map(|object| Tone::Strong.line(object.key().to_string())));
+    if let [object] = monitor.objects.as_slice() {
+        body.extend(Diff::new(None, object).into_lines());
+    }
+    let mut choices = vec![('p', "Protect", Step::Check(protect))];
+    if are_proposals(&monitor.objects) {
+        choices.insert(0, ('m', "Monitor", Step::Check(monitor)));
+    }
+    model.open_dialog("Promote", body, Control::buttons(choices));
+}
+
+pub(super) fn demote(model: &mut Model) {
+    if let Some(command) = for_selection(model, Verb::Demote) {
+        check(model, command);
+    }
+}
+
+pub(super) fn allow(model: &mut Model) {
+    if let Some(command) = for_selection(model, Verb::Allow) {
+        check(model, command);
+    }
+}
+
+pub(super) fn acknowledge(model: &mut Model) {
+    let Some(command) = for_selection(model, Verb::Acknowledge) else { return };
+    let count = pluralize(command.violations.len(), "violation");
+    let mut body = vec![Tone::Plain.line(format!("Stop reporting {count}. No rule is added."))];
+    body.extend(selected_violation(model, &command));
+    model.open_dialog(command.title(), body, Control::ask(Question::Reason(command)));
+}
+
+/// Offers the demotion that leads back to the state before the last promotion.
+pub(super) fn undo_promotion(model: &mut Model) {
+    let Some(promotion) = &model.last_promotion else { return };
+    let policy =
+        |old: &Resource| model.objects.stored(&old.key().with_kind(ResourceKind::Policy)).cloned();
+    let Some(policies) = promotion.objects.iter().map(policy).collect() else {
+        return model.notify(Tone::Warning, "cannot undo: the promoted policies are not listed");
+    };
+    let flag = if are_proposals(&promotion.objects) { "--to=proposal" } else { "--to=monitor" };
+    check(model, Command::new(Verb::Demote, policies, Vec::new()).with_flag(flag));
+}
+
+/// Starts the dry run of a command.
+pub(super) fn check(model: &mut Model, command: Command) {
+    let body = vec![command_line(model, &command.arguments())];
+    model.effects.push(Effect::DryRun(command.clone()));
+    model.open_dialog(command.title(), body, Control::Checking(command, model.now));
+}
+
+/// Shows the result of a dry run, unless the user has cancelled it.
+pub(super) fn on_checked(model: &mut Model, command: Command, outcome: Outcome) {
+    let control = model.dialog().map(|dialog| &dialog.control);
+    if !matches!(control, Some(Control::Checking(awaited, _)) if *awaited == command) {
+        return;
+    }
+    let (title, mut body) = (command.title(), outcome.lines);
+    if command.verb == Verb::Allow && outcome.is_success {
+        body.insert(0, Tone::Warning.line("! widens the policy by a rule for each violation"));
+        body.extend(selected_violation(model, &command));
+    }
+    body.push(command_line(model, &command.arguments()));
+    let control = if !outcome.failed_checks.is_empty() {
+        Control::ask(Question::Checks(command, outcome.failed_checks))
+    } else if !outcome.is_success {
+        Control::close()
+    } else if command.protects() {
+        Control::ask(Question::Confirmation(command))
+    } else {
+        Control::buttons(vec![('y', "Confirm", Step::Start(Job::Run(command)))])
+    };
+    model.open_dialog(title, body, control);
+}
+
+pub(super) fn start(model: &mut Model, job: Job) {
+    let body = vec![Tone::Plain.line("The change continues if you close this dialog.")];
+    model.open_dialog(job.title(), body, Control::Running(model.now));
+    model.running = Some((job.clone(), model.now));
+    model.effects.push(Effect::Start(job));
+}
+
+pub(super) fn on_finished(model: &mut Model, outcome: Outcome) {
+    let Some((job, _)) = model.running.take() else { return };
+    for line in &outcome.lines {
+        model.notices.log(line, model.now);
+    }
+    let is_awaited = model.dialog().is_some_and(|it| matches!(it.control, Control::Running(_)));
+    model.overlay.take_if(|_| is_awaited);
+    if outcome.is_success {
+        on_success(model, job, &outcome.lines);
+    } else if is_awaited {
+        show_failure(model, &job, outcome.lines);
+    } else {
+        let lines: Vec<&str> = outcome.lines.iter().map(Line::text).collect();
+        model.notify(Tone::Bad, format!("{} failed: {}", job.title(), lines.join("; ")));
+    }
+}
+
+fn on_success(model: &mut Model, job: Job, output: &[Line]) {
+    match output.iter().find(|line| line.tone == Tone::Warning) {
+        Some(warning) => {
+            model.notify(Tone::Warning, format!("{}: done; {}", job.title(), warning.text()))
+        }
+        None => model.notify(Tone::Good, format!("{}: done", job.title())),
+    }
+    match job {
+        Job::Write(plan) => on_written(model, plan),
+        Job::Run(command) => {
+            model.list_mut(Pane::List).clear_marks();
+            model.last_promotion = matches!(command.verb, Verb::Promote(_)).then_some(command);
+        }
+    }
+}
+
+fn on_written(model: &mut Model, plan: WritePlan) {
+    model.last_promotion = None;
+    for key in plan.keys() {
+        model.objects.decisions.forget(&key);
+        model.objects.refresh_row(&key);
+    }
+    // The watch may report the write later, and the old rules must not return until then.
+    for write in plan.writes {
+        let key = write.before.key();
+        if model.objects.stored(&key) == Some(&write.before) {
+            model.objects.set(&key, Some(write.after));
+        }
+    }
+    decide::save(model);
+}
+
+/// Leads back to the diff, because the usual cause is a change of the object in between.
+fn show_failure(model: &mut Model, job: &Job, mut body: Vec<Line>) {
+    let mut choices = Vec::new();
+    match job {
+        Job::Write(_) => {
+            body.push(Tone::Plain.line("Your decisions are kept."));
+            choices.push(('d', "Show the diff", Step::PreviewWrite));
+        }
+        Job::Run(_) if model.tab.has_rules() => navigate::show_diff(model),
+        Job::Run(_) => {}
+    }
+    model.open_dialog(&format!("{} failed", job.title()), body, Control::buttons(choices));
+}
+
+/// The command for the marked rows, or for the selected or open one.
+fn for_selection(model: &mut Model, verb: Verb) -> Option<Command> {
+    let list = model.list(Pane::List);
+    let rows = if model.pane == Pane::List { list.targets() } else { vec![list.selected()?] };
+    let keys: BTreeSet<_> = rows.iter().filter_map(|row| row.object()).collect();
+    let undecided = keys.iter().find(|key| !model.objects.decisions.of(key).is_empty());
+    if let Some(key) = undecided.filter(|_| matches!(verb, Verb::Promote(_))) {
+        let write = model.config().keys.hint(Action::Write);
+        model.notify(Tone::Warning, format!("{key} has pending decisions; press {write} first"));
+        return None;
+    }
+    let objects: Vec<_> =
+        keys.iter().filter_map(|key| model.objects.stored(key)).cloned().collect();
+    let violations = rows.iter().filter_map(|row| row.violation()).cloned().collect();
+    (!objects.is_empty()).then(|| Command::new(verb, objects, violations))
+}
+
+/// The evidence of the selected violation, if the command is only about it.
+fn selected_violation(model: &Model, command: &Command) -> Vec<Line> {
+    let list = model.list(Pane::List);
+    let row = list.selected().filter(|row| command.violations.iter().eq(row.violation()));
+    row.map(|row| row.describe(list.columns, model.now)).unwrap_or_default()
+}
+
+fn are_proposals(objects: &[Resource]) -> bool {
+    objects.iter().all(|object| object.kind() == ResourceKind::Proposal)
+}
+
+/// The command that makes the same change in a shell.
+fn command_line(model: &Model, arguments: &[impl AsRef<str>]) -> Line {
+    let place = match &model.settings.place {
+        Place::Folder(path) => ["--dir", path],
+        Place::Context(name) => ["--context", name],
+        Place::Server(url) => ["--server", url],
+    };
+    let words: Vec<String> = arguments.iter().map(AsRef::as_ref).chain(place).map(quoted).collect();
+    Tone::Accent.line(format!("$ kubectl netenf {}", words.join(" ")))
+}
+
+fn quoted(word: &str) -> String {
+    let is_plain = word.chars().all(|it| it.is_ascii_alphanumeric() || "-_=,./:@".contains(it));
+    if is_plain { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
+}

@@ -1,0 +1,116 @@
+use netenf_api::Mode;
+use netenf_proposals::fixture;
+use netenf_proposals::lifecycle::{Resource, RuleKey, refuse};
+use netenf_tui::{Effect, Job, Pending, StoreEvent};
+use rstest::rstest;
+
+use crate::driver::{Driver, proposal, settings};
+
+const REFUSE_DB: &str = "enter j space";
+
+#[rstest]
+#[case::refuse("j space", "- to shop/statefulset/db 5432/TCP")]
+#[case::all_shown("/port:21 enter a", "- to shop/statefulset/ftp 21/TCP")]
+#[case::range("jj v j space", "- to shop/statefulset/ftp 30000/TCP")]
+#[case::ports("j e 5432-5440 enter", "+ to shop/statefulset/db 5432-5440/TCP")]
+#[case::note("j n legacy enter", "~ note on StatefulSet/shop/db 5432/TCP: legacy")]
+#[case::address("/example enter u a", "+ to 203.0.113.7/32 443/TCP")]
+#[case::network("/example enter u c 203.0.113.0/24 enter", "+ to 203.0.113.0/24 443/TCP")]
+#[case::deny("/example enter space d", "~ leave u3f9k denied")]
+#[case::suggestion("G u a", "+ to shop/statefulset/ftp 30000-31500/TCP")]
+fn a_decision_is_written_after_its_diff(#[case] keys: &str, #[case] line: &str) {
+    let mut review = Driver::new();
+    review.press("enter ++").press(keys).press("w").shows(line);
+    assert_eq!(review.has("! widens"), line.starts_with('+'));
+    assert_eq!(review.started().len(), 0);
+    assert_eq!(review.press("y").started().len(), 1);
+    assert_eq!(review.finished(true).hides("pending").saved(), Pending::new());
+}
+
+#[rstest]
+#[case("j e 70000 enter", "is not a port")]
+#[case("j e 10.0.0.0/8 enter", "selects pods, not addresses")]
+#[case("/example enter u c 10.0.0.0/8 enter", "203.0.113.7/32 is not in 10.0.0.0/8")]
+#[case("/old enter space", "the exact peer of")]
+#[case("/manual enter space", "rules written by hand")]
+fn a_refused_decision_says_why(#[case] keys: &str, #[case] reason: &str) {
+    assert_eq!(Driver::new().press("enter").press(keys).shows(reason).effects, []);
+}
+
+#[test]
+fn undoes_and_redoes_whole_steps() {
+    let mut review = Driver::new();
+    review.press(REFUSE_DB).press("/ftp enter a").shows("4 pending");
+    review.press("z").shows("1 pending").press("z z").shows("nothing to undo");
+    review.press("ctrl-r ctrl-r").shows("4 pending").press("a").shows("1 pending");
+}
+
+#[test]
+fn warns_before_removing_rules_in_protect_mode() {
+    let mut policy = fixture::policy();
+    policy.spec.mode = Mode::Protect;
+    Driver::new()
+        .change(policy)
+        .press("2 enter space w")
+        .shows("protect mode, and will deny everything");
+}
+
+#[test]
+fn decisions_stay_when_rules_are_learned() {
+    let mut earlier = proposal("api");
+    earlier.status.as_mut().unwrap().rules.drain(3..5);
+    let mut review = Driver::loading(settings(""), Pending::new());
+    review.store(StoreEvent::Listed(vec![earlier.into()])).press(REFUSE_DB);
+    review.change(proposal("api")).shows("+2 new since you opened").shows(">~refused");
+}
+
+#[test]
+fn decisions_that_no_longer_fit_are_named() {
+    let object = Resource::from(proposal("api"));
+    let mut review = Driver::new();
+    review.press(REFUSE_DB).change(refuse(&object, &RuleKey::of(&object.evidence()[1])).unwrap());
+    review.press("w").shows("! skipped \"refuse").press("esc");
+    review.store(StoreEvent::Deleted(object.key())).press("w").shows("no longer exists");
+}
+
+#[test]
+fn a_write_takes_new_counts_and_no_unseen_addresses() {
+    let mut review = Driver::new();
+    review.press("enter /example enter u a w y");
+    let Some(Job::Write(plan)) = review.model.running() else { panic!("nothing is written") };
+    let mut newer = proposal("api");
+    newer.status.as_mut().unwrap().rules[1].count = 900;
+    assert_eq!(plan.writes[0].apply_to(&newer.clone().into()).unwrap().evidence()[1].count, 900);
+    newer.status.as_mut().unwrap().uncovered[0].peer.addresses.push("192.0.2.8".to_owned());
+    assert_eq!(plan.writes[0].apply_to(&newer.into()), None);
+}
+
+#[test]
+fn decisions_survive_failures_and_a_restart() {
+    let mut review = Driver::new();
+    let saved = review.press(REFUSE_DB).saved();
+    review
+        .press("w y")
+        .finished(false)
+        .shows("Your decisions are kept")
+        .press("d")
+        .shows("Write (y)");
+    review.press("esc").store(StoreEvent::Failed("timeout".into(), None));
+    review.press("w").shows("cannot write without a connection").list().shows("~refused");
+    Driver::loading(settings(""), saved).list().shows("~refused").press("z").hides("pending");
+}
+
+#[test]
+fn decisions_in_other_namespaces_are_kept() {
+    let mut review = Driver::new();
+    review.press(REFUSE_DB).press(":ns space jobs enter").store(StoreEvent::Listed(Vec::new()));
+    review.press("w").shows("no decisions to write").shows("1 pending");
+}
+
+#[rstest]
+#[case::cancel("enter", &[])]
+#[case::keep("y", &[Effect::Quit])]
+#[case::discard("D", &[Effect::Save(Pending::new()), Effect::Quit])]
+fn quitting_with_decisions_asks(#[case] key: &str, #[case] expected: &[Effect]) {
+    assert_eq!(&Driver::new().press(REFUSE_DB).press("q q").press(key).effects[1..], expected);
+}

@@ -1,0 +1,11 @@
+//! Drives the review with keys, and looks at its screens and effects.
+#![expect(clippy::unwrap_used, clippy::panic, reason = "helpers of tests fail as tests do")]
+
+mod config;
+mod decisions;
+mod driver;
+mod live;
+mod navigation;
+mod random;
+mod safety;
+mod screens;

@@ -1,0 +1,126 @@
+use netenf_proposals::fixture;
+use netenf_tui::{Action, StoreEvent, screenshot};
+use ratatui::crossterm::event::Event;
+use rstest::rstest;
+
+use crate::driver::{Driver, proposal};
+
+const NOTHING: [&str; 0] = [];
+
+#[rstest]
+fn no_key_changes_the_store_even_if_held(#[values("", "enter j space", "2", "3")] start: &str) {
+    for key in Action::ALL.iter().map(|action| action.default_keys()[0]) {
+        let mut review = Driver::new();
+        review.press(start);
+        for key in [key, key, key, "enter", "enter"] {
+            if review.press(key).last_dry_run().is_some() {
+                review.checked(&[]);
+            }
+        }
+        assert_eq!(review.started(), NOTHING, "{key}");
+    }
+}
+
+#[rstest]
+#[case("y", 1)]
+#[case("tab enter", 1)]
+#[case("left enter", 1)]
+#[case("right right enter", 0)]
+#[case("enter", 0)]
+#[case("n", 0)]
+#[case("esc", 0)]
+fn cancel_is_the_default_button(#[case] keys: &str, #[case] changes: usize) {
+    assert_eq!(
+        Driver::new().press("p m").checked(&[]).press(keys).hides("Confirm").started().len(),
+        changes
+    );
+}
+
+#[rstest]
+#[case("p m", "promote wnpp/deployment-api-egress -n shop")]
+#[case("a /cart enter p m", "promote wnpp/deployment-cart-egress -n shop")]
+#[case("2 x", "demote wnp/deployment-web-egress -n shop")]
+#[case("3 v j A ok enter", "ack violation/k7m2q9x4 violation/k7m2side --reason=ok -n shop")]
+#[case("3 u", "allow violation/k7m2q9x4 -n shop")]
+fn runs_the_command_that_it_shows(#[case] keys: &str, #[case] command: &str) {
+    let mut review = Driver::new();
+    review.press(keys).checked(&[]).shows(&format!("$ kubectl netenf {command} --context staging"));
+    assert_eq!(review.press("y").started(), [command]);
+}
+
+#[test]
+fn protecting_needs_the_failed_checks_and_the_name() {
+    let mut review = Driver::new();
+    review
+        .press("p p")
+        .checked(&["uncovered", "window"])
+        .press("all enter")
+        .shows("not a failed check");
+    review.press("ctrl-u window,uncovered enter").checked(&[]);
+    assert_eq!(review.press("y enter").shows("does not match").started(), NOTHING);
+    let flags = "--accept=window --accept-uncovered=u3f9k,u3f9x -n shop";
+    let expected = format!("promote --protect wnpp/deployment-api-egress {flags}");
+    assert_eq!(review.press("backspace api enter").started(), [expected]);
+}
+
+#[test]
+fn protecting_several_needs_their_number() {
+    let mut review = Driver::new();
+    review.press("space j space").shows("2 marked").press("p p").checked(&[]);
+    assert_eq!(review.press("protect space 2 enter").started().len(), 1);
+}
+
+#[test]
+fn pending_decisions_and_running_changes_come_first() {
+    let mut review = Driver::new();
+    review.press("enter j space p").shows("has pending decisions; press w first");
+    review.press("w y esc space").shows("wait until the running change");
+}
+
+#[test]
+fn a_cancelled_dry_run_opens_no_dialog() {
+    assert_eq!(Driver::new().press("p m esc").checked(&[]).press("y").started(), NOTHING);
+}
+
+#[test]
+fn nothing_is_confirmed_by_a_paste_or_unseen() {
+    let mut review = Driver::new();
+    review.press("p m").checked(&[]).event(Event::Paste("y\n".to_owned()));
+    assert_eq!(review.event(Event::Resize(20, 5)).press("y").started(), NOTHING);
+}
+
+#[test]
+fn a_refused_promotion_leads_to_the_diff() {
+    let mut review = Driver::new();
+    review.press("p m").checked(&[]).press("y").finished(false).shows("Promote to monitor failed");
+    review.press("enter").shows("[ diff of shop/deployment-api-egress ]");
+}
+
+#[test]
+fn undo_offers_to_demote_after_a_promotion() {
+    let mut review = Driver::new();
+    review.press("2 p p").checked(&[]).press("web enter").finished(true).change(fixture::policy());
+    review.press("z").checked(&[]).shows("demote wnp/deployment-web-egress --to=monitor");
+    assert_eq!(review.started().len(), 1);
+}
+
+#[test]
+fn read_only_mode_has_no_changing_keys() {
+    let mut reviews = [Driver::with_config("readOnly = true"), Driver::new(), Driver::new()];
+    reviews[1].press("r r");
+    reviews[2].store(StoreEvent::Forbidden);
+    for mut review in reviews {
+        review.shows("read-only").hides("p promote").press("?").hides("Promote to").press("esc");
+        assert_eq!(review.press("p m enter j space a w 2 x 3 u").effects, []);
+    }
+}
+
+#[test]
+fn escapes_control_characters_and_measures_wide_ones() {
+    let mut review = Driver::new();
+    review.change(proposal("a\u{1b}[2J\u{202e}")).change(proposal("日本e\u{301}"));
+    review.shows(r"a\u{1b}[2J\u{202e}");
+    let screen = screenshot(&review.model);
+    let mut rows = screen.lines().filter(|line| line.starts_with('│'));
+    assert!(rows.all(|row| ratatui::text::Span::raw(row).width() == 200), "{screen}");
+}

@@ -1,0 +1,44 @@
+//! The whole loop in the review, in a real terminal.
+
+use netenf_testkit::binary::workspace_program;
+use netenf_testkit::cluster::Cluster;
+use netenf_testkit::tmux::Tmux;
+
+use crate::namespace::{Namespace, POLICY, client};
+use crate::release::Release;
+use crate::{await_equal, summary};
+
+#[test]
+fn a_refused_rule_becomes_a_violation_and_is_acknowledged() {
+    let Some(_release) = Release::shared() else { return };
+    let Some(tmux) = Tmux::start(160, 50) else { return };
+    let shop = Namespace::create("review");
+    shop.add_server("Deployment", "db", "node-1");
+    shop.add("Deployment", "web", client("node-2", "db 8080"));
+    tmux.install(&workspace_program("kubectl-netenf"));
+    let kubeconfig = Cluster::shared().admin().kubeconfig().display();
+    tmux.run(&format!("netenf review --kubeconfig '{kubeconfig}' -n review --filter dir:ingress"));
+    tmux.await_text("8080/TCP");
+    shop.await_workloads();
+    assert!(shop.connects("web", "db:8081"));
+    tmux.await_text("+1 new since you opened");
+
+    // Refuse both rules, and accept the first one again.
+    tmux.press_until("Enter a Space w", "Write (y)");
+    tmux.press_until("y", "Write decisions: done");
+    let expected = [format!("{POLICY} (app=db): review/app=web TCP/8080")];
+    await_equal(|| summary::proposal(&shop.get(&format!("wnpp/{POLICY}"))), &expected);
+    tmux.press_until("p m", "Confirm");
+    tmux.press_until("y", "Promote to monitor: done");
+
+    tmux.press_until("4 /port:8081 Enter", "ALLOWED");
+    assert!(shop.connects("web", "db:8081"));
+    tmux.await_text("WOULD-DENY");
+    tmux.press_until("3", "NoRule");
+    tmux.press_until("A unwanted Enter", "Confirm");
+    tmux.press_until("y", "Acknowledge: done");
+    tmux.await_text("No violations");
+    assert_eq!(shop.status()["acknowledgedViolations"][0]["reason"], "unwanted");
+    tmux.press("q");
+    tmux.await_exit(0);
+}
