@@ -95,7 +95,8 @@ fn measure_frames(tmux: &Tmux, feed: &Feed) -> String {
     let (used, time) = (cpu_time().saturating_sub(before), start.elapsed());
     tmux.control("pipe-pane");
     let frames = String::from_utf8_lossy(&fs::read(output).unwrap()).matches(FRAME_MARK).count();
-    format!("{frames} frames in {time:.1?}, {:.1?} of CPU each", used / frames.try_into().unwrap())
+    let each = used / u32::try_from(frames).unwrap();
+    format!("{frames} frames in {time:.1?}, {each:.1?} of CPU each")
 }
 
 fn send_flows(feed: &Feed) {
