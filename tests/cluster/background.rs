@@ -31,9 +31,10 @@ impl Background {
         assert!(found.is_ok(), "no {text:?} in:\n{}", self.text());
     }
 
-    /// Presses Ctrl-C, and returns the whole output.
-    pub(crate) fn interrupt(mut self) -> String {
-        kill_process(Pid::from_child(&self.child), Signal::INT).unwrap();
+    /// Sends a signal, and returns the whole output. In a background job of a shell, SIGINT ends only
+    /// a command that catches it.
+    pub(crate) fn stop(mut self, signal: Signal) -> String {
+        kill_process(Pid::from_child(&self.child), signal).unwrap();
         self.wait();
         self.text()
     }

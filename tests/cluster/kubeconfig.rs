@@ -67,7 +67,11 @@ fn merges_files_and_flags() {
     home.write("first", "{current-context: '', contexts: [{name: other, context: {cluster: plane, user: client, namespace: team}}]}");
     home.check("status", 0, &["context     plane", ADMIN, "promote yes"]);
     home.check("--context other status -v=6", 0, &["namespace   team", "200 OK in"]);
-    home.check("--as jane status --as-group a --as-uid 7", 0, &["user        jane", "view no"]);
+    home.check(
+        "--as jane status --as-group a --as-uid 7 --as-user-extra a=b",
+        0,
+        &["user        jane", "view no"],
+    );
     home.check("get --as jane", 3, &["jane", "network-enforcer-viewer"]);
     home.check("status --as-group a", 3, &["add --as USER"]);
     for kind in ["context", "cluster", "user"] {
@@ -92,8 +96,11 @@ fn merges_files_and_flags() {
 fn accepts_every_option_of_kubectl() {
     let options = admin().kubectl(&["options"]).unwrap();
     let flags = options.split_whitespace().filter(|it| it.starts_with("--") && it.ends_with(':'));
-    let flags: Vec<String> =
-        flags.map(|it| it.trim_end_matches(':').replace("''", "x").replace('\'', "")).collect();
+    let flags: Vec<String> = flags
+        .map(|it| {
+            it.trim_end_matches(':').replace("[]", "a=b").replace("''", "x").replace('\'', "")
+        })
+        .collect();
     assert!(flags.len() > 20, "{options}");
     let home = Home::new();
     home.check(&format!("{} version", flags.join(" ")), 0, &[]);

@@ -8,6 +8,7 @@ use std::process::{Command, Stdio};
 use netenf_testkit::binary::workspace_program;
 use netenf_testkit::control_plane::Client;
 use netenf_testkit::deadline::wait_for;
+use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use crate::agent::account;
@@ -77,7 +78,7 @@ fn learns(plugin: &Plugin<'_>, live: &Namespace<'_>) {
     live.learn("cache:6379");
     watch.expect("deployment-web-egress proposed: 2 rules");
     watch.expect("deployment-cache-ingress");
-    assert!(watch.interrupt().contains("3 proposals"));
+    assert!(watch.stop(Signal::INT).contains("3 proposals"));
     plugin.start("status -n live --check").ends(0, &["netenf/one", "learned     2", "flows yes"]);
     let status: Value = serde_json::from_str(&plugin.output("status -A -o json")).unwrap();
     assert_eq!((&status["received"], &status["problems"]), (&json!(2), &json!([])));
@@ -93,13 +94,15 @@ fn follows(plugin: &Plugin<'_>, live: &Namespace<'_>) {
     groups.expect("following");
     let loss = json!({"source": "HUBBLE_RING_BUFFER", "num_events_lost": 7});
     live.feed.send_line(&json!({"lost_events": loss, "node_name": "n1", "time": now()}));
-    live.connect("db:22");
+    let mut flow = live.feed.flow(&live.flow("db:22"));
+    flow["traffic_direction"] = json!("EGRESS");
+    live.feed.send(&flow);
     flows.expect("22/TCP  WOULD-DENY");
     flows.expect("WorkloadNetworkPolicy deployment-web-egress");
     flows.expect("7 flows were lost on node n1");
-    let text = flows.interrupt();
+    let text = flows.stop(Signal::TERM);
     assert!(text.contains("6379/TCP") && !text.contains("5432/TCP"), "{text}");
-    assert!(groups.interrupt().contains("live/deployment/cache"));
+    assert!(groups.stop(Signal::INT).contains("live/deployment/cache"));
     plugin.start("flows -f --verdict would-deny --first 1").ends(0, &["22/TCP"]);
     plugin.start("flows -f --until 1h").ends(0, &["no recent flow"]);
     plugin.start(&format!("flows -f {RECORDING}")).ends(2, &["--input-file"]);

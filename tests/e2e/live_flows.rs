@@ -2,6 +2,7 @@
 
 use netenf_testkit::binary::workspace_program;
 use netenf_testkit::cluster::Cluster;
+use rustix::process::Signal;
 
 use crate::background::Background;
 use crate::namespace::{Namespace, pod};
@@ -38,7 +39,7 @@ fn a_flow_reader_follows_flows_across_a_killed_leader() {
     connect(8082);
     flows.expect("reconnected");
 
-    let text = flows.interrupt();
+    let text = flows.stop(Signal::TERM);
     let mut records = text.lines().filter(|line| line.starts_with('{'));
     assert!(records.all(|record| text.matches(record).count() == 1), "{text}");
     kubectl("-n=netenf delete rolebinding kim");

@@ -1,5 +1,6 @@
 //! The global flags of kubectl. As there, only the verb `options` lists them.
 
+use std::collections::HashMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -34,6 +35,9 @@ pub(crate) struct KubeArgs {
     /// UID to impersonate
     #[arg(long, global = true, hide = true, value_name = "UID")]
     as_uid: Option<String>,
+    /// Extra attribute of the user to impersonate (repeatable)
+    #[arg(long, global = true, hide = true, value_name = "KEY=VALUE", value_parser = parse_extra)]
+    as_user_extra: Vec<(String, String)>,
     /// Bearer token for the API server
     #[arg(long, global = true, hide = true, allow_hyphen_values = true)]
     token: Option<String>,
@@ -82,7 +86,8 @@ pub(crate) struct KubeArgs {
     #[arg(long, global = true, hide = true, value_name = "HOST:PORT")]
     pub(crate) direct: Option<String>,
     // These flags of kubectl have no effect here. Aliases and scripts may pass them.
-    #[arg(long, global = true, hide = true, aliases = ["log-flush-frequency", "profile", "profile-output", "vmodule"])]
+    #[arg(long, global = true, hide = true)]
+    #[arg(aliases = ["kuberc", "log-flush-frequency", "profile", "profile-output", "vmodule"])]
     cache_dir: Vec<String>,
     #[arg(long, global = true, hide = true, alias = "match-server-version", num_args = 0..=1, require_equals = true)]
     #[arg(default_missing_value = "true", value_name = "BOOL")]
@@ -114,6 +119,10 @@ impl KubeArgs {
     /// The settings of a connection.
     pub(crate) fn options(&self) -> Options {
         let flags = self.clone();
+        let mut extra: HashMap<String, Vec<String>> = HashMap::new();
+        for (key, value) in flags.as_user_extra {
+            extra.entry(key).or_default().push(value);
+        }
         Options {
             kubeconfig: flags.kubeconfig,
             context: flags.context,
@@ -135,6 +144,7 @@ impl KubeArgs {
                 impersonate: flags.as_user,
                 impersonate_groups: flags.as_group,
                 impersonate_uid: flags.as_uid,
+                impersonate_user_extra: (!extra.is_empty()).then_some(extra),
                 ..AuthInfo::default()
             },
             timeout: flags.request_timeout,
@@ -157,4 +167,9 @@ fn parse_timeout(text: &str) -> Result<Duration, &'static str> {
     let with_units = || text.parse::<jiff::SignedDuration>().ok()?.try_into().ok();
     let seconds = text.parse().ok().map(Duration::from_secs);
     seconds.or_else(with_units).ok_or("write for example 500ms, 30s or 2m")
+}
+
+fn parse_extra(text: &str) -> Result<(String, String), &'static str> {
+    let (key, value) = text.split_once('=').ok_or("write KEY=VALUE")?;
+    Ok((key.to_owned(), value.to_owned()))
 }

@@ -157,6 +157,7 @@ fn override_user(mut user: AuthInfo, flags: &AuthInfo) -> Result<AuthInfo, Clien
     user.impersonate = given(flags.impersonate.as_ref()).or(given(user.impersonate.as_ref()));
     user.impersonate_uid = given(flags.impersonate_uid.or(user.impersonate_uid).as_ref());
     user.impersonate_groups = flags.impersonate_groups.or(user.impersonate_groups);
+    user.impersonate_user_extra = flags.impersonate_user_extra.or(user.impersonate_user_extra);
     let has_groups = user.impersonate_groups.as_ref().is_some_and(|groups| !groups.is_empty());
     if user.impersonate.is_none() && (has_groups || user.impersonate_uid.is_some()) {
         return Err(ClientError::config(
