@@ -13,7 +13,13 @@ LOCAL_CLUSTER := $${CARGO_TARGET_DIR:-target}/debug/local-cluster
 HOST = $(shell rustc --print host-tuple)
 CA_BUNDLE ?= $(firstword $(wildcard /etc/pki/tls/certs/ca-bundle.crt) /etc/ssl/certs/ca-certificates.crt)
 
-.PHONY: help toolchain peers fuzzers local-cluster deps cluster cluster-down demo-cluster conformance soak test-e2e build static-agent image demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources bench-plugin bench-review bench-cluster doc clean
+DIST_TARGETS ?= x86_64-unknown-linux-musl aarch64-unknown-linux-musl x86_64-apple-darwin aarch64-apple-darwin x86_64-pc-windows-gnu
+DIST_TOOLS ?= $(CURDIR)/target/dist-tools
+DIST_BUILD ?= $(CURDIR)/target/dist-build
+# Where the archives will be published. Without it, krew needs --archive.
+DIST_URL ?= file://$(CURDIR)/target/dist
+
+.PHONY: help toolchain peers fuzzers local-cluster deps cluster cluster-down demo-cluster conformance soak test-e2e build static-agent image dist-tools dist demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources bench-plugin bench-review bench-cluster doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -39,6 +45,26 @@ static-agent: ## Build the agent for the image: target/image/netenf-agent
 
 image: static-agent ## Build the agent's image without Docker: the OCI archive target/image/netenf-agent.tar
 	$(CARGO) run --locked --quiet -p netenf-image -- target/image/netenf-agent $(CA_BUNDLE) target/image/netenf-agent.tar
+
+dist-tools: toolchain
+	@for tool in rustup python3; do command -v $$tool >/dev/null || { echo "error: $$tool is missing; install it and run make again" >&2; exit 3; }; done
+	rustup target add $(DIST_TARGETS)
+	[ -x "$(DIST_TOOLS)/bin/pip" ] || python3 -m venv "$(DIST_TOOLS)"
+	"$(DIST_TOOLS)/bin/pip" install --quiet ziglang==0.15.2 cargo-zigbuild==0.24.0
+
+# Zig compiles the C code and links for all platforms. xtask/frameworks replaces the SDK of macOS.
+dist: dist-tools ## Build and check the plugin's archives, checksums and krew manifest in target/dist; DIST_URL is where you will publish them
+	for target in $(DIST_TARGETS); do \
+	  PATH="$(DIST_TOOLS)/bin:$$PATH" CARGO_PROFILE_RELEASE_STRIP=symbols RUSTFLAGS="--remap-path-prefix=$${CARGO_HOME:-$$HOME/.cargo}=/cargo" \
+	    cargo-zigbuild rustc --locked --release -p kubectl-netenf --bin kubectl-netenf --target $$target --target-dir "$(DIST_BUILD)" \
+	    -- $$([[ $$target != *-darwin ]] || echo -Lframework=xtask/frameworks); \
+	done
+	rm -rf target/dist "$(DIST_BUILD)/man"
+	$(CARGO) build --locked $(ALL) --bin kubectl-netenf --bin xtask
+	$${CARGO_TARGET_DIR:-target}/debug/kubectl-netenf man "$(DIST_BUILD)/man"
+	krew=$$(tests/peers/build.sh krew); \
+	  $${CARGO_TARGET_DIR:-target}/debug/xtask dist "$(DIST_BUILD)" target/dist "$$krew" "$(DIST_URL)" $(DIST_TARGETS)
+	@ls target/dist/*
 
 demo: toolchain ## Learn from a recording in this repository, review, promote: no cluster needed
 	@echo 'Building kubectl-netenf; the first time this takes a few minutes'

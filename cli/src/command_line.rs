@@ -1,14 +1,15 @@
 //! The whole command line: the global flags and one command.
 
 use std::ffi::OsString;
-use std::path::Path;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use clap::{CommandFactory as _, Parser};
+use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser};
 
 use crate::args::GlobalArgs;
 use crate::commands::{Command, Context};
 use crate::error::{CommandError, Exit};
+use crate::output::{self, Template};
+use crate::program_name::ProgramName;
 
 /// Learn which workloads talk to each other, review least-privilege policies, and enforce them
 #[derive(Debug, Parser)]
@@ -33,15 +34,48 @@ pub(crate) struct Cli {
     pub(crate) global: GlobalArgs,
     #[command(subcommand)]
     command: Command,
+    /// The arguments of the verb as they were typed.
+    #[arg(skip)]
+    typed: ArgMatches,
 }
 
 // === impl Cli ===
 
 impl Cli {
+    /// Parses the arguments of the process.
+    pub(crate) fn from_arguments(arguments: Vec<OsString>) -> Result<Self, clap::Error> {
+        let mut matches = program().try_get_matches_from(arguments)?;
+        let cli = Self::from_arg_matches(&matches)?;
+        Ok(Self { typed: matches.remove_subcommand().unwrap_or_default().1, ..cli })
+    }
+
     /// Runs the command.
     pub(crate) fn run(&self) -> Result<Exit, CommandError> {
-        self.command.run(Context { global: &self.global, program: Self::command })
+        if let Some(mut template) = Template::parse(self.typed("output").unwrap_or_default())? {
+            if self.typed("no_headers") == Some("true") {
+                template.hide_titles();
+            }
+            output::set_template(template);
+        }
+        self.command.run(Context { global: &self.global, program })
     }
+
+    fn typed(&self, id: &str) -> Option<&str> {
+        self.typed.try_get_raw(id).ok()??.next()?.to_str()
+    }
+}
+
+/// Describes the command line with the name by which the program was called.
+fn program() -> clap::Command {
+    let name = ProgramName::current();
+    rewrite_examples(Cli::command(), name).name(name.command()).bin_name(name.command())
+}
+
+fn rewrite_examples(mut command: clap::Command, name: ProgramName) -> clap::Command {
+    if let Some(examples) = command.get_after_help().map(ToString::to_string) {
+        command = command.after_help(name.rewrite(&examples));
+    }
+    command.mut_subcommands(|verb| rewrite_examples(verb, name))
 }
 
 /// Replaces clap's advice about `-f`, which other commands have. Commands that read recordings have
@@ -65,8 +99,16 @@ pub(crate) fn with_recording_hint(mut error: clap::Error) -> clap::Error {
 pub(crate) fn normalize_arguments(args: impl Iterator<Item = OsString>) -> Vec<OsString> {
     let mut args: Vec<OsString> = args.collect();
     if let Some(first) = args.first_mut() {
-        let name = Path::new(first).file_name().map(OsString::from).unwrap_or_default();
-        *first = if name == "netenf" { name } else { "kubectl netenf".into() };
+        let name = ProgramName::from_path(first);
+        *first = name.command().into();
+        if name == ProgramName::Completer {
+            args.insert(1, "__complete".into());
+        }
+    }
+    // The words to complete are not flags of `__complete` itself.
+    if args.get(1).is_some_and(|verb| verb == "__complete") {
+        args.insert(2, "--".into());
+        return args;
     }
     // People type `--version`, as for most programs; here it is a command.
     if let [_, flag] = args.as_mut_slice()

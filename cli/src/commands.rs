@@ -17,6 +17,7 @@ mod flows;
 mod get;
 mod history;
 mod learn;
+mod man;
 mod options;
 mod promote;
 mod reference;
@@ -82,6 +83,8 @@ verbs! {
     Version: version(global),
     #[command(hide = true)]
     Reference: reference(program),
+    #[command(hide = true)]
+    Man: man(program),
     #[command(name = "__complete", hide = true)]
-    Complete: complete(program, global),
+    Complete: complete(program),
 }

@@ -2,14 +2,13 @@
 
 use std::process::ExitCode;
 
-use clap::Parser as _;
-
 mod args;
 mod clock;
 mod command_line;
 mod commands;
 mod error;
 mod output;
+mod program_name;
 mod wiring;
 
 use command_line::{Cli, normalize_arguments, with_recording_hint};
@@ -17,7 +16,7 @@ use error::Exit;
 use output::connection_log;
 
 fn main() -> ExitCode {
-    let mut cli = match Cli::try_parse_from(normalize_arguments(std::env::args_os())) {
+    let mut cli = match Cli::from_arguments(normalize_arguments(std::env::args_os())) {
         Ok(cli) => cli,
         Err(error) => return print_usage(&with_recording_hint(error)).into(),
     };

@@ -8,6 +8,7 @@ mod print;
 mod rule;
 mod serialize;
 mod table;
+mod template;
 mod transports;
 mod wrap;
 
@@ -20,11 +21,12 @@ pub(crate) use capture::{HeldMessages, capture};
 pub(crate) use confirm::confirm;
 pub(crate) use name::{commands_for, object_name, policy_name, violation_name};
 pub(crate) use print::{
-    BufferedPrinter, colored, is_colored, print, report, report_error, set_color,
+    BufferedPrinter, colored, is_colored, print, report, report_error, set_color, set_template,
 };
 pub(crate) use rule::{cluster_peer, cluster_ports, peers, ports};
 pub(crate) use serialize::{YAML_SEPARATOR, json, json_line, yaml, yaml_documents, yaml_value};
 pub(crate) use table::Table;
+pub(crate) use template::{OrTemplate, Template};
 pub(crate) use transports::{ports_json, ports_text, protocol_name};
 pub(crate) use wrap::{terminal_width, wrapped};
 

@@ -25,6 +25,7 @@ mod invalid_objects;
 mod istio;
 mod kubeconfig;
 mod kubectl;
+mod kubectl_conventions;
 mod lease;
 mod lifecycle;
 mod lifecycle_table;

@@ -1,4 +1,4 @@
-//! Development tasks: generated files, benchmarks and checks of the repository.
+//! Development tasks: generated files, release archives, benchmarks and checks of the repository.
 //!
 //! `make generate` (`cargo run -p xtask -- codegen`) writes the generated files. A test fails if
 //! the committed ones are out of date.
@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 pub mod bench;
 pub mod chart;
 pub mod crds;
+pub mod dist;
 pub mod protos;
 pub mod tidy;
 

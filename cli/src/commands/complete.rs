@@ -1,14 +1,21 @@
 //! `__complete`: prints completion candidates for kubectl (KEP 2379).
 //!
 //! The output has Cobra's format: one candidate per line, with a tab and its description, then a
-//! directive. `:4` prevents completion of file names, and `:0` permits it.
+//! directive for the shell.
 
-use clap::{Arg, Command};
-use netenf_store::{DirStore, Resource, Scope, Store as _};
+use clap::{Arg, Command, FromArgMatches as _};
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, escaped, print};
+use crate::output::{escaped, print};
+
+mod names;
+
+use names::{Candidates, Names};
+
+// The bits of a directive.
+const NO_SPACE: u8 = 2;
+const NO_FILES: u8 = 4;
 
 /// Print completion candidates for the last word
 #[derive(Debug, clap::Args)]
@@ -18,80 +25,102 @@ pub(crate) struct Args {
     words: Vec<String>,
 }
 
+/// The words before the last one. Clap cannot parse them while the command is incomplete.
+struct Typed<'a> {
+    words: &'a [String],
+    /// The verb, or the program if none is typed.
+    command: &'a Command,
+    /// The global flags; `None` if one is invalid.
+    global: Option<GlobalArgs>,
+    /// The flag whose value is the last word.
+    open_flag: Option<&'a Arg>,
+}
+
 /// Runs the command.
-pub(crate) fn run(
-    program: fn() -> Command,
-    global: &GlobalArgs,
-    args: &Args,
-) -> Result<Exit, CommandError> {
+pub(crate) fn run(program: fn() -> Command, args: &Args) -> Result<Exit, CommandError> {
     let mut root = program();
     root.build();
     let (last, before) = match args.words.split_last() {
         Some((last, before)) => (last.as_str(), before),
         None => ("", &[][..]),
     };
-    let command =
-        before.iter().fold(&root, |command, word| command.find_subcommand(word).unwrap_or(command));
-    let global = with_typed_flags(global, before);
-    // `--flag=VALUE` is completed as a whole word.
-    let (flag, prefix) = match last.split_once('=').filter(|_| last.starts_with("--")) {
-        Some((flag, _)) => (flag_of(command, flag), format!("{flag}=")),
-        None => (before.last().and_then(|word| flag_of(command, word)), String::new()),
+    let Some(mut candidates) = Typed::parse(&root, before).candidates(last) else {
+        return print(":0\n").map(|()| Exit::Done);
     };
-    let flag = flag.filter(|arg| arg.get_action().takes_values());
-    let flag = flag.filter(|arg| !prefix.is_empty() || !arg.is_require_equals_set());
-    let (candidates, directive) = match flag {
-        Some(arg) if arg.get_id() == "namespace" => (namespaces(&global), 4),
-        Some(arg) if !arg.get_possible_values().is_empty() => (values(arg), 4),
-        Some(_) => (Vec::new(), 0),
-        None if last.starts_with('-') => (flags(command), 4),
-        None if command.has_subcommands() => (subcommands(command), 4),
-        None => (positionals(command, before, &global), 4),
-    };
-    let candidates = candidates.into_iter().map(|(word, what)| (prefix.clone() + &word, what));
-    let matching = candidates.filter(|(word, _)| word.starts_with(last));
-    let mut lines: Vec<String> = matching
-        .map(|(word, what)| match what.as_str() {
-            "" => escaped(&word),
-            what => format!("{}\t{}", escaped(&word), escaped(what)),
-        })
-        .collect();
-    lines.push(format!(":{directive}\n"));
-    print(&lines.join("\n"))?;
+    candidates.retain(|(word, _)| word.starts_with(last));
+    let is_unfinished = matches!(&candidates[..], [(word, _)] if word.ends_with('='));
+    let directive = if is_unfinished { NO_FILES | NO_SPACE } else { NO_FILES };
+    let lines = candidates.iter().map(|(word, what)| {
+        format!("{}\t{}", escaped(word), escaped(what)).trim_end().replace('\n', " ") + "\n"
+    });
+    print(&format!("{}:{directive}\n", lines.collect::<String>()))?;
     Ok(Exit::Done)
 }
 
-type Candidates = Vec<(String, String)>;
+// === impl Typed ===
 
-/// Finds --dir and --namespace in the typed words, which clap cannot parse while they are
-/// incomplete.
-fn with_typed_flags(global: &GlobalArgs, before: &[String]) -> GlobalArgs {
-    let value = |flags: &[&str]| {
-        before.iter().enumerate().rev().find_map(|(at, word)| {
-            let joined = word.split_once('=').filter(|(flag, _)| flags.contains(flag));
-            let next = || before.get(at + 1).filter(|_| flags.contains(&word.as_str()));
-            joined.map(|(_, value)| value.to_owned()).or_else(|| next().cloned())
-        })
-    };
-    GlobalArgs {
-        dir: value(&["--dir"]).map(Into::into).or_else(|| global.dir.clone()),
-        namespace: value(&["--namespace", "-n"]).or_else(|| global.namespace.clone()),
-        ..global.clone()
+impl<'a> Typed<'a> {
+    fn parse(mut command: &'a Command, words: &'a [String]) -> Self {
+        let (mut global, mut open_flag) = (Vec::new(), None);
+        let mut rest = words.iter();
+        while let Some(word) = rest.next() {
+            let Some(flag) = flag_of(command, word) else {
+                command = command.find_subcommand(word).unwrap_or(command);
+                continue;
+            };
+            match needs_next_word(flag, word).then(|| rest.next()) {
+                Some(None) => open_flag = Some(flag),
+                value if flag.is_global_set() => {
+                    global.extend([word].into_iter().chain(value.flatten()))
+                }
+                _ => {}
+            }
+        }
+        Self { words, command, global: parse_global(&global), open_flag }
+    }
+
+    /// The candidates for the last word; `None` if the shell is to complete a file name.
+    fn candidates(&self, last: &str) -> Option<Candidates> {
+        if let Some(flag) = self.open_flag {
+            return self.values_of(flag);
+        }
+        if let Some((flag, (name, _))) = flag_of(self.command, last).zip(last.split_once('=')) {
+            let values = self.values_of(flag)?.into_iter();
+            return Some(values.map(|(value, what)| (format!("{name}={value}"), what)).collect());
+        }
+        if last.starts_with('-') {
+            return Some(flags(self.command));
+        }
+        let values = self.command.get_positionals().next().and_then(|arg| self.values_of(arg));
+        Some([subcommands(self.command), values.unwrap_or_default()].concat())
+    }
+
+    fn values_of(&self, arg: &Arg) -> Option<Candidates> {
+        if !arg.get_possible_values().is_empty() {
+            return Some(values(arg));
+        }
+        let is_ack = self.command.get_name() == "ack";
+        let is_undo = self.words.iter().any(|word| word == "--undo");
+        let names = match (arg.get_long(), arg.get_value_names()?.first()?.as_str()) {
+            (Some("context"), _) => Names::Contexts,
+            (Some("cluster"), _) => Names::Clusters,
+            (Some("user"), _) => Names::Users,
+            (Some("accept-uncovered"), _) => Names::Uncovered,
+            (_, "NAMESPACE") => Names::Namespaces,
+            (_, "WORKLOAD" | "ENDPOINT") => Names::Workloads,
+            (_, "ID") if is_ack && is_undo => Names::Acknowledged,
+            (_, "ID") if is_ack => Names::Violations,
+            (_, "ID") => Names::Ids,
+            _ => return None,
+        };
+        Some(self.global.as_ref().map(|global| names.list(global)).unwrap_or_default())
     }
 }
 
-/// Candidates for an argument without a flag: its possible values, or names from the folder.
-fn positionals(command: &Command, before: &[String], global: &GlobalArgs) -> Candidates {
-    let Some(arg) = command.get_positionals().next() else { return Vec::new() };
-    if !arg.get_possible_values().is_empty() {
-        return values(arg);
-    }
-    match arg.get_value_names().and_then(|names| names.first()).map(clap::builder::Str::as_str) {
-        Some("ID") if command.get_name() == "ack" => violations(global, before),
-        Some("ID") => ids(global),
-        Some("WORKLOAD") => workloads(global),
-        _ => Vec::new(),
-    }
+fn parse_global(words: &[&String]) -> Option<GlobalArgs> {
+    let parser = Command::new("global").no_binary_name(true).args_override_self(true);
+    let matches = <GlobalArgs as clap::Args>::augment_args(parser).try_get_matches_from(words);
+    GlobalArgs::from_arg_matches(&matches.ok()?).ok()
 }
 
 fn subcommands(command: &Command) -> Candidates {
@@ -107,7 +136,10 @@ fn subcommands(command: &Command) -> Candidates {
 }
 
 fn flags(command: &Command) -> Candidates {
-    let shown = command.get_arguments().filter(|arg| !arg.is_hide_set());
+    // The help hides the connection flags only because they are many.
+    let shown = command
+        .get_arguments()
+        .filter(|arg| !arg.is_hide_set() || (arg.is_global_set() && arg.get_help().is_some()));
     shown
         .filter_map(|arg| {
             Some((
@@ -131,74 +163,16 @@ fn values(arg: &Arg) -> Candidates {
         .collect()
 }
 
+/// The flag in a word such as `--namespace`, `--namespace=shop`, `-n` or `-nshop`.
 fn flag_of<'a>(command: &'a Command, word: &str) -> Option<&'a Arg> {
-    let long = word.strip_prefix("--");
-    let short =
-        word.strip_prefix('-').and_then(|rest| rest.chars().next()).filter(|_| word.len() == 2);
-    let mut arguments = command.get_arguments();
-    arguments.find(|arg| {
-        (long.is_some() && arg.get_long() == long) || (short.is_some() && arg.get_short() == short)
-    })
+    if let Some(long) = word.strip_prefix("--") {
+        return command.get_arguments().find(|arg| arg.get_long() == long.split('=').next());
+    }
+    let short = word.strip_prefix('-')?.chars().next()?;
+    command.get_arguments().find(|arg| arg.get_short() == Some(short))
 }
 
-/// The objects of the folder in the selected namespace, or none if they cannot be read.
-fn stored(global: &GlobalArgs) -> Vec<Resource> {
-    let Some(store) = global.folder().and_then(|dir| DirStore::open(dir).ok()) else {
-        return Vec::new();
-    };
-    let objects = store.list(Scope::All).map(|listing| listing.objects).unwrap_or_default();
-    let objects = objects.into_iter().map(|stored| stored.object);
-    objects
-        .filter(|object| {
-            global.selected_namespace().is_none_or(|namespace| object.key().namespace == namespace)
-        })
-        .collect()
-}
-
-fn workloads(global: &GlobalArgs) -> Candidates {
-    let objects = stored(global);
-    let targets = objects.iter().filter_map(Resource::target_ref);
-    sorted(targets.map(|target| (output::workload(target), String::new())))
-}
-
-fn ids(global: &GlobalArgs) -> Candidates {
-    sorted(stored(global).iter().flat_map(|object| {
-        let name = object.key().name;
-        let uncovered = object.uncovered().iter().map(|item| item.id.clone());
-        let suggested = object.suggestions().iter().map(|item| item.id.clone());
-        let status = object.as_policy().and_then(|policy| policy.status.as_ref());
-        let violations = status.into_iter().flat_map(|status| &status.violations);
-        let violations = violations.map(|violation| violation.id.clone());
-        let ids: Vec<String> = uncovered.chain(suggested).chain(violations).collect();
-        ids.into_iter().map(move |id| (id, name.clone()))
-    }))
-}
-
-/// Violations to acknowledge, or acknowledged ones with `--undo`.
-fn violations(global: &GlobalArgs, before: &[String]) -> Candidates {
-    let is_undo = before.iter().any(|word| word == "--undo");
-    sorted(stored(global).iter().flat_map(|object| {
-        let name = object.key().name;
-        let status = object.as_policy().and_then(|policy| policy.status.as_ref());
-        let active = status.into_iter().flat_map(|status| &status.violations);
-        let acknowledged = status.into_iter().flat_map(|status| &status.acknowledged_violations);
-        let ids: Vec<String> = if is_undo {
-            acknowledged.map(|entry| entry.violation.id.clone()).collect()
-        } else {
-            active.map(|violation| violation.id.clone()).collect()
-        };
-        ids.into_iter().map(move |id| (id, name.clone()))
-    }))
-}
-
-fn namespaces(global: &GlobalArgs) -> Candidates {
-    let all = GlobalArgs { namespace: None, ..global.clone() };
-    sorted(stored(&all).into_iter().map(|object| (object.key().namespace, String::new())))
-}
-
-fn sorted(candidates: impl Iterator<Item = (String, String)>) -> Candidates {
-    let mut candidates: Candidates = candidates.collect();
-    candidates.sort();
-    candidates.dedup();
-    candidates
+fn needs_next_word(flag: &Arg, word: &str) -> bool {
+    let has_value = if word.starts_with("--") { word.contains('=') } else { word.len() > 2 };
+    flag.get_action().takes_values() && !flag.is_require_equals_set() && !has_value
 }

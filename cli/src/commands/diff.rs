@@ -14,6 +14,7 @@ use crate::wiring::session::{self, Session};
 
 mod compare;
 mod connectivity;
+mod external;
 mod format;
 mod line;
 mod pair;
@@ -59,7 +60,7 @@ pub(crate) struct Args {
     #[command(flatten)]
     evaluation: connectivity::EvaluationArgs,
     /// Output: text, markdown, json, dot (a graph, with --connectivity) or yaml (a plain diff of
-    /// the objects)
+    /// the objects, by kubectl's external diff program if one is set)
     #[arg(short, long, value_enum, default_value_t = Format::Text, value_name = "FORMAT")]
     output: Format,
 }
@@ -107,6 +108,22 @@ impl Args {
         } else {
             pair_with_policies(session, &found)
         };
+        let is_different = self.print_pairs(&pairs)?;
+        let is_older_readable = session::count_unreadable(&older) == 0;
+        if !is_different && search.missing.is_empty() && is_older_readable {
+            report("no differences");
+        }
+        let exit = search.report_missing(if is_different { Exit::Negative } else { Exit::Done });
+        Ok(if is_older_readable { session.fail_if_unreadable(exit) } else { Exit::Failed })
+    }
+
+    /// Prints the comparison, and returns whether there are differences.
+    fn print_pairs(&self, pairs: &[Pair<'_>]) -> Result<bool, CommandError> {
+        if self.output == Format::Yaml
+            && let Some(is_different) = external::compare(pairs)?
+        {
+            return Ok(is_different);
+        }
         let compared: Vec<(&Pair<'_>, Vec<Line>)> =
             pairs.iter().map(|pair| (pair, pair.lines(self.filename.is_some()))).collect();
         let text = match self.output {
@@ -123,12 +140,7 @@ impl Args {
                 .any(|(_, lines)| lines.iter().any(|line| line.change != Change::Same)),
         };
         print(&text)?;
-        let is_older_readable = session::count_unreadable(&older) == 0;
-        if !is_different && search.missing.is_empty() && is_older_readable {
-            report("no differences");
-        }
-        let exit = search.report_missing(if is_different { Exit::Negative } else { Exit::Done });
-        Ok(if is_older_readable { session.fail_if_unreadable(exit) } else { Exit::Failed })
+        Ok(is_different)
     }
 }
 

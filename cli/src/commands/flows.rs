@@ -14,7 +14,7 @@ use netenf_proto::netenf::v1::WatchFlowsRequest;
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{BufferedPrinter, escaped, escaped_json, print, report};
+use crate::output::{BufferedPrinter, OrTemplate, escaped, escaped_json, print, report};
 use crate::wiring::interrupt::Interrupt;
 use crate::wiring::{self, FlowInput, live_flows};
 
@@ -75,8 +75,9 @@ pub(crate) struct Args {
     /// Print the parsed filters, one per line, and exit
     #[arg(long)]
     print_filters: bool,
-    /// Output: compact, wide, or json (records that learn accepts)
+    /// Output: compact, wide, json (records that learn accepts) or a template
     #[arg(short, long, value_enum, default_value_t = Format::Compact, value_name = "FORMAT")]
+    #[arg(value_parser = OrTemplate(Format::Json))]
     output: Format,
     #[command(flatten)]
     filter: filter::FilterArgs,

@@ -8,10 +8,12 @@ use serde_json::json;
 use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, Table, print, report};
+use crate::output::{self, OrTemplate, Table, print, report};
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 use crate::wiring::watch::WatchArgs;
+
+mod tree;
 
 /// List proposals and policies
 ///
@@ -36,11 +38,14 @@ pub(crate) struct Args {
     state: Vec<State>,
     #[command(flatten)]
     watch: WatchArgs,
+    #[command(flatten)]
+    tree: tree::TreeArgs,
     /// Print no column titles
     #[arg(long)]
     no_headers: bool,
-    /// Output: wide, json, yaml or name
+    /// Output: wide, json, yaml, name, tree or a template
     #[arg(short, long, value_enum, value_name = "FORMAT")]
+    #[arg(value_parser = OrTemplate(Format::Json))]
     output: Option<Format>,
 }
 
@@ -59,10 +64,12 @@ enum Format {
     Json,
     Yaml,
     Name,
+    Tree,
 }
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    args.check_tree_flags()?;
     let global = &global.with_store()?;
     let mut session = Session::open_namespace(global)?;
     // The objects of other namespaces give the hint for an empty one.
@@ -89,6 +96,19 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 // === impl Args ===
 
 impl Args {
+    fn check_tree_flags(&self) -> Result<(), CommandError> {
+        let is_tree = self.output == Some(Format::Tree);
+        if is_tree && self.watch.is_given() {
+            return Err(CommandError::usage("-o tree cannot be watched").with_hint("use -o wide"));
+        }
+        if !is_tree && self.tree.has_filter() {
+            return Err(
+                CommandError::usage("--from and --to filter the tree").with_hint("add -o tree")
+            );
+        }
+        Ok(())
+    }
+
     fn has_state(&self, stored: &Stored) -> bool {
         self.state.is_empty() || self.state.contains(&state(&stored.object))
     }
@@ -135,6 +155,10 @@ impl Args {
                 objects.map(|object| Ok(output::yaml(object)? + output::YAML_SEPARATOR)).collect()
             }
             Some(Format::Yaml) => output::yaml_documents(objects.cloned()),
+            Some(Format::Tree) => {
+                let objects = objects.map(|object| (object, state_name(object)));
+                self.tree.text(objects, global.selected_namespace())
+            }
             Some(Format::Name) => Ok(objects
                 .map(|object| output::object_name(&object.key(), global.is_all_namespaces()) + "\n")
                 .collect()),
@@ -175,6 +199,15 @@ fn state(object: &Resource) -> State {
     }
 }
 
+fn state_name(object: &Resource) -> &'static str {
+    match state(object) {
+        State::Learning => "learning",
+        State::Stable => "stable",
+        State::Monitor => "monitor",
+        State::Protect => "protect",
+    }
+}
+
 fn is_stable(object: &Resource) -> bool {
     let status = object.as_proposal().and_then(|proposal| proposal.status.as_ref());
     let conditions = status.map(|status| status.conditions.as_slice()).unwrap_or_default();
@@ -198,15 +231,9 @@ fn row(object: &Resource) -> Vec<String> {
             rules.iter().filter(recent).count()
         }
     });
-    let state = match state(object) {
-        State::Learning => "learning",
-        State::Stable => "stable",
-        State::Monitor => "monitor",
-        State::Protect => "protect",
-    };
     vec![
         object.key().name,
-        state.to_owned(),
+        state_name(object).to_owned(),
         rules.len().to_string(),
         uncovered(object),
         if new > 0 { format!("+{new}") } else { "0".to_owned() },

@@ -23,19 +23,19 @@ pub(crate) fn run(program: fn() -> Command, _: &Args) -> Result<Exit, CommandErr
     let global = |arg: &&Arg| arg.is_global_set();
     root.get_arguments().filter(global).for_each(|arg| flag(&mut text, arg));
     for command in root.get_subcommands().filter(|command| !command.is_hide_set()) {
-        section(&mut text, command);
+        section(&mut text, command.get_name(), command);
     }
     print(&text)?;
     Ok(Exit::Done)
 }
 
-fn section(text: &mut String, command: &Command) {
+fn section(text: &mut String, title: &str, command: &Command) {
     if command.get_name() == "help" {
         return;
     }
     let about = command.get_long_about().or_else(|| command.get_about());
     let about = about.map(ToString::to_string).unwrap_or_default();
-    let _ = write!(text, "\n## {}\n\n{about}\n", command.get_name());
+    let _ = write!(text, "\n## {title}\n\n{about}\n");
     let arguments: Vec<&Arg> =
         command.get_arguments().filter(|arg| !arg.is_hide_set() && !arg.is_global_set()).collect();
     if !arguments.is_empty() {
@@ -46,6 +46,9 @@ fn section(text: &mut String, command: &Command) {
         let examples = examples.to_string();
         let lines = examples.lines().skip(1).map(|line| line.strip_prefix("  ").unwrap_or(line));
         let _ = write!(text, "\n```\n{}\n```\n", lines.collect::<Vec<_>>().join("\n"));
+    }
+    for inner in command.get_subcommands() {
+        section(text, &format!("{title} {}", inner.get_name()), inner);
     }
 }
 

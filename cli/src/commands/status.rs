@@ -8,7 +8,7 @@ use serde_json::json;
 use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, JsonFormat, escaped, print, report};
+use crate::output::{self, JsonFormat, OrTemplate, escaped, print, report};
 use crate::wiring::learned_state::{Dropped, LearnedState};
 use crate::wiring::session::Session;
 use crate::wiring::{self, recording_report};
@@ -38,8 +38,9 @@ pub(crate) struct Args {
     /// limits; on a cluster also if the agent or its source is down, or of another version
     #[arg(long)]
     check: bool,
-    /// Output: json
+    /// Output: json or a template
     #[arg(short, long, value_enum, value_name = "FORMAT")]
+    #[arg(value_parser = OrTemplate(JsonFormat::Json))]
     output: Option<JsonFormat>,
 }
 

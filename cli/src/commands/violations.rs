@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, Table, escaped, pluralize, print, report};
+use crate::output::{self, OrTemplate, Table, escaped, pluralize, print, report};
 use crate::wiring::recording::{ReadRecording, Recording};
 use crate::wiring::recording_report;
 use crate::wiring::selection::{self, Selection};
@@ -59,8 +59,9 @@ pub(crate) struct Args {
     /// Print no column titles
     #[arg(long)]
     no_headers: bool,
-    /// Output: table, wide, json, yaml or name
+    /// Output: table, wide, json, yaml, name or a template
     #[arg(short, long, value_enum, default_value_t = Format::Table, value_name = "FORMAT")]
+    #[arg(value_parser = OrTemplate(Format::Json))]
     output: Format,
 }
 

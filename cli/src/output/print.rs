@@ -2,14 +2,25 @@
 
 use std::io::{IsTerminal as _, Write as _};
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 use super::capture::{collect_data, collect_message, is_capturing};
 use super::escaped;
+use super::template::Template;
 use crate::args::ColorChoice;
 use crate::error::CommandError;
+use crate::program_name::ProgramName;
 
 /// Whether standard output is coloured.
 static COLOR: AtomicBool = AtomicBool::new(false);
+
+/// The template of `--output`, if there is one.
+static TEMPLATE: OnceLock<Mutex<Template>> = OnceLock::new();
+
+/// Applies `template` to all data of this run, which has to be printed as whole JSON documents.
+pub(crate) fn set_template(template: Template) {
+    TEMPLATE.get_or_init(|| Mutex::new(template));
+}
 
 /// Decides for the whole run whether standard output is coloured.
 pub(crate) fn set_color(choice: ColorChoice) {
@@ -40,6 +51,11 @@ pub(crate) fn print(text: &str) -> Result<(), CommandError> {
     if collect_data(text) {
         return Ok(());
     }
+    let Some(template) = TEMPLATE.get() else { return write(text) };
+    write(&template.lock().unwrap_or_else(PoisonError::into_inner).render(text)?)
+}
+
+fn write(text: &str) -> Result<(), CommandError> {
     let mut out = std::io::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
         Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => std::process::exit(0),
@@ -79,7 +95,7 @@ pub(crate) fn report(text: &str) {
     }
     let mut out = std::io::stderr().lock();
     // There is no other place to report that standard error is closed.
-    let _ = writeln!(out, "{}", text.trim_end());
+    let _ = writeln!(out, "{}", ProgramName::current().rewrite(text.trim_end()));
 }
 
 /// Prints an error, its causes and its hints on standard error.

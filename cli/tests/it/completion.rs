@@ -65,7 +65,7 @@ fn completes_for_kubectl() {
     history	Show the changes of proposals and policies
     rollback	Restore an earlier revision of a proposal or policy
     status	Show how many flows were received, learned, skipped and lost
-    completion	Print a completion script for a shell
+    completion	Set up completion for kubectl, or print a script for a shell
     version	Print the version
     help	Print this message or the help of the given subcommand(s)
     :4
@@ -83,6 +83,7 @@ fn completes_for_kubectl() {
     :4
     ");
     insta::assert_snapshot!(candidates_for(&["completion", ""]), @"
+    install	Install the script with which kubectl completes the plugin
     bash
     elvish
     fish

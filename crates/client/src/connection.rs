@@ -18,6 +18,7 @@ mod options;
 mod proxy;
 mod transport;
 
+pub use kubeconfig::read_kubeconfig;
 pub use options::{Notice, Options};
 
 /// A client of an API server. Clones share their connections.

@@ -14,7 +14,7 @@ mod store;
 mod watch;
 
 pub use agent::{Agent, FlowEvent, FlowStream, Leader, version_skew};
-pub use connection::{Connection, Notice, Options};
+pub use connection::{Connection, Notice, Options, read_kubeconfig};
 pub use error::ClientError;
 pub use store::{Answer, ClusterStore};
 pub use watch::WatchEvent;

@@ -1,5 +1,6 @@
 //! Reads the objects of a cluster that policies are evaluated with.
 
+use k8s_openapi::api::core::v1::Namespace;
 use kube::api::ListParams;
 use netenf_api::FlowSource;
 
@@ -67,6 +68,13 @@ impl Connection {
             }
         }
         Ok(forbidden)
+    }
+
+    /// The names of all namespaces.
+    pub fn namespaces(&self) -> Result<Vec<String>, ClientError> {
+        let (api, all) = (kube::Api::<Namespace>::all(self.client()), ListParams::default());
+        let list = self.block_on(self.request("list namespaces", api.list_metadata(&all)))?;
+        Ok(list.into_iter().filter_map(|namespace| namespace.metadata.name).collect())
     }
 
     /// The time of the newest flow that an agent received, if the user may read it.

@@ -16,12 +16,17 @@ use crate::error::ClientError;
 
 pub(super) const VIEW: &str = "check the kubeconfig with kubectl config view --minify";
 
+/// Reads the kubeconfig that the options name, or merges the default ones.
+pub fn read_kubeconfig(options: &Options) -> Result<Kubeconfig, ClientError> {
+    match options.kubeconfig.as_deref() {
+        Some(path) => read(path).map_err(|error| unreadable(path, &error)),
+        None => merge(&default_paths()),
+    }
+}
+
 /// The name of the selected context, and its settings.
 pub(super) fn load(options: &Options) -> Result<(String, Config), ClientError> {
-    let file = match options.kubeconfig.as_deref() {
-        Some(path) => read(path).map_err(|error| unreadable(path, &error))?,
-        None => merge(&default_paths())?,
-    };
+    let file = read_kubeconfig(options)?;
     let name = given(options.context.as_ref()).or(file.current_context.clone());
     let contexts = file.contexts.iter().map(|it| (&it.name, &it.context));
     let context = find("context", name.as_deref(), contexts)?;

@@ -1,0 +1,163 @@
+//! `get -o tree`: each workload with its proposals and policies, and their peers and ports.
+
+use std::collections::BTreeMap;
+
+use netenf_analysis::endpoint::parse_workload;
+use netenf_api::Direction;
+use netenf_proposals::lifecycle::{MatchedEvidence, RuleWithEvidence, rules_with_evidence};
+use netenf_proposals::text::{PeerNames, port_text};
+use netenf_store::Resource;
+
+use crate::error::CommandError;
+use crate::output::{self, escaped};
+
+/// Stands for the namespace if none is given; no real namespace has this name.
+const ANY_NAMESPACE: &str = "*";
+
+/// The filters of the tree. `--server` is taken: it is kubectl's flag for the API server.
+#[derive(Debug, clap::Args)]
+pub(super) struct TreeArgs {
+    /// With -o tree, show only what was learned with this workload as the client
+    #[arg(long, alias = "client", value_name = "WORKLOAD")]
+    from: Option<String>,
+    /// With -o tree, show only what was learned with this workload as the server
+    #[arg(long, value_name = "WORKLOAD")]
+    to: Option<String>,
+}
+
+/// The wanted client and server as `NAMESPACE/KIND/NAME`.
+struct Filter {
+    client: Option<String>,
+    server: Option<String>,
+}
+
+struct Node {
+    label: String,
+    children: Vec<Node>,
+}
+
+// === impl TreeArgs ===
+
+impl TreeArgs {
+    pub(super) fn has_filter(&self) -> bool {
+        self.from.is_some() || self.to.is_some()
+    }
+
+    /// Draws objects, each given with its state.
+    pub(super) fn text<'a>(
+        &self,
+        objects: impl Iterator<Item = (&'a Resource, &'static str)>,
+        namespace: Option<&str>,
+    ) -> Result<String, CommandError> {
+        let parse = |text: &String| full_name(text, namespace);
+        let filter = Filter {
+            client: self.from.as_ref().map(parse).transpose()?,
+            server: self.to.as_ref().map(parse).transpose()?,
+        };
+        let mut workloads: BTreeMap<String, Vec<Node>> = BTreeMap::new();
+        for (object, state) in objects {
+            let key = object.key();
+            let target = object.target_ref().map_or_else(|| "<none>".to_owned(), output::workload);
+            let workload = format!("{}/{target}", key.namespace);
+            let mut children = filter.allowed(object, &workload);
+            children.extend(filter.uncovered(object, &workload));
+            if !children.is_empty() || !self.has_filter() {
+                let label = format!("{} ({state})", key.name);
+                workloads.entry(workload).or_default().push(Node { label, children });
+            }
+        }
+        if workloads.is_empty() && self.has_filter() {
+            output::report("nothing matches --from and --to; -o tree alone shows all names");
+        }
+        Ok(workloads
+            .into_iter()
+            .map(|(label, children)| Node { label, children }.text(""))
+            .collect())
+    }
+}
+
+// === impl Filter ===
+
+impl Filter {
+    /// One node for each peer of the spec.
+    fn allowed(&self, object: &Resource, workload: &str) -> Vec<Node> {
+        let rules = rules_with_evidence(object);
+        let names = PeerNames::new(rules.iter(), &object.key().namespace);
+        let mut peers: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        for rule in rules.iter().filter(|rule| self.matches(rule.direction, workload, &seen(rule)))
+        {
+            let peer = format!("{} {}", arrow(rule.direction), names.get(&rule.peer));
+            peers.entry(peer).or_default().push(port_text(rule.port.as_ref()));
+        }
+        peers
+            .iter()
+            .map(|(peer, ports)| Node::leaf(format!("{peer}  {}", ports.join(", "))))
+            .collect()
+    }
+
+    fn uncovered(&self, object: &Resource, workload: &str) -> Vec<Node> {
+        let nodes = object.uncovered().iter().filter_map(|item| {
+            let (direction, peer) = (object.direction()?, output::peer(&item.peer));
+            let label =
+                format!("{} {peer}  uncovered: {} [{}]", arrow(direction), item.reason, item.id);
+            self.matches(direction, workload, &[peer]).then(|| Node::leaf(label))
+        });
+        nodes.collect()
+    }
+
+    fn matches(&self, direction: Direction, workload: &str, peers: &[String]) -> bool {
+        let (own, other) = match direction {
+            Direction::Egress => (&self.client, &self.server),
+            Direction::Ingress => (&self.server, &self.client),
+        };
+        own.as_ref().is_none_or(|wanted| is_named(workload, wanted))
+            && other.as_ref().is_none_or(|wanted| peers.iter().any(|peer| is_named(peer, wanted)))
+    }
+}
+
+// === impl Node ===
+
+impl Node {
+    fn leaf(label: String) -> Self {
+        Self { label, children: Vec::new() }
+    }
+
+    fn text(&self, indent: &str) -> String {
+        let mut text = escaped(&self.label).replace('\n', " ") + "\n";
+        for (number, child) in (1..).zip(&self.children) {
+            let (branch, below) = if number == self.children.len() {
+                ("└─ ", "   ")
+            } else {
+                ("├─ ", "│  ")
+            };
+            text.extend([indent, branch, &child.text(&format!("{indent}{below}"))]);
+        }
+        text
+    }
+}
+
+fn full_name(text: &str, namespace: Option<&str>) -> Result<String, CommandError> {
+    let workload = parse_workload(text, namespace.or(Some(ANY_NAMESPACE)))?;
+    Ok(format!("{}/{}/{}", workload.namespace, workload.kind.to_lowercase(), workload.name))
+}
+
+fn is_named(workload: &str, wanted: &str) -> bool {
+    wanted.strip_prefix(ANY_NAMESPACE).map_or(workload == wanted, |end| workload.ends_with(end))
+}
+
+/// The peers that were observed for a rule.
+fn seen(rule: &RuleWithEvidence<'_>) -> Vec<String> {
+    match &rule.evidence {
+        MatchedEvidence::None => Vec::new(),
+        MatchedEvidence::Certain(all) | MatchedEvidence::Possible(all) => {
+            all.iter().map(|one| output::peer(&one.peer)).collect()
+        }
+    }
+}
+
+const fn arrow(direction: Direction) -> &'static str {
+    match direction {
+        Direction::Egress => "->",
+        Direction::Ingress => "<-",
+    }
+}

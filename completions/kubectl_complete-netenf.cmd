@@ -1,0 +1,1 @@
+@kubectl-netenf __complete %*
