@@ -68,14 +68,17 @@ impl Cli {
 /// Describes the command line with the name by which the program was called.
 fn program() -> clap::Command {
     let name = ProgramName::current();
-    rewrite_examples(Cli::command(), name).name(name.command()).bin_name(name.command())
+    rewrite_help(Cli::command(), name).name(name.command()).bin_name(name.command())
 }
 
-fn rewrite_examples(mut command: clap::Command, name: ProgramName) -> clap::Command {
+fn rewrite_help(mut command: clap::Command, name: ProgramName) -> clap::Command {
     if let Some(examples) = command.get_after_help().map(ToString::to_string) {
         command = command.after_help(name.rewrite(&examples));
     }
-    command.mut_subcommands(|verb| rewrite_examples(verb, name))
+    if let Some(usage) = command.get_overridden_usage().map(ToString::to_string) {
+        command = command.override_usage(name.rewrite(&usage));
+    }
+    command.mut_subcommands(|verb| rewrite_help(verb, name))
 }
 
 /// Replaces clap's advice about `-f`, which other commands have. Commands that read recordings have
