@@ -18,10 +18,11 @@ fn a_refused_rule_becomes_a_violation_and_is_acknowledged() {
     tmux.install(&workspace_program("kubectl-netenf"));
     let kubeconfig = Cluster::shared().admin().kubeconfig().display();
     tmux.run(&format!("netenf review --kubeconfig '{kubeconfig}' -n review --filter dir:ingress"));
-    tmux.await_text("8080/TCP");
+    tmux.await_text("observed");
     shop.await_workloads();
     assert!(shop.connects("web", "db:8081"));
-    tmux.await_text("+1 new since you opened");
+    tmux.await_text("8081/TCP  1");
+    tmux.await_text("new since you opened");
 
     // Refuse both rules, and accept the first one again.
     tmux.press_until("Enter a Space w", "Write (y)");

@@ -96,7 +96,7 @@ impl Args {
             place: store::place(global),
             namespace: global.selected_namespace().map(str::to_owned),
             filter: self.filter.clone().unwrap_or_default(),
-            contexts: Vec::new(),
+            contexts: store::contexts(global),
             config,
             is_colored: output::is_colored(),
             to_yaml: |object| output::yaml(object).unwrap_or_else(|error| store::describe(&error)),

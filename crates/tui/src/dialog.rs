@@ -93,7 +93,7 @@ impl TextField {
         match input {
             Input::Character(character) => self.text.extend((room > 0).then_some(character)),
             Input::Paste(text) => {
-                self.text.extend(text.replace(char::is_control, " ").chars().take(room))
+                self.text.extend(text.replace(char::is_control, " ").chars().take(room));
             }
             Input::Backspace => drop(self.text.pop()),
             Input::Clear => self.text.clear(),

@@ -16,6 +16,12 @@ pub(super) fn place(global: &GlobalArgs) -> Place {
     }
 }
 
+/// The contexts of the kubeconfig; none if it cannot be read.
+pub(super) fn contexts(global: &GlobalArgs) -> Vec<String> {
+    let kubeconfig = netenf_client::read_kubeconfig(&global.kube.options()).unwrap_or_default();
+    kubeconfig.contexts.into_iter().map(|context| context.name).collect()
+}
+
 /// The same flags for another namespace, or for all.
 pub(super) fn in_namespace(global: &GlobalArgs, namespace: Option<&str>) -> GlobalArgs {
     let all_namespaces = namespace.is_none();

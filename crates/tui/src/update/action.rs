@@ -63,7 +63,7 @@ fn dispatch(model: &mut Model, action: Action) {
         Action::Filter => open_filter(model),
         Action::Jump => model.overlay = Some(Overlay::Jump(TextField::default())),
         Action::Help => {
-            model.overlay = Some(Overlay::Help { query: TextField::default(), cursor: 0 })
+            model.overlay = Some(Overlay::Help { query: TextField::default(), cursor: 0 });
         }
         Action::Sort => model.focused_list().sort_by_next_column(),
         Action::Reverse => model.focused_list().reverse(),

@@ -145,7 +145,7 @@ pub(super) fn on_finished(model: &mut Model, outcome: Outcome) {
 fn on_success(model: &mut Model, job: Job, output: &[Line]) {
     match output.iter().find(|line| line.tone == Tone::Warning) {
         Some(warning) => {
-            model.notify(Tone::Warning, format!("{}: done; {}", job.title(), warning.text()))
+            model.notify(Tone::Warning, format!("{}: done; {}", job.title(), warning.text()));
         }
         None => model.notify(Tone::Good, format!("{}: done", job.title())),
     }

@@ -68,7 +68,7 @@ fn take(model: &mut Model, dialog: &Dialog, step: Step) -> Result<(), String> {
     match step {
         Step::Close => {}
         Step::Ask(question) => {
-            model.open_dialog(&dialog.title, dialog.body.clone(), Control::ask(*question))
+            model.open_dialog(&dialog.title, dialog.body.clone(), Control::ask(*question));
         }
         Step::Decide(key, decisions) => decide::add(model, &key, decisions)?,
         Step::PreviewWrite => change::preview_write(model),
