@@ -113,7 +113,12 @@ impl<'a> Review<'a> {
             {
                 return Ok(ending);
             }
+            let (due, had_backlog) = (self.next_frame, has_backlog);
             has_backlog = self.read_workers();
+            // On a slow terminal, a frame for each batch would keep the backlog growing.
+            if had_backlog && has_backlog {
+                self.next_frame = due;
+            }
         }
     }
 
