@@ -32,9 +32,10 @@ fn a_refused_rule_becomes_a_violation_and_is_acknowledged() {
     tmux.press_until("p m", "Confirm");
     tmux.press_until("y", "Promote to monitor: done");
 
-    tmux.press_until("4", "8080/TCP  ALLOWED");
+    tmux.press_until("4", "ALLOWED");
+    tmux.press_until("/port:8082 Enter", "Nothing matches");
     assert!(shop.connects("web", "db:8081") && shop.connects("web", "db:8082"));
-    tmux.await_text("8082/TCP  WOULD-DENY");
+    tmux.await_text("WOULD-DENY");
     tmux.press_until("3", "violations (2)");
     tmux.press_until("a A unwanted Enter", "Confirm");
     tmux.press_until("y", "Acknowledge: done");

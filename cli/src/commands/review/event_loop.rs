@@ -184,7 +184,7 @@ impl<'a> Review<'a> {
                 Message::Checked(command, outcome)
             }),
             Effect::Start(job) => {
-                self.spawn(move |context| Message::Finished(job::run(context, &job)))
+                self.spawn(move |context| Message::Finished(job::run(context, &job)));
             }
             Effect::Copy(text) => self.handle(Message::Notice(external::copy(&text))),
             Effect::Show(viewer, yaml) => {

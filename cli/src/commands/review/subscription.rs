@@ -61,7 +61,7 @@ impl Worker {
             match event {
                 WatchEvent::Listed(listing) => self.on_listed(&listing),
                 WatchEvent::Changed(stored) => {
-                    self.send_store([StoreEvent::Changed(stored.object)])
+                    self.send_store([StoreEvent::Changed(stored.object)]);
                 }
                 WatchEvent::Deleted(key) => self.send_store([StoreEvent::Deleted(key)]),
                 WatchEvent::Interrupted { error, retry_in } => {
