@@ -16,12 +16,14 @@ mod export;
 mod flows;
 mod get;
 mod history;
+mod ignore;
 mod learn;
 mod man;
 mod options;
 mod promote;
 mod reference;
 mod review;
+mod relearn;
 mod rollback;
 mod status;
 mod version;
@@ -70,6 +72,8 @@ verbs! {
     Promote: promote(global),
     Confirm: confirm(global),
     Demote: demote(global),
+    Ignore: ignore(global),
+    Relearn: relearn(global),
     Violations: violations(global),
     Ack: ack(global),
     Allow: allow(global),

@@ -9,6 +9,7 @@ pub(crate) mod interrupt;
 pub(crate) mod learned_state;
 pub(crate) mod learning_window;
 pub(crate) mod live_flows;
+pub(crate) mod manifest;
 pub(crate) mod peer_selector;
 pub(crate) mod policies;
 mod progress;

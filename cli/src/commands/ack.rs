@@ -7,6 +7,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::suggestion::similar_names;
 use netenf_api::WorkloadNetworkPolicy;
 use netenf_api::violation::MAX_REASON_LENGTH;
+use netenf_policy::Selector;
 use netenf_proposals::lifecycle;
 use netenf_proposals::lifecycle::{Acknowledgement, MIN_ID_PREFIX, is_id_match};
 use netenf_store::{Change, NewRevision, Resource, ResourceKey, Stored, Verb};
@@ -15,6 +16,7 @@ use crate::args::{DryRun, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, pluralize, print, report};
+use crate::wiring::selection::label_selector;
 use crate::wiring::session::Session;
 use crate::wiring::violation::{self, EndpointFilter, Entry};
 
@@ -38,11 +40,14 @@ use crate::wiring::violation::{self, EndpointFilter, Entry};
   kubectl netenf ack vf760ecfd --undo --dir policies")]
 pub(crate) struct Args {
     /// IDs of violations
-    #[arg(value_name = "ID", required_unless_present = "all")]
+    #[arg(value_name = "ID", required_unless_present_any = ["all", "selector"])]
     ids: Vec<String>,
     /// All violations, or all that match --from and --to
     #[arg(long, conflicts_with = "ids")]
     all: bool,
+    /// Like --all, for the policies with these labels or pod selectors, such as app=web
+    #[arg(short = 'l', long, value_name = "SELECTOR", conflicts_with = "ids", value_parser = label_selector::parse)]
+    selector: Option<Selector>,
     #[command(flatten)]
     endpoints: EndpointFilter,
     /// Reason for the acknowledgement, in at most 1024 characters
@@ -82,15 +87,18 @@ struct Plan {
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let store = global.with_store()?;
     // An ID needs no namespace, so that of the context only limits --all.
-    let global = if args.all { &store } else { global };
+    let global = if args.ids.is_empty() { &store } else { global };
     let namespace = global.selected_namespace();
     let endpoints = args.endpoints.patterns(global, namespace)?;
     let session = Session::open_for_change(&store, "ack", args.dry_run)?;
-    let objects: Vec<&Stored> = session.listing().objects.iter().collect();
+    let mut objects: Vec<&Stored> = session.listing().objects.iter().collect();
+    if let Some(selector) = &args.selector {
+        objects.retain(|stored| selector.matches(&label_selector::labels(&stored.object)));
+    }
     let mut entries = violation::stored_violations(&objects);
     entries.retain(|entry| endpoints.matches(entry));
     let mut plan = Plan::default();
-    let selected = if args.all {
+    let selected = if args.ids.is_empty() {
         args.select_all(&entries)?
     } else {
         args.select_by_id(&session, &entries, &mut plan, namespace)

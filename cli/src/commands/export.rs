@@ -7,7 +7,6 @@ use clap::ValueEnum;
 use netenf_analysis::root_policy::find_reach;
 use netenf_api::{Mode, WorkloadNetworkPolicy};
 use netenf_objects::Index;
-use netenf_proposals::lifecycle;
 use netenf_proposals::native_policy;
 use netenf_proposals::native_policy::NativePolicy;
 use netenf_store::{Resource, Stored};
@@ -16,6 +15,7 @@ use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, pluralize, print, report};
 use crate::wiring::field_warning::report_field_warnings;
+use crate::wiring::manifest::to_manifest;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 
@@ -205,14 +205,8 @@ fn check_reach(index: &Index, object: &Resource) -> Result<(), CommandError> {
     Err(CommandError::negative(message).with_hint(next_step))
 }
 
-fn wnp(mut policy: WorkloadNetworkPolicy) -> Result<File, CommandError> {
-    policy.status = None;
-    let mut object = Resource::from(policy);
-    // A manifest is applied again and again, and may go to another cluster.
-    lifecycle::set_time_limit(&mut object, None);
-    let metadata = object.metadata_mut();
-    (metadata.uid, metadata.resource_version) = (None, None);
-    (metadata.creation_timestamp, metadata.generation) = (None, None);
+fn wnp(policy: WorkloadNetworkPolicy) -> Result<File, CommandError> {
+    let object = to_manifest(policy);
     let key = object.key();
     let text = output::yaml_documents(std::iter::once(object))?;
     Ok(File { name: format!("{}.{}.policy.yaml", key.namespace, key.name), text })

@@ -18,7 +18,7 @@ mod tree;
 /// List proposals and policies
 ///
 /// STATE is learning (no rules yet, or new rules within the last hour of the recording), stable (no
-/// new rules in that hour), monitor or protect. NEW counts the rules of that hour. UNCOVERED counts
+/// new rules in that hour), ignored, monitor or protect. NEW counts the rules of that hour. UNCOVERED counts
 /// the connections that no rule allows; accepted(N) are those that a user accepted to be denied.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
@@ -54,6 +54,7 @@ pub(crate) struct Args {
 enum State {
     Learning,
     Stable,
+    Ignored,
     Monitor,
     Protect,
 }
@@ -194,6 +195,7 @@ fn state(object: &Resource) -> State {
     match object.as_policy() {
         Some(policy) if policy.spec.mode == Mode::Protect => State::Protect,
         Some(_) => State::Monitor,
+        None if object.is_ignored() => State::Ignored,
         None if is_stable(object) => State::Stable,
         None => State::Learning,
     }
@@ -203,6 +205,7 @@ fn state_name(object: &Resource) -> &'static str {
     match state(object) {
         State::Learning => "learning",
         State::Stable => "stable",
+        State::Ignored => "ignored",
         State::Monitor => "monitor",
         State::Protect => "protect",
     }

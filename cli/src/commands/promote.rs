@@ -1,6 +1,5 @@
 //! `promote`: turns proposals into policies, and switches policies to protect mode.
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use netenf_api::{Mode, WorkloadNetworkPolicy};
@@ -15,12 +14,12 @@ use netenf_proposals::lifecycle;
 use netenf_proposals::lifecycle::{
     DenyAll, Refusal, RefusalReason, Selection as Accepted, is_id_match,
 };
-use netenf_store::{Change, NewRevision, Resource, ResourceKey, Stored, Verb};
+use netenf_store::{Resource, ResourceKey, Stored};
 
 use crate::args::{DryRun, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, JsonFormat, escaped, print, report};
+use crate::output::{self, JsonFormat, escaped, report};
 use crate::wiring::denied_traffic;
 use crate::wiring::field_warning::report_field_warnings;
 use crate::wiring::learned_state::LearnedState;
@@ -28,6 +27,7 @@ use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 
 mod preflight_table;
+mod write;
 
 use preflight_table::print_preflight;
 
@@ -81,6 +81,9 @@ pub(crate) struct Args {
     /// Let the agent return to monitor mode after this time, unless you run confirm
     #[arg(long, value_name = "TIME", requires = "protect", value_parser = clock::parse_seconds)]
     revert_after: Option<i64>,
+    /// Write the policies as manifests to this folder, and leave it to you to apply them
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["revert_after", "dry_run"])]
+    gitops: Option<PathBuf>,
     /// Do not ask for confirmation if no workloads are given
     #[arg(short, long)]
     yes: bool,
@@ -118,7 +121,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let mut plans = Vec::new();
     let mut refusals = Vec::new();
     for stored in found {
-        if let Some(note) = args.already_promoted(&stored.object) {
+        if let Some(note) = args.reason_to_skip(&stored.object) {
             report(&escaped(&format!("{} {note}", stored.object.key())));
             continue;
         }
@@ -136,8 +139,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     refusals.iter().for_each(output::report_error);
     // One refusal prevents all changes to protect mode; changes to monitor mode are still made.
     if refusals.is_empty() || !args.protect {
-        args.confirm(&plans)?;
-        args.write(global, &session, plans)?;
+        match &args.gitops {
+            Some(folder) => args.write_manifests(folder, &plans)?,
+            None => args.write(global, &session, plans)?,
+        }
     }
     session.await_agent(global, if refusals.is_empty() { Exit::Done } else { Exit::Negative })
 }
@@ -171,21 +176,11 @@ impl Args {
         if self.protect { Mode::Protect } else { Mode::Monitor }
     }
 
-    /// Asks before it promotes objects that the user did not select.
-    fn confirm(&self, plans: &[Plan<'_>]) -> Result<(), CommandError> {
-        let is_selected = self.all || self.selection.is_given();
-        if is_selected || self.yes || self.dry_run.is_some() || plans.is_empty() {
-            return Ok(());
+    /// A note if the object is ignored, is in the requested mode already, or protects.
+    fn reason_to_skip(&self, object: &Resource) -> Option<&'static str> {
+        if object.is_ignored() && self.selection.names.is_empty() {
+            return Some("is ignored; name it to promote it");
         }
-        for plan in plans {
-            report(&escaped(&plan.object.key().to_string()));
-        }
-        let objects = output::pluralize(plans.len(), "object");
-        output::confirm(&format!("promote {objects} to {} mode", self.mode()))
-    }
-
-    /// A note if the policy is in the requested mode already, or protects.
-    fn already_promoted(&self, object: &Resource) -> Option<&'static str> {
         match (object.as_policy()?.spec.mode, self.mode()) {
             (Mode::Monitor, Mode::Monitor) => {
                 Some("is already in monitor mode; --protect makes it deny connections")
@@ -330,55 +325,6 @@ impl Args {
             Resource::Policy(policy) => lifecycle::set_mode(policy, self.mode(), deny_all),
         }
     }
-
-    fn write(
-        &self,
-        global: &GlobalArgs,
-        session: &Session,
-        plans: Vec<Plan<'_>>,
-    ) -> Result<(), CommandError> {
-        let mut changes = Vec::new();
-        let mut records = Vec::new();
-        let mut lines = String::new();
-        let mut undo: BTreeMap<&str, Vec<ResourceKey>> = BTreeMap::new();
-        let dry = DryRun::suffix(self.dry_run);
-        for plan in plans {
-            undo.entry(self.demotion(&plan.stored.object)).or_default().push(plan.policy.key());
-            records.push(record(self.mode(), &plan.policy));
-            lines.push_str(&format!(
-                "{} promoted ({}){dry}\n",
-                output::object_name(&plan.policy.key(), global.is_all_namespaces()),
-                self.mode()
-            ));
-            if plan.stored.object.as_policy().is_some() {
-                changes.push(plan.stored.replace(plan.policy));
-            } else {
-                changes.push(Change::Create(plan.policy));
-                changes.push(plan.stored.delete());
-            }
-        }
-        session.write(changes, records)?;
-        if self.output.is_none() {
-            print(&lines)?;
-        }
-        if self.dry_run.is_none() {
-            let commands = undo.iter().flat_map(|(verb, keys)| output::commands_for(verb, keys));
-            commands.for_each(|command| report(&format!("undo with {command}")));
-        }
-        Ok(())
-    }
-
-    /// The command that leads back to `object`. One step back from protect mode is monitor mode.
-    fn demotion(&self, object: &Resource) -> &'static str {
-        match (object, self.mode()) {
-            (Resource::Proposal(_), Mode::Protect) => "demote --to proposal",
-            (Resource::Proposal(_), Mode::Monitor) | (Resource::Policy(_), _) => "demote",
-        }
-    }
-}
-
-fn record(mode: Mode, policy: &Resource) -> NewRevision {
-    Session::history_record(Verb::Promote, policy, format!("to {mode}"))
 }
 
 /// Refuses an object with fields that would be lost. A misspelled selector would be missing, and the

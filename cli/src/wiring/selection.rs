@@ -13,7 +13,7 @@ use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output;
 
-mod label_selector;
+pub(crate) mod label_selector;
 mod object_reference;
 
 use object_reference::ObjectReference;
@@ -102,6 +102,22 @@ impl Selection {
                 .with_hint("name workloads such as deployment/web, or add --all"));
         }
         self.find(session, global)
+    }
+
+    /// Finds the selected proposals for a change. Fails if there are none.
+    pub(crate) fn find_proposals<'a>(
+        &self,
+        session: &'a Session,
+        global: &GlobalArgs,
+        all: bool,
+    ) -> Result<Vec<&'a Stored>, CommandError> {
+        let mut found = self.find_for_change(session, global, all)?;
+        found.retain(|stored| stored.object.as_proposal().is_some());
+        if found.is_empty() {
+            return Err(CommandError::negative("no proposal is selected")
+                .with_hint("kubectl netenf demote --to proposal turns a policy into one"));
+        }
+        Ok(found)
     }
 
     /// Finds the selected objects in several listings. A name may be missing in all but one of

@@ -21,6 +21,9 @@ pub const REVERT_AFTER_ANNOTATION: &str = "networkenforcer.kubewarden.io/revert-
 /// confirms protect mode.
 pub const REVERT_AT_ANNOTATION: &str = "networkenforcer.kubewarden.io/revert-at";
 
+/// Annotation on a proposal: with `true`, the command line promotes it only by name.
+pub const IGNORED_ANNOTATION: &str = "networkenforcer.kubewarden.io/ignored";
+
 /// Label on a revision: a hash of the name of its proposal or policy.
 pub const HISTORY_LABEL: &str = "networkenforcer.kubewarden.io/history";
 

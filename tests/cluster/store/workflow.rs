@@ -20,7 +20,28 @@ fn a_proposal_goes_to_protect_mode_and_back() {
         "promote acknowledge acknowledge allow rollback acknowledge promote demote demote promote",
         "the last ten"
     );
+    let git = Namespace::new(plane.admin(), "git", (&feed, &agent));
+    relearn_and_promote_through_git(&git, User { namespace: git.name, ..user });
     assert_eq!(agent.warnings(), [""; 0]);
+}
+
+fn relearn_and_promote_through_git(git: &Namespace<'_>, user: User<'_>) {
+    git.learn("db:1");
+    user.run("relearn deployment/web --yes");
+    user.run("ignore deployment/db");
+    git.learn("db:2");
+    let folder = tempfile::tempdir().unwrap();
+    let folder = folder.path().display();
+    user.expect(&format!("promote --gitops {folder}"), 0, "wrote 1 manifest");
+    assert_eq!(user.column("get", "STATE"), ["ignored", "learning"]);
+
+    git.kubectl.run(&format!("apply -R -f {folder}"));
+    git.kubectl.wait("the proposal is replaced", |it| it.get(PROPOSAL).is_none());
+    assert_eq!(git.ports(POLICY), [2]);
+    user.run(&format!("{PROTECT} --gitops {folder}"));
+    git.kubectl.run(&format!("apply -R -f {folder}"));
+    user.run("ignore --all --undo");
+    assert_eq!(user.column("get", "STATE"), ["learning", "protect"]);
 }
 
 fn promote_to_monitor(shop: &Namespace<'_>, user: User<'_>) {
@@ -52,7 +73,7 @@ fn acknowledge_and_allow(shop: &Namespace<'_>, user: User<'_>) {
     user.run(&format!("rollback {NAME}"));
     assert_eq!(shop.ports(POLICY), [5432]);
     shop.assert_violation("monitor", 6379);
-    user.run("ack --all --yes --reason known");
+    user.run("ack -l app=web --yes --reason known");
 }
 
 fn protect_and_demote(shop: &Namespace<'_>, user: User<'_>) {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use k8s_openapi::api::networking::v1::NetworkPolicySpec;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, MicroTime, ObjectMeta, Time};
+use netenf_api::metadata::IGNORED_ANNOTATION;
 use netenf_api::{
     AcknowledgedViolation, Backend, Direction, Gap, IstioPolicySpec, Mode, RuleEvidence,
     Suggestion, TargetRef, UncoveredPeer, Violation, WorkloadNetworkPolicy,
@@ -275,6 +276,11 @@ impl Resource {
     pub fn has_same_spec(&self, other: &Self) -> bool {
         self.as_policy().map(|it| &it.spec) == other.as_policy().map(|it| &it.spec)
             && self.as_proposal().map(|it| &it.spec) == other.as_proposal().map(|it| &it.spec)
+    }
+
+    /// Whether it is a proposal that a person has set aside.
+    pub fn is_ignored(&self) -> bool {
+        self.as_proposal().is_some() && self.annotation(IGNORED_ANNOTATION) == Some("true")
     }
 
     /// The value of an annotation.

@@ -1,0 +1,54 @@
+//! `relearn`: deletes proposals, so that learning starts again.
+
+use crate::args::{DryRun, GlobalArgs};
+use crate::error::{CommandError, Exit};
+use crate::output::{self, pluralize, print};
+use crate::wiring::selection::Selection;
+use crate::wiring::session::Session;
+
+/// Delete a proposal, so that it is learned again from new traffic
+///
+/// Its evidence and your edits are deleted too, and rules that you refused can return. Policies are
+/// not changed.
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Examples:
+  # Start again for a workload whose traffic has changed
+  kubectl netenf relearn deployment/web -n shop --yes --dir policies
+
+  # Start again for its egress only
+  kubectl netenf relearn deployment/web --direction egress -n shop --yes --dir policies
+
+  # Show which proposals of a namespace would be deleted
+  kubectl netenf relearn --all -n shop --dir policies --dry-run")]
+pub(crate) struct Args {
+    #[command(flatten)]
+    selection: Selection,
+    /// Select all proposals of the namespace
+    #[arg(long, conflicts_with = "names")]
+    all: bool,
+    /// Do not ask for confirmation; required without a terminal
+    #[arg(short, long)]
+    yes: bool,
+    /// Show the changes without making them
+    #[arg(long, value_name = "client|server", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
+    dry_run: Option<DryRun>,
+}
+
+/// Runs the command.
+pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    let global = &global.with_store()?;
+    let session = Session::open_for_change(global, "relearn", args.dry_run)?;
+    let found = args.selection.find_proposals(&session, global, args.all)?;
+    if !args.yes && args.dry_run.is_none() {
+        output::confirm(&format!(
+            "delete {} with all evidence",
+            pluralize(found.len(), "proposal")
+        ))?;
+    }
+    session.write(found.iter().map(|stored| stored.delete()).collect(), Vec::new())?;
+    for stored in found {
+        let name = output::object_name(&stored.object.key(), global.is_all_namespaces());
+        print(&format!("{name} deleted{}\n", DryRun::suffix(args.dry_run)))?;
+    }
+    Ok(Exit::Done)
+}
