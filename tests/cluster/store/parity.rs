@@ -69,7 +69,7 @@ fn copy_to_cluster(user: User<'_>, objects: &[Value]) {
     }
     let mut list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
     // The end of the recordings, which the agent would store.
-    list["items"][0]["status"]["learnedUntil"] = json!("2026-09-03T00:00:00.000000Z");
+    list["items"][0]["status"]["learnedUntil"] = json!("2026-09-02T12:02:10.000000Z");
     for subresource in ["--subresource=", "--subresource=status"] {
         let words = ["apply", "--server-side", subresource, "-f", "-"];
         user.client.kubectl_with_input(&list.to_string(), &words).unwrap();

@@ -17,7 +17,7 @@ fn a_proposal_goes_to_protect_mode_and_back() {
     protect_and_demote(&shop, user);
     assert_eq!(
         user.column(&format!("history {NAME}"), "VERB").join(" "),
-        "promote acknowledge acknowledge allow rollback acknowledge promote demote demote promote",
+        "acknowledge acknowledge allow rollback acknowledge promote demote demote learn promote",
         "the last ten"
     );
     let git = Namespace::new(plane.admin(), "git", (&feed, &agent));
@@ -83,7 +83,7 @@ fn protect_and_demote(shop: &Namespace<'_>, user: User<'_>) {
     user.expect("check --from deployment/web --to deployment/db:5433", 1, NAME);
     let manifest = user.run("export --as wnp");
     assert!(!manifest.contains("uid") && !manifest.contains("resourceVersion"), "{manifest}");
-    user.client.kubectl_with_input(&manifest, &["diff", "--server-side", "-f", "-"]).unwrap();
+    user.client.kubectl_with_input(&manifest, &["apply", "--server-side", "-f", "-"]).unwrap();
 
     user.expect("demote deployment/web", 0, "demoted (monitor)");
     assert_eq!(shop.kubectl.get(NATIVE), None);

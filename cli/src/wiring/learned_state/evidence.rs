@@ -149,11 +149,8 @@ fn entries(object: &Resource) -> impl Iterator<Item = Entry<'_>> {
         seen: (rule.first_seen.as_ref(), rule.last_seen.as_ref()),
         violation: None,
     });
-    // As in a folder, these have no known pair of pods that connected. The preflight checks them as
-    // uncovered items.
-    let others =
-        [UncoveredReason::Unanswered, UncoveredReason::NodePort, UncoveredReason::Ambiguous];
-    let uncovered = object.uncovered().iter().filter(move |item| !others.contains(&item.reason));
+    // An attempt without an answer is no connection. The preflight checks it as an uncovered item.
+    let uncovered = object.uncovered().iter().filter(|it| it.reason != UncoveredReason::Unanswered);
     let uncovered = uncovered.map(|item| Entry {
         peer: &item.peer,
         selector: item.selector.as_ref(),
