@@ -308,6 +308,7 @@ impl PendingChanges {
             change.written_total = change.written_counts.update_known(&flushed);
             change.counts_since = None;
         }
+        change.deleted_at = self.flushed_until;
         change.deleted_counts = Some(change.written_counts.clone());
     }
 

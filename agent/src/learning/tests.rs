@@ -553,6 +553,10 @@ fn the_rules_of_a_deleted_object_return_only_with_new_connections(
     assert_eq!(rules(&server), [(2, 1), (3, 1)]);
     connect(&mut server, 1, 1004);
     assert_eq!(rules(&server), [(1, 1), (2, 1), (3, 1)]);
+    let status = server.proposals[&key].status.as_ref().unwrap();
+    let starts = [&status.learned_since, &status.rules[0].first_seen];
+    let second_port = status.rules[1].first_seen.as_ref().unwrap().0.as_second();
+    assert_eq!(starts.map(|time| time.as_ref().unwrap().0.as_second()), [second_port - 1; 2]);
 }
 
 #[test]

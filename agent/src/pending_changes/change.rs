@@ -27,6 +27,8 @@ pub(super) struct PendingChange {
     pub(super) flushed: Option<(u64, ConnectionCounts)>,
     /// The counts when the object was deleted. Their rules return only with a new connection.
     pub(super) deleted_counts: Option<ConnectionCounts>,
+    /// Until when flows were learned then. The time before does not count for the new object.
+    pub(super) deleted_at: Option<Timestamp>,
     /// The latest proposal, if it may have to be written.
     pub(super) learned: Option<Arc<LearnedProposal>>,
     /// Since when changed counts wait.
@@ -86,6 +88,7 @@ impl PendingChange {
         };
         let mut proposal = proposal.clone();
         proposal.remove_unseen_since(deleted);
+        proposal.start_at(self.deleted_at);
         proposal.since(&self.written_counts)
     }
 

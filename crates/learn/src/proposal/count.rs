@@ -99,6 +99,15 @@ impl Proposal {
         self.remove_rules_without_evidence();
     }
 
+    /// Moves the start of learning and of each rule to `start`, if they are earlier.
+    pub fn start_at(&mut self, start: Option<Timestamp>) {
+        self.learned_since = self.learned_since.max(start);
+        for evidence in &mut self.evidence {
+            evidence.first = evidence.first.max(start.min(evidence.last));
+        }
+        self.last_new_rule = self.newest_rule();
+    }
+
     fn remove_rules_without_evidence(&mut self) {
         self.last_new_rule = self.newest_rule();
         let has_evidence = |peer: &RulePeer, protocol: Protocol, port: u16| {
