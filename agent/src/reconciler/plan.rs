@@ -58,7 +58,7 @@ impl Reconciler {
         let is_refused = cache.pending.is_refused(key);
         let proposal = cache.proposal(key);
         let proposal = proposal.as_ref();
-        let steps = self.plan_annotated(key, proposal, cache.policies.get(key));
+        let steps = self.plan_annotated(&cache, (key, proposal), &cluster);
         if !steps.is_empty() {
             return Plan { steps, draft: None };
         }
@@ -83,10 +83,11 @@ impl Reconciler {
     /// spec that was written with them.
     fn plan_annotated(
         &self,
-        key: &ObjectKey,
-        proposal: Option<&WorkloadNetworkPolicyProposal>,
-        policy: Option<&WorkloadNetworkPolicy>,
+        cache: &ObjectCache,
+        (key, proposal): (&ObjectKey, Option<&WorkloadNetworkPolicyProposal>),
+        cluster: &ClusterState,
     ) -> Vec<Step> {
+        let policy = cache.policies.get(key);
         let revert = policy.map(|policy| reconcile::reconcile_revert(policy, &now_in_seconds()));
         if let Some(steps) = revert.filter(|steps| !steps.is_empty()) {
             return steps;
@@ -94,7 +95,15 @@ impl Reconciler {
         let Some(object) = with_decisions(proposal).or_else(|| with_decisions(policy)) else {
             return Vec::new();
         };
-        reconcile::reconcile_decisions(&object, self.refusals().get(key).map(String::as_str))
+        // Blocking must end even if the API server refuses the decisions.
+        let monitoring = policy.filter(|policy| policy.spec.mode == Mode::Monitor);
+        let steps =
+            monitoring.map(|policy| self.plan_enforcement(cache, (key, policy), cluster, None));
+        let mut steps = steps.unwrap_or_default();
+        steps.retain(|step| matches!(step, Step::Delete(_) | Step::Replace(_)));
+        let refusal = self.refusals().get(key).cloned();
+        steps.extend(reconcile::reconcile_decisions(&object, refusal.as_deref()));
+        steps
     }
 
     /// Plans promotion, acknowledgements, the native policy and the status.
@@ -124,6 +133,17 @@ impl Reconciler {
         if !steps.is_empty() {
             return steps;
         }
+        self.plan_enforcement(cache, (key, policy), cluster, refusal)
+    }
+
+    /// Plans the native policy and the conditions.
+    fn plan_enforcement(
+        &self,
+        cache: &ObjectCache,
+        (key, policy): (&ObjectKey, &WorkloadNetworkPolicy),
+        cluster: &ClusterState,
+        refusal: Option<&str>,
+    ) -> Vec<Step> {
         let native_kind = match policy.spec.backend {
             Backend::Kubernetes => NativePolicyKind::NetworkPolicy,
             Backend::Istio => NativePolicyKind::AuthorizationPolicy,
@@ -137,7 +157,7 @@ impl Reconciler {
             reach: cluster.reach.as_ref(),
             missed_pods: &cluster.missed_pods,
             refusal,
-            now: &now,
+            now: &now_in_seconds(),
         })
     }
 

@@ -59,8 +59,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     session.write(changes, records)?;
     print(&lines)?;
-    if !args.all || lines.is_empty() {
-        found.iter().for_each(|stored| report_unchanged(&stored.object));
+    for stored in found {
+        report_unchanged(&stored.object);
     }
     Ok(Exit::Done)
 }
@@ -70,7 +70,7 @@ fn report_unchanged(object: &Resource) {
         Some(Mode::Protect) if !lifecycle::has_time_limit(object) => {
             "protects without a time limit"
         }
-        Some(Mode::Monitor) => "is in monitor mode",
+        Some(Mode::Monitor) => "is not confirmed: it is in monitor mode",
         Some(Mode::Protect) | None => return,
     };
     report(&escaped(&format!("{} {state}", object.key())));

@@ -6,6 +6,7 @@ use clap::ValueEnum;
 use netenf_api::Mode;
 use netenf_proposals::lifecycle;
 use netenf_proposals::lifecycle::{Demoted, DemotionTarget};
+use netenf_proposals::merge::merge_leftover_proposal;
 use netenf_store::{Change, Resource, ResourceKey, Stored, Verb};
 
 use crate::args::{DryRun, GlobalArgs};
@@ -114,6 +115,10 @@ impl Args {
         let key = stored.object.key();
         let other = session.listing().find(&ResourceKey::proposal(key.namespace, key.name));
         let proposal = other.and_then(|stored| stored.object.as_proposal());
+        // Until the agent has finished a promotion, the evidence is in the proposal.
+        let leftover = proposal.filter(|proposal| lifecycle::is_leftover(proposal, policy));
+        let merged = leftover.map(|proposal| merge_leftover_proposal(policy, proposal));
+        let policy = merged.as_ref().unwrap_or(policy);
         let demoted = match self.to {
             None => lifecycle::demote(policy, proposal),
             Some(Target::Monitor) => {

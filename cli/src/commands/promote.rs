@@ -206,7 +206,9 @@ impl Args {
         };
         report_field_warnings(&object);
         let mut policy = Resource::from(policy);
-        lifecycle::set_time_limit(&mut policy, self.revert_after);
+        if self.revert_after.is_some() {
+            lifecycle::set_time_limit(&mut policy, self.revert_after);
+        }
         Ok(Plan { stored, object, policy, items: rules.into_iter().collect() })
     }
 
@@ -253,6 +255,7 @@ impl Args {
                 allowing: &allowing,
             };
             let mut checks = preflight::run_checks(&input, &self.requirements());
+            checks.extend(unevaluated_violations(&plan.object).filter(|_| session.is_cluster()));
             checks.extend(cluster.run(&plan.object));
             preflight::accept_failures(&mut checks, &self.requirements());
             plan.items.splice(0..0, checks);
@@ -325,6 +328,22 @@ impl Args {
             Resource::Policy(policy) => lifecycle::set_mode(policy, self.mode(), deny_all),
         }
     }
+}
+
+/// Fails for violations whose connections are unknown: a cluster has only those in the status.
+fn unevaluated_violations(object: &Resource) -> Option<Check> {
+    let truncated = object.as_policy()?.status.as_ref()?.violations_truncated.unwrap_or_default();
+    let without_port = object.violations().iter().filter(|it| it.dst_port.is_none()).count();
+    let count = usize::try_from(truncated).unwrap_or_default() + without_port;
+    (count > 0).then(|| Check {
+        name: "traffic",
+        result: CheckResult::Fail,
+        message: format!("violations without a port, or cut from the full list: {count}"),
+        hint: Some(
+            "look for them in the exported violations; accept with --accept traffic".to_owned(),
+        ),
+        details: Vec::new(),
+    })
 }
 
 /// Refuses an object with fields that would be lost. A misspelled selector would be missing, and the

@@ -63,6 +63,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     revisions.retain(|revision| revision.object.kind() == key.kind);
     let found = match args.to_revision {
         Some(number) => revisions.iter().find(|revision| revision.number == number),
+        // The agent and kubectl record no revisions, so the last one may not be the current one.
+        None if session.is_cluster() => {
+            revisions.iter().rfind(|it| !it.object.has_same_spec(&stored.object))
+        }
         None => revisions.iter().rev().nth(1),
     };
     let Some(revision) = found else {
@@ -93,6 +97,9 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     } else {
         0
     };
+    if session.is_cluster() {
+        report_difference(&stored.object, &object)?;
+    }
     let record = Session::history_record(
         Verb::Rollback,
         &object,
@@ -122,6 +129,14 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         );
     }
     session.await_agent(global, Exit::Done)
+}
+
+/// Shows how the spec changes. In a folder, Git does.
+fn report_difference(current: &Resource, restored: &Resource) -> Result<(), CommandError> {
+    let spec = |object| output::yaml_value(&serde_json::json!(object)["spec"]);
+    let (current, restored) = (spec(current)?, spec(restored)?);
+    report(&similar::TextDiff::from_lines(&current, &restored).unified_diff().to_string());
+    Ok(())
 }
 
 /// Counts the peers and ports that `current` allows in a rule of their own, and `restored` does not.

@@ -137,6 +137,11 @@ impl Session {
         self.has_all_namespaces
     }
 
+    /// Whether the store is a cluster.
+    pub(crate) fn is_cluster(&self) -> bool {
+        self.cluster().is_some()
+    }
+
     fn cluster(&self) -> Option<&ClusterStore> {
         if let Some(OpenStore::Cluster(store)) = &self.store { Some(store) } else { None }
     }
@@ -159,7 +164,7 @@ impl Session {
         Ok(history.revisions)
     }
 
-    /// Writes all changes and their history records, or nothing if one fails.
+    /// Writes all changes and their history records, or nothing if one is refused.
     pub(crate) fn write(
         &self,
         changes: Vec<Change>,

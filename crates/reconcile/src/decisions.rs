@@ -23,6 +23,15 @@ pub fn reconcile_decisions(stored: &Resource, refusal: Option<&str>) -> Vec<Step
     decisions.apply(&mut object);
     let mut steps = vec![Step::ReplaceStatus(object.clone())];
     steps.extend(export(stored, &object));
+    if !decisions.removed().is_empty() {
+        let message =
+            format!("cleared at the request of a user: {}", decisions.removed().join(", "));
+        steps.push(Step::Event(Event::new(
+            object.key(),
+            ConditionReason::ViolationsCleared,
+            &message,
+        )));
+    }
     // It has the version that writing the status returns.
     object.metadata_mut().resource_version = None;
     steps.push(Step::Replace(ManagedObject::CustomResource(object)));

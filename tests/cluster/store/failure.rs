@@ -70,6 +70,16 @@ fn a_refusal_changes_nothing_and_an_interruption_names_what_changed() {
 }
 
 #[test]
+fn violations_that_were_cut_from_the_list_fail_the_preflight() {
+    let kubectl = Kubectl::in_new_namespace(admin(), "full-list");
+    kubectl.apply(&policy(NAME, "monitor"));
+    kubectl.patch_status(POLICY, &json!({"status": {"violationsTruncated": 3}}));
+    let user = User { client: admin(), namespace: "full-list" };
+    user.expect(PROTECT, 1, "cut from the full list: 3");
+    user.run(&format!("{PROTECT},traffic --dry-run"));
+}
+
+#[test]
 fn an_answer_without_all_objects_is_no_success() {
     let namespace = "one-namespace";
     let (_proxy, client) = proxied(namespace);

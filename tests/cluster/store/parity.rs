@@ -19,12 +19,13 @@ const READING: [&str; 9] = [
 ];
 
 /// No agent runs, so the output after these shows the decisions that wait for it.
-const CHANGING: [&str; 5] = [
+const CHANGING: [&str; 6] = [
     "ack --all --yes --reason known",
     "ack --all --yes --undo",
     "allow EXTERNAL --cidr 203.0.113.0/24",
     "promote deployment-web-egress --protect STATE --accept traffic --accept-uncovered all",
     "demote deployment-web-egress",
+    "promote sts/db; demote sts/db",
 ];
 
 #[test]
@@ -49,7 +50,7 @@ fn verbs_print_the_same_for_both_stores() {
 
     let mut items = objects.iter().filter_map(|it| it["status"]["uncovered"].as_array()).flatten();
     let external = items.find(|it| it["port"] == 443).unwrap()["id"].as_str().unwrap();
-    let steps = CHANGING.into_iter().flat_map(|change| [change].into_iter().chain(READING));
+    let steps = CHANGING.into_iter().flat_map(|change| change.split("; ").chain(READING));
     for words in READING.into_iter().chain(steps).map(|it| it.replace("EXTERNAL", external)) {
         let [expected, found] = [&folder, "--timeout 0s"].map(|store| {
             let (code, text) = run(&words, store);

@@ -22,6 +22,11 @@ impl Args {
         plans: &[Plan<'_>],
     ) -> Result<(), CommandError> {
         manifest::write_manifests(folder, plans.iter().filter_map(|plan| plan.policy.as_policy()))?;
+        if !self.accept_uncovered.is_empty() {
+            report(
+                "note: manifests do not record accepted items, so these stay listed as uncovered",
+            );
+        }
         let (manifests, folder) = (output::pluralize(plans.len(), "manifest"), folder.display());
         report(&escaped(&format!(
             "wrote {manifests} in {} mode to {folder}; nothing changes until they are applied",

@@ -63,12 +63,15 @@ pub(super) fn edges(listing: &Listing, index: &Index) -> Vec<Edge> {
     edges.into_values().collect()
 }
 
-/// The time from the start of learning until `end`, without gaps in which no node reported.
+/// The time from the first connection of the object until `end`, without gaps in which no node reported.
 pub(super) fn recorded(object: &Resource, end: i64) -> RecordedTime {
     let mut recorded = RecordedTime::default();
     let Some(mut start) = object.learned_period().0.map(|since| since.0.as_second()) else {
         return recorded;
     };
+    // The agent may have run long before the workload existed.
+    let first = entries(object).filter_map(|entry| entry.seen.0).min();
+    start = first.map_or(start, |first| start.max(first.0.as_second()));
     let gaps = object.gaps().iter().filter(|gap| gap.node.is_none() && gap.lost.is_none());
     let second = |time: &Option<Time>| time.as_ref().map(|time| time.0.as_second());
     let mut gaps: Vec<_> = gaps

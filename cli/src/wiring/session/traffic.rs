@@ -49,7 +49,7 @@ impl Session {
         }
     }
 
-    /// All that shows what a policy would deny.
+    /// The recorded traffic, and the objects that it is evaluated with.
     pub(crate) fn recorded_traffic(
         &self,
         cluster_state: &[PathBuf],

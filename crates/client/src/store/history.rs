@@ -31,9 +31,15 @@ pub(super) fn read(
     let parameters = ListParams::default().labels(&format!("{HISTORY_LABEL}={}", hash(name)));
     let operation = format!("read the history of {namespace}/{name}");
     let list = send(connection, &operation, requests(namespace).list(&parameters))?;
+    let is_own = |revision: &Revision| {
+        let key = revision.object.key();
+        key.namespace == namespace && key.name == name
+    };
     let mut history = History::default();
     for item in list["items"].as_array().into_iter().flatten() {
         match Revision::deserialize(&item["spec"]) {
+            // A revision of another object must not be restored or deleted as one of this.
+            Ok(revision) if !is_own(&revision) => {}
             Ok(revision) => history.revisions.push(revision),
             Err(error) => history.diagnostics.push(warning(
                 format!("revision {} of {namespace}/{name}", item["spec"]["revision"]),

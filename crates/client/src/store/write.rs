@@ -32,7 +32,9 @@ impl Writer<'_> {
     /// Returns the version of the written object.
     pub(super) fn write(self, operation: &Operation) -> Result<Version, StoreError> {
         let written = match operation {
-            Operation::Create(object) => self.create_with_status(object)?,
+            Operation::Create(object) => {
+                self.create(object).and_then(|_| self.write_status(object))?
+            }
             Operation::Delete(object) => self.delete(object)?,
             Operation::Update { before, after } => self.update(before, after)?,
             Operation::Promote { before, after } => self.promote(before, after)?,
@@ -67,15 +69,20 @@ impl Writer<'_> {
 
     fn demote(self, policy: &Resource, proposal: &Resource) -> Result<Value, StoreError> {
         self.read_again(policy, proposal)?;
-        // The agent takes a proposal for the rest of a promotion unless it is younger than the
-        // policy, and creation times have whole seconds.
+        // The agent deletes a proposal that is not younger than the policy of its name. Creation
+        // times have whole seconds.
         let now = Self { dry_run: true, ..self }.create(proposal)?;
         if now["metadata"]["creationTimestamp"] == json!(policy.metadata().creation_timestamp) {
             std::thread::sleep(Duration::from_secs(1));
         }
-        let written = self.create_with_status(proposal)?;
-        self.delete(policy)?;
-        Ok(written)
+        self.create(proposal)?;
+        match self.write_status(proposal).and_then(|written| self.delete(policy).map(|_| written)) {
+            Err(error) if !self.dry_run => {
+                let written = vec![proposal.key().to_string()];
+                Err(StoreError::Partial { cause: Box::new(error.into()), written })
+            }
+            other => Ok(other?),
+        }
     }
 
     /// The current version of `before`, parsed and as JSON. Fails if the change no longer applies.
@@ -98,15 +105,15 @@ impl Writer<'_> {
         send(self.connection, &format!("create the {key}"), request)
     }
 
-    fn create_with_status(self, object: &Resource) -> Result<Value, ClientError> {
-        let (key, created) = (object.key(), self.create(object)?);
+    fn write_status(self, object: &Resource) -> Result<Value, ClientError> {
+        let key = object.key();
         let PostParams { dry_run, field_manager, .. } = self.parameters();
         let parameters = PatchParams { dry_run, field_manager, ..PatchParams::default() };
         let patch = Patch::Merge(json!({"status": json!(object)["status"]}));
         let request = requests(&key).patch_subresource("status", &key.name, &parameters, &patch);
         match send(self.connection, &format!("write the evidence of the {key}"), request) {
             // A dry run created nothing, but shows whether the request is allowed.
-            Err(error) if dry_run && error.code() == Some(404) => Ok(created),
+            Err(error) if dry_run && error.code() == Some(404) => Ok(Value::Null),
             other => other,
         }
     }

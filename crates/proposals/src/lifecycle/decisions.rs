@@ -72,6 +72,11 @@ impl Decisions {
         object.set_annotation(DECISIONS_ANNOTATION, text);
     }
 
+    /// The IDs of the uncovered items, violations and suggestions that are removed.
+    pub fn removed(&self) -> &[String] {
+        &self.removed
+    }
+
     /// Changes the status of `object`. Counts and times that the agent added since are kept.
     pub fn apply(&self, object: &mut Resource) {
         if *self == Self::default() {

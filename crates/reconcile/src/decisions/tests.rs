@@ -36,6 +36,7 @@ fn names(steps: &[Step]) -> String {
 #[case::stored(Some(ACKNOWLEDGED), None, "status export remove")]
 #[case::other_refusal(Some(ACKNOWLEDGED), Some("exceeded quota"), "status export remove")]
 #[case::refused(Some(ACKNOWLEDGED), Some("status.revision: Invalid value"), "remove event")]
+#[case::removal(Some(r#"{"removed": ["v1"]}"#), None, "status event remove")]
 #[case::unreadable(Some("yes"), None, "remove event")]
 fn the_annotation_is_removed_last(
     #[case] annotation: Option<&str>,

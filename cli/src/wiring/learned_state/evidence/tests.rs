@@ -14,9 +14,10 @@ fn at(hour: u8) -> String {
 #[case::before_learning(json!([{"reason": "", "since": at(0), "until": at(5)}]), 17)]
 #[case::one_node(json!([{"reason": "", "node": "n1", "since": at(4), "until": at(10)}]), 20)]
 fn the_window_leaves_out_times_without_flows(#[case] gaps: Value, #[case] hours: i64) {
+    let rule = json!({"peer": {}, "protocol": "TCP", "provenance": "observed", "firstSeen": at(2)});
     let object = json!({
         "kind": "WorkloadNetworkPolicy", "metadata": {}, "spec": {"backend": "kubernetes"},
-        "status": {"learnedSince": at(2), "gaps": gaps},
+        "status": {"learnedSince": at(0), "gaps": gaps, "rules": [rule]},
     });
     let recorded = recorded(&serde_json::from_value(object).unwrap(), 22 * 3_600);
     assert_eq!(recorded.window(), Some(hours * 3_600));
