@@ -24,7 +24,9 @@ pub(crate) use print::{
     BufferedPrinter, colored, is_colored, print, report, report_error, set_color, set_template,
 };
 pub(crate) use rule::{cluster_peer, cluster_ports, peers, ports};
-pub(crate) use serialize::{YAML_SEPARATOR, json, json_line, yaml, yaml_documents, yaml_value};
+pub(crate) use serialize::{
+    YAML_SEPARATOR, json, json_line, spec_difference, yaml, yaml_documents, yaml_value,
+};
 pub(crate) use table::Table;
 pub(crate) use template::{OrTemplate, Template};
 pub(crate) use transports::{ports_json, ports_text, protocol_name};

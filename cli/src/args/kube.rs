@@ -100,6 +100,30 @@ pub(crate) struct KubeArgs {
 // === impl KubeArgs ===
 
 impl KubeArgs {
+    /// Whether the server may be another one than that of the context.
+    pub(crate) fn overrides_server(&self) -> bool {
+        self.cluster.is_some() || self.server.is_some()
+    }
+
+    /// The flags that select a kubeconfig, cluster or user, as they are typed. Credentials are left out.
+    pub(crate) fn identity_flags(&self) -> Vec<String> {
+        let kubeconfig = self.kubeconfig.as_ref().map(|path| path.display().to_string());
+        let context = self.context.clone().filter(|_| self.overrides_server());
+        let flags = [
+            ("kubeconfig", kubeconfig.as_slice()),
+            ("context", context.as_slice()),
+            ("cluster", self.cluster.as_slice()),
+            ("user", self.user.as_slice()),
+            ("as", self.as_user.as_slice()),
+            ("as-group", self.as_group.as_deref().unwrap_or_default()),
+            ("as-uid", self.as_uid.as_slice()),
+        ];
+        flags
+            .iter()
+            .flat_map(|(name, values)| values.iter().map(move |value| format!("--{name}={value}")))
+            .collect()
+    }
+
     /// The flags for another context. Those that name a server or credentials do not apply to it.
     pub(crate) fn for_context(&self, context: String) -> Self {
         let flags = self.clone();

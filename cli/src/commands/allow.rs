@@ -110,6 +110,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     let mut records = Vec::new();
     for (stored, object, ids) in &changed {
+        // Git shows the change of a folder, but not to a review.
+        if session.is_cluster() || !global.reviewed.is_empty() {
+            report(&output::spec_difference(&stored.object, object)?);
+        }
         records.extend(unrecorded(&session, &stored.object, object)?);
         let summary = format!("allowed {}", ids.join(", "));
         records.push(Session::history_record(Verb::Allow, object, summary));

@@ -131,6 +131,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         }
     }
     if args.protect && !plans.is_empty() {
+        refuse_new_violations(&session, &global.reviewed)?;
         let (state, index) = session.recorded_traffic(&args.cluster_state, global)?;
         args.run_preflight(&session, &state, &ClusterChecks::new(&index), &mut plans);
     }
@@ -328,6 +329,22 @@ impl Args {
             Resource::Policy(policy) => lifecycle::set_mode(policy, self.mode(), deny_all),
         }
     }
+}
+
+/// A check that the user accepted in the review must not cover violations that came later.
+fn refuse_new_violations(session: &Session, reviewed: &[Resource]) -> Result<(), CommandError> {
+    for seen in reviewed {
+        let current = session.listing().find(&seen.key()).map(|stored| stored.object.violations());
+        let mut ids = current.into_iter().flatten().map(|violation| &violation.id);
+        if let Some(id) = ids.find(|id| seen.violations().iter().all(|known| known.id != **id)) {
+            return Err(CommandError::negative(format!(
+                "{} has the new violation {id}",
+                seen.key()
+            ))
+            .with_hint("check it, and promote again"));
+        }
+    }
+    Ok(())
 }
 
 /// Fails for violations whose connections are unknown: a cluster has only those in the status.

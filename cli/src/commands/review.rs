@@ -96,6 +96,7 @@ impl Args {
             place: store::place(global),
             namespace: global.selected_namespace().map(str::to_owned),
             filter: self.filter.clone().unwrap_or_default(),
+            flags: global.kube.identity_flags(),
             contexts: store::contexts(global),
             config,
             is_colored: output::is_colored(),

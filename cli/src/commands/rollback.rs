@@ -98,7 +98,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         0
     };
     if session.is_cluster() {
-        report_difference(&stored.object, &object)?;
+        report(&output::spec_difference(&stored.object, &object)?);
     }
     let record = Session::history_record(
         Verb::Rollback,
@@ -129,14 +129,6 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         );
     }
     session.await_agent(global, Exit::Done)
-}
-
-/// Shows how the spec changes. In a folder, Git does.
-fn report_difference(current: &Resource, restored: &Resource) -> Result<(), CommandError> {
-    let spec = |object| output::yaml_value(&serde_json::json!(object)["spec"]);
-    let (current, restored) = (spec(current)?, spec(restored)?);
-    report(&similar::TextDiff::from_lines(&current, &restored).unified_diff().to_string());
-    Ok(())
 }
 
 /// Counts the peers and ports that `current` allows in a rule of their own, and `restored` does not.

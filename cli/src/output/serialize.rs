@@ -50,3 +50,10 @@ pub(crate) fn yaml_value(value: &impl Serialize) -> Result<String, CommandError>
     }
     Ok(if text.ends_with('\n') { text } else { text + "\n" })
 }
+
+/// The change of a spec as a unified diff.
+pub(crate) fn spec_difference(before: &Resource, after: &Resource) -> Result<String, CommandError> {
+    let spec = |object| yaml_value(&serde_json::json!(object)["spec"]);
+    let (before, after) = (spec(before)?, spec(after)?);
+    Ok(similar::TextDiff::from_lines(&before, &after).unified_diff().to_string())
+}

@@ -52,6 +52,8 @@ pub(crate) struct Draft {
     pub(crate) decisions: Vec<Decision>,
     /// Warnings about new rules, and about decisions that no longer fit the object.
     pub(crate) warnings: Vec<String>,
+    /// The decisions that no longer fit.
+    pub(crate) skipped: Vec<Decision>,
     stored: Resource,
 }
 
@@ -115,10 +117,12 @@ impl Draft {
             object: stored.clone(),
             decisions: decisions.to_vec(),
             warnings: Vec::new(),
+            skipped: Vec::new(),
             stored: stored.clone(),
         };
         for decision in decisions {
             if let Err(error) = draft.apply(decision) {
+                draft.skipped.push(decision.clone());
                 draft.warnings.push(format!("skipped \"{decision}\": {error}"));
             }
         }
@@ -129,7 +133,9 @@ impl Draft {
     pub(crate) fn with(mut self, mut new: Vec<Decision>) -> Result<Self, DecisionError> {
         new.retain(|decision| {
             let opposite = self.decisions.iter().rposition(|old| old.is_opposite(decision));
-            opposite.map(|position| self.decisions.remove(position)).is_none()
+            let cancelled = opposite.map(|position| self.decisions.remove(position));
+            // Cancelling a decision that is stored already would not undo it.
+            cancelled.is_none_or(|old| self.skipped.contains(&old))
         });
         let mut draft = Self::new(&self.stored, &self.decisions);
         for decision in new {

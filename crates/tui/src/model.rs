@@ -37,6 +37,8 @@ pub struct Settings {
     pub namespace: Option<String>,
     /// The first filter of proposals and policies.
     pub filter: Filter,
+    /// Further flags that select the cluster or the user, for the commands that are shown.
+    pub flags: Vec<String>,
     /// The contexts of the kubeconfig, for completion.
     pub contexts: Vec<String>,
     /// The user's configuration.

@@ -28,6 +28,7 @@ pub struct ObjectWrite {
     pub(crate) after: Resource,
     decisions: Vec<Decision>,
     warnings: Vec<String>,
+    skipped: usize,
 }
 
 // === impl WritePlan ===
@@ -80,8 +81,14 @@ impl WritePlan {
 
 impl ObjectWrite {
     pub(crate) fn new(stored: &Resource, decisions: &[Decision]) -> Self {
-        let Draft { object: after, decisions, warnings, .. } = Draft::new(stored, decisions);
-        Self { before: stored.clone(), after, decisions, warnings }
+        let Draft { object: after, mut decisions, warnings, skipped, .. } =
+            Draft::new(stored, decisions);
+        for decision in &skipped {
+            if let Some(position) = decisions.iter().rposition(|other| other == decision) {
+                decisions.remove(position);
+            }
+        }
+        Self { before: stored.clone(), after, decisions, warnings, skipped: skipped.len() }
     }
 
     /// Applies the decisions to the `current` object, which may have newer counts. `None` if the
@@ -120,6 +127,9 @@ impl ObjectWrite {
         }
         if !diff.added.is_empty() {
             risks.push(format!("widens {key} by {}", pluralize(diff.added.len(), "rule")));
+        }
+        if self.skipped > 0 {
+            risks.push(format!("skips {} for {key}", pluralize(self.skipped, "decision")));
         }
         risks
     }

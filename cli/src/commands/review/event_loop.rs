@@ -73,6 +73,7 @@ pub(super) fn run(
             Ending::Switch(next) => *next,
         };
         settings.place = store::place(&global);
+        settings.flags = global.kube.identity_flags();
         settings.namespace = global.selected_namespace().map(str::to_owned);
     }
 }

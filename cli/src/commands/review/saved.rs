@@ -6,7 +6,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::{fs, io};
 
-use netenf_tui::Pending;
+use netenf_store::ResourceKey;
+use netenf_tui::{Decision, Pending};
 
 use super::files;
 use crate::args::GlobalArgs;
@@ -53,15 +54,22 @@ impl SavedDecisions {
         Ok(())
     }
 
-    /// Only changes objects whose decisions changed here, since another review may run too.
+    /// Keeps the decisions of another review that runs at the same time.
     fn merge(&self, pending: &Pending) -> io::Result<()> {
         if *pending == self.known {
             return Ok(());
         }
         let mut all = read(&self.path)?;
         let is_changed = |key: &_| self.known.get(key) != pending.get(key);
-        all.retain(|key, _| !is_changed(key));
-        all.extend(pending.clone().into_iter().filter(|(key, _)| is_changed(key)));
+        for (key, saved) in all.iter_mut().filter(|(key, _)| is_changed(*key)) {
+            saved.retain(|decision| {
+                !has(&self.known, key, decision) && !has(pending, key, decision)
+            });
+        }
+        for (key, decisions) in pending.iter().filter(|(key, _)| is_changed(*key)) {
+            all.entry(key.clone()).or_default().extend(decisions.iter().cloned());
+        }
+        all.retain(|_, decisions| !decisions.is_empty());
         files::write(&self.path, &serde_json::to_vec(&Vec::from_iter(all))?)
     }
 }
@@ -94,6 +102,10 @@ impl Saver {
         drop(self.wake);
         self.thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     }
+}
+
+fn has(pending: &Pending, key: &ResourceKey, decision: &Decision) -> bool {
+    pending.get(key).is_some_and(|decisions| decisions.contains(decision))
 }
 
 /// Tunnels to different clusters can have the same address, so the context counts too.

@@ -10,13 +10,15 @@ use crate::wiring::session::local_user;
 
 pub(super) fn place(global: &GlobalArgs) -> Place {
     match &global.cluster {
-        Some(cluster) if cluster.context().is_empty() => Place::Server(cluster.server().to_owned()),
+        Some(cluster) if cluster.context().is_empty() || global.kube.overrides_server() => {
+            Place::Server(cluster.server().to_owned())
+        }
         Some(cluster) => Place::Context(cluster.context().to_owned()),
         None => Place::Folder(global.dir.clone().unwrap_or_default().display().to_string()),
     }
 }
 
-/// The contexts of the kubeconfig; none if it cannot be read.
+/// The names of the kubeconfig's contexts.
 pub(super) fn contexts(global: &GlobalArgs) -> Vec<String> {
     let kubeconfig = netenf_client::read_kubeconfig(&global.kube.options()).unwrap_or_default();
     kubeconfig.contexts.into_iter().map(|context| context.name).collect()

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
 use http::header::{DATE, USER_AGENT, WARNING};
-use http::{HeaderMap, HeaderValue, Request, Response};
+use http::{HeaderMap, HeaderValue, Request, Response, StatusCode};
 use jiff::{SignedDuration, Timestamp};
 use kube::client::Body;
 use kube::{Client, Config};
@@ -62,6 +62,11 @@ impl Transport {
         let status = response.as_ref().map_or("failed".to_owned(), |it| it.status().to_string());
         let milliseconds = start.elapsed().as_millis();
         self.options.notify(Notice::Request(&format!("{line} {status} in {milliseconds} ms")));
+        // As in client-go, the login plugin runs again after its credentials were refused.
+        let is_refused = response.as_ref().is_ok_and(|it| it.status() == StatusCode::UNAUTHORIZED);
+        if is_refused && self.config.auth_info.exec.is_some() {
+            *self.current.lock().await = client.with_valid_until(Some(Timestamp::UNIX_EPOCH));
+        }
         Ok(response.inspect(|response| self.read_headers(response.headers()))?)
     }
 

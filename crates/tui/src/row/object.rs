@@ -48,6 +48,7 @@ fn fields(object: &Resource) -> Fields {
 fn state(object: &Resource) -> &'static str {
     match object {
         Resource::Policy(policy) => policy.spec.mode.as_str(),
+        Resource::Proposal(_) if object.is_ignored() => "ignored",
         Resource::Proposal(proposal) => {
             let mut conditions = proposal.status.iter().flat_map(|status| &status.conditions);
             let is_stable = conditions.any(|it| it.type_ == "Stable" && it.status == "True");

@@ -44,8 +44,8 @@ pub(super) fn promote(model: &mut Model) {
     let mut body = vec![
         Tone::Plain.line("Monitor mode reports all other connections; protect mode denies them."),
     ];
-    body.extend(monitor.objects.iter().map(|object| Tone::Strong.line(object.key().to_string())));
-    if let [object] = monitor.objects.as_slice() {
+    for object in &monitor.objects {
+        body.push(Tone::Strong.line(object.key().to_string()));
         body.extend(Diff::new(None, object).into_lines());
     }
     let mut choices = vec![('p', "Protect", Step::Check(protect))];
@@ -127,6 +127,8 @@ pub(super) fn start(model: &mut Model, job: Job) {
 
 pub(super) fn on_finished(model: &mut Model, outcome: Outcome) {
     let Some((job, _)) = model.running.take() else { return };
+    // A change that failed may be stored too, so the one before is no longer the last.
+    model.last_promotion = None;
     for line in &outcome.lines {
         model.notices.log(line, model.now);
     }
@@ -159,7 +161,6 @@ fn on_success(model: &mut Model, job: Job, output: &[Line]) {
 }
 
 fn on_written(model: &mut Model, plan: WritePlan) {
-    model.last_promotion = None;
     for key in plan.keys() {
         model.objects.decisions.forget(&key);
         model.objects.refresh_row(&key);
@@ -223,7 +224,9 @@ fn command_line(model: &Model, arguments: &[impl AsRef<str>]) -> Line {
         Place::Context(name) => ["--context", name],
         Place::Server(url) => ["--server", url],
     };
-    let words: Vec<String> = arguments.iter().map(AsRef::as_ref).chain(place).map(quoted).collect();
+    let flags = model.settings.flags.iter().map(String::as_str);
+    let words: Vec<String> =
+        arguments.iter().map(AsRef::as_ref).chain(place).chain(flags).map(quoted).collect();
     Tone::Accent.line(format!("$ kubectl netenf {}", words.join(" ")))
 }
 

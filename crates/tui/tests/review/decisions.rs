@@ -114,3 +114,16 @@ fn decisions_in_other_namespaces_are_kept() {
 fn quitting_with_decisions_asks(#[case] key: &str, #[case] expected: &[Effect]) {
     assert_eq!(&Driver::new().press(REFUSE_DB).press("q q").press(key).effects[1..], expected);
 }
+
+#[test]
+fn a_refusal_that_was_written_without_an_answer_can_be_taken_back() {
+    let mut review = Driver::new();
+    let pending = review.press("enter space").saved();
+    let objects = crate::driver::objects();
+    let plan = netenf_tui::WritePlan::new(&pending, None, |key| {
+        objects.iter().find(|it| it.key() == *key)
+    });
+    let write = &plan.writes[0];
+    review.change(write.apply_to(&write.before).unwrap());
+    review.press("w").shows("skips 1 decision").press("esc space w").shows("widens");
+}

@@ -24,6 +24,7 @@ pub(crate) fn settings(config: &str) -> Settings {
         place: Place::Context("staging".to_owned()),
         namespace: Some("shop".to_owned()),
         filter: Filter::default(),
+        flags: Vec::new(),
         contexts: vec!["staging".to_owned(), "prod-eu".to_owned()],
         config: config.parse().unwrap(),
         is_colored: true,
