@@ -96,7 +96,11 @@ impl Drop for Release {
     #[expect(clippy::print_stderr, reason = "explains a failed test")]
     fn drop(&mut self) {
         if std::thread::panicking() {
-            for words in ["get pods,flowsource -A -o=wide", &format!("logs {AGENTS} --tail=30")] {
+            let capture = "logs -n=kube-system daemonset/hubble --all-pods --tail=10";
+            let log = format!("logs {AGENTS} --tail=30");
+            for words in
+                ["get pods,flowsource -A -o=wide", "get wnp,wnpp -A -o=yaml", &log, capture]
+            {
                 eprintln!("{}", try_kubectl(words).unwrap_or_else(|error| error.to_string()));
             }
         }

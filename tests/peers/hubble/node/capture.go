@@ -2,15 +2,17 @@ package main
 
 import (
 	"encoding/binary"
-	"net"
+	"log"
 	"net/netip"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/cilium/cilium/pkg/monitor"
 	monitorAPI "github.com/cilium/cilium/pkg/monitor/api"
 	"github.com/gopacket/gopacket"
 	"github.com/gopacket/gopacket/layers"
+	"golang.org/x/sys/unix"
 	"k8s.io/utils/lru"
 )
 
@@ -33,6 +35,7 @@ func capture(events chan<- event) {
 	all := binary.NativeEndian.Uint16([]byte{0, syscall.ETH_P_ALL})
 	descriptor := must(syscall.Socket(syscall.AF_PACKET, syscall.SOCK_DGRAM, int(all)))
 	check(syscall.SetsockoptInt(descriptor, syscall.SOL_SOCKET, syscall.SO_RCVBUFFORCE, 16<<20))
+	go logDrops(descriptor)
 	go func() {
 		servers := lru.New(16384)
 		buffer := make([]byte, 256)
@@ -42,11 +45,20 @@ func capture(events chan<- event) {
 				continue
 			}
 			check(err)
-			if e, ok := parse(buffer[:length]); ok && e.locate(from.(*syscall.SockaddrLinklayer)) && e.track(servers) {
+			if e, ok := parse(buffer[:length]); ok && e.locate(descriptor, from.(*syscall.SockaddrLinklayer)) && e.track(servers) {
 				events <- e
 			}
 		}
 	}()
+}
+
+// logDrops reports packets that did not fit into the socket's buffer. They explain a missing flow.
+func logDrops(descriptor int) {
+	for range time.Tick(time.Second) {
+		if count := must(unix.GetsockoptTpacketStats(descriptor, unix.SOL_PACKET, unix.PACKET_STATISTICS)).Drops; count > 0 {
+			log.Printf("the capture dropped %d packets", count)
+		}
+	}
 }
 
 // parse reads the headers of a UDP packet, or of a TCP packet with SYN, FIN or RST.
@@ -76,14 +88,17 @@ func parse(data []byte) (event, bool) {
 }
 
 // locate sets the observation point. It reports false unless the packet enters a pod or leaves the pods' bridge.
-func (e *event) locate(link *syscall.SockaddrLinklayer) bool {
-	device, err := net.InterfaceByIndex(link.Ifindex)
+func (e *event) locate(descriptor int, link *syscall.SockaddrLinklayer) bool {
+	// net.InterfaceByIndex lists all devices, which is too slow for each packet.
+	device := must(unix.NewIfreq(""))
+	device.SetUint32(uint32(link.Ifindex))
+	err := unix.IoctlIfreq(descriptor, unix.SIOCGIFNAME, device)
 	switch {
 	case err != nil:
 		return false
-	case strings.HasPrefix(device.Name, "veth") && link.Pkttype == syscall.PACKET_OUTGOING:
+	case strings.HasPrefix(device.Name(), "veth") && link.Pkttype == syscall.PACKET_OUTGOING:
 		e.Point = monitorAPI.TraceToLxc
-	case device.Name == "cni0" && link.Pkttype == syscall.PACKET_HOST:
+	case device.Name() == "cni0" && link.Pkttype == syscall.PACKET_HOST:
 		e.Point = monitorAPI.TraceToStack
 	default:
 		return false
