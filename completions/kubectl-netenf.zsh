@@ -17,11 +17,38 @@ _kubectl-netenf() {
     local context curcontext="$curcontext" state line
     _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -40,7 +67,8 @@ _arguments "${_arguments_options[@]}" : \
 '*--input-file=[File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)]:FILE:_files' \
 '--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
 calico\:"Calico\: Goldmane"
-istio\:"Istio ambient\: ztunnel"))' \
+istio\:"Istio ambient\: ztunnel"
+netenf\:"The agent\: flows -o json on a cluster"))' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '--backend=[Backend that enforces the policies; chosen from the recording'\''s provider by default]:BACKEND:((kubernetes\:"Kubernetes NetworkPolicy"
 istio\:"Istio AuthorizationPolicy"))' \
@@ -49,6 +77,7 @@ istio\:"Istio AuthorizationPolicy"))' \
 aws-vpc-cni\:"Also checks the port of the service, before address translation"
 kube-router\:"Denies connections from the pod'\''s own node"
 kindnet\:"Denies connections from the pod'\''s own node"))' \
+'(--input-file)--for=[Follow what the agent learns for a time, such as 10m, then print the summary]:DURATION:_default' \
 '*--exclude-namespace=[Namespace that gets no proposals (repeatable)]:NAMESPACE:_default' \
 '*--exclude-workload=[Workload that gets no proposals, as \[NAMESPACE/\]KIND/NAME (repeatable)]:WORKLOAD:_default' \
 '--subjects=[Kinds of workloads that get proposals]:KINDS:((standard\:"Deployment, StatefulSet and DaemonSet"
@@ -58,16 +87,46 @@ addresses\:"Add a rule for each address"))' \
 '--max-rules=[Maximum number of peers in a proposal]:N:_default' \
 '--max-ports=[Maximum number of ports per peer]:N:_default' \
 '--ambient-probe-prefix=[Prefix length for the source address of IPv6 health probes in Istio ambient mode]:BITS:_default' \
-'--dry-run=[Show the changes without making them]::client:((client\:"Print what would be written"))' \
+'--dry-run=[Show the changes without making them]::client:((client\:"Print what would be written"
+server\:"Also let the API server check it"))' \
 '-o+[Output\: yaml (proposals), json (counts), or name]:FORMAT:(yaml json name)' \
 '--output=[Output\: yaml (proposals), json (counts), or name]:FORMAT:(yaml json name)' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
 '--strict[Fail on the first line that cannot be decoded]' \
+'(--input-file)-w[Follow what the agent learns until Ctrl-C, then print the summary]' \
+'(--input-file)--watch[Follow what the agent learns until Ctrl-C, then print the summary]' \
 '--fresh[Start over\: discard the stored counts, and the evidence of proposals that are learned again]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -78,17 +137,51 @@ never\:"Never"))' \
 ;;
 (get)
 _arguments "${_arguments_options[@]}" : \
+'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
-'*--state=[Show only objects in this state (repeatable)]:STATE:(learning stable monitor protect)' \
-'-o+[Output\: wide, json, yaml or name]:FORMAT:(wide json yaml name)' \
-'--output=[Output\: wide, json, yaml or name]:FORMAT:(wide json yaml name)' \
+'*--state=[Show only objects in this state (repeatable)]:STATE:(learning stable ignored monitor protect)' \
+'--from=[With -o tree, show only what was learned with this workload as the client]:WORKLOAD:_default' \
+'--to=[With -o tree, show only what was learned with this workload as the server]:WORKLOAD:_default' \
+'-o+[Output\: wide, json, yaml, name, tree or a template]:FORMAT:(wide json yaml name tree jsonpath= go-template= custom-columns=)' \
+'--output=[Output\: wide, json, yaml, name, tree or a template]:FORMAT:(wide json yaml name tree jsonpath= go-template= custom-columns=)' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'-w[After the list, print each change; JSON is one document per line]' \
+'--watch[After the list, print each change; JSON is one document per line]' \
+'--watch-only[Print each change, without the list]' \
 '--no-headers[Print no column titles]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -99,27 +192,102 @@ never\:"Never"))' \
 ;;
 (diff)
 _arguments "${_arguments_options[@]}" : \
+'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
 '-f+[Older folder to compare with the one of --dir]:DIR:_files' \
 '--filename=[Older folder to compare with the one of --dir]:DIR:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects, whose policies also apply; - is standard input (repeatable)]:PLACE:_files' \
-'-o+[Output\: text, markdown, json, dot (a graph, with --connectivity) or yaml (a plain diff of the objects)]:FORMAT:(text markdown json dot yaml)' \
-'--output=[Output\: text, markdown, json, dot (a graph, with --connectivity) or yaml (a plain diff of the objects)]:FORMAT:(text markdown json dot yaml)' \
+'-o+[Output\: text, markdown, json, dot (a graph, with --connectivity) or yaml (a plain diff of the objects, by kubectl'\''s external diff program if one is set)]:FORMAT:(text markdown json dot yaml)' \
+'--output=[Output\: text, markdown, json, dot (a graph, with --connectivity) or yaml (a plain diff of the objects, by kubectl'\''s external diff program if one is set)]:FORMAT:(text markdown json dot yaml)' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
 '--against-traffic[List recorded connections that the selected objects would deny if they protected]' \
-'--connectivity[Compare which workloads may connect by all policies together\: now and once everything protects, or with -f in the two folders]' \
+'(-l --selector)--connectivity[Compare which workloads may connect by all policies together\: now and once everything protects, or with -f in the two folders]' \
 '--assume-protect[Evaluate monitoring policies and proposals of both folders as if they protected; needs --connectivity and -f]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+&& ret=0
+;;
+(review)
+_arguments "${_arguments_options[@]}" : \
+'--filter=[Show only proposals and policies that match, as the key / does]:FILTER:_default' \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'--readonly[Turn off all changes]' \
+'(--once)--plain[Ask for the decisions line by line, for screen readers and scripts]' \
+'--once[Print the first screen as text, and exit]' \
+'--ascii[Draw borders with ASCII characters]' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
 ;;
 (check)
@@ -132,11 +300,38 @@ _arguments "${_arguments_options[@]}" : \
 '-o+[Output\: json]:FORMAT:((json\:"JSON"))' \
 '--output=[Output\: json]:FORMAT:((json\:"JSON"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -152,11 +347,38 @@ _arguments "${_arguments_options[@]}" : \
 '-o+[Output\: json]:FORMAT:((json\:"JSON"))' \
 '--output=[Output\: json]:FORMAT:((json\:"JSON"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -167,6 +389,8 @@ never\:"Never"))' \
 ;;
 (promote)
 _arguments "${_arguments_options[@]}" : \
+'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
 '*--cluster-state=[The cluster'\''s objects, whose policies count in the preflight\: a file, a folder or - (repeatable)]:PLACE:_files' \
@@ -174,19 +398,100 @@ egress\:"Out of the workload"))' \
 '--quiet-period=[Time without new rules that --protect requires]:TIME:_default' \
 '*--accept=[Preflight checks to accept if they fail\: window, quiet, traffic, enforcer, dns, ambient, selectors]:ITEM:(window quiet traffic enforcer dns ambient selectors)' \
 '*--accept-uncovered=[Uncovered items that may be denied\: their IDs, or all]:ID:_default' \
-'--dry-run=[Show the changes without making them]::client:((client\:"Print what would be written"))' \
+'--revert-after=[Let the agent return to monitor mode after this time, unless you run confirm]:TIME:_default' \
+'(--revert-after --dry-run)--gitops=[Write the policies as manifests to this folder, and leave it to you to apply them]:DIR:_files' \
+'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
+server\:"Also let the API server check it"))' \
 '-o+[Output\: json (the preflight)]:FORMAT:((json\:"JSON"))' \
 '--output=[Output\: json (the preflight)]:FORMAT:((json\:"JSON"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
 '()--all[Promote all proposals of the namespace and, with --protect, all monitoring policies]' \
 '(--protect)--monitor[Report connections that the policy would deny (the default)]' \
 '--protect[Deny connections that the policy does not allow]' \
 '--deny-all[Protect even without any rule, which denies everything]' \
+'-y[Do not ask for confirmation if no workloads are given]' \
+'--yes[Do not ask for confirmation if no workloads are given]' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+&& ret=0
+;;
+(confirm)
+_arguments "${_arguments_options[@]}" : \
+'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
+egress\:"Out of the workload"))' \
+'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
+server\:"Also let the API server check it"))' \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'()--all[Confirm all policies of the namespace that have a time limit]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -196,18 +501,149 @@ never\:"Never"))' \
 ;;
 (demote)
 _arguments "${_arguments_options[@]}" : \
+'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
 '--to=[State to return to; one step back by default]:STATE:((monitor\:"Report violations without denying them"
 proposal\:"Turn the policy into a proposal, and learn again"))' \
-'--dry-run=[Show the changes without making them]::client:((client\:"Print what would be written"))' \
+'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
+server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
 '()--all[Demote all policies of the namespace]' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+&& ret=0
+;;
+(ignore)
+_arguments "${_arguments_options[@]}" : \
+'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
+egress\:"Out of the workload"))' \
+'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
+server\:"Also let the API server check it"))' \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'()--all[Select all proposals of the namespace]' \
+'--undo[No longer ignore the proposals]' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+&& ret=0
+;;
+(relearn)
+_arguments "${_arguments_options[@]}" : \
+'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
+egress\:"Out of the workload"))' \
+'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
+server\:"Also let the API server check it"))' \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'()--all[Select all proposals of the namespace]' \
+'-y[Do not ask for confirmation; required without a terminal]' \
+'--yes[Do not ask for confirmation; required without a terminal]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -217,12 +653,15 @@ never\:"Never"))' \
 ;;
 (violations)
 _arguments "${_arguments_options[@]}" : \
+'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
 '*--input-file=[File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)]:FILE:_files' \
 '--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
 calico\:"Calico\: Goldmane"
-istio\:"Istio ambient\: ztunnel"))' \
+istio\:"Istio ambient\: ztunnel"
+netenf\:"The agent\: flows -o json on a cluster"))' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '--backend=[Backend that enforces the policies; chosen from the recording'\''s provider by default]:BACKEND:((kubernetes\:"Kubernetes NetworkPolicy"
 istio\:"Istio AuthorizationPolicy"))' \
@@ -234,17 +673,47 @@ kindnet\:"Denies connections from the pod'\''s own node"))' \
 '--since=[Only violations since a time (RFC 3339) or within an age (5m, 2h, 3d)]:TIME:_default' \
 '*--from=[Select connections from this endpoint\: KIND/NAME, pod/NAME, node/NAME, namespace/NAME, an address, CIDR or DNS name, world, host or apiserver (repeatable)]:ENDPOINT:_default' \
 '*--to=[Select connections to this endpoint, written as for --from (repeatable)]:ENDPOINT:_default' \
-'-o+[Output\: table, wide, json, yaml or name]:FORMAT:(table wide json yaml name)' \
-'--output=[Output\: table, wide, json, yaml or name]:FORMAT:(table wide json yaml name)' \
+'-o+[Output\: table, wide, json, yaml, name or a template]:FORMAT:(table wide json yaml name jsonpath= go-template= custom-columns=)' \
+'--output=[Output\: table, wide, json, yaml, name or a template]:FORMAT:(table wide json yaml name jsonpath= go-template= custom-columns=)' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
 '--strict[Fail on the first line that cannot be decoded]' \
 '--acknowledged[Also show acknowledged violations, with a STATE column]' \
-'--exit-code[Exit with 1 if a violation is listed]' \
+'(-w --watch --watch-only)--exit-code[Exit with 1 if a violation is listed]' \
+'-w[After the list, print each change; JSON is one document per line]' \
+'--watch[After the list, print each change; JSON is one document per line]' \
+'--watch-only[Print each change, without the list]' \
 '--no-headers[Print no column titles]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -255,18 +724,48 @@ never\:"Never"))' \
 ;;
 (ack)
 _arguments "${_arguments_options[@]}" : \
+'()-l+[Like --all, for the policies with these labels or pod selectors, such as app=web]:SELECTOR:_default' \
+'()--selector=[Like --all, for the policies with these labels or pod selectors, such as app=web]:SELECTOR:_default' \
 '*--from=[Select connections from this endpoint\: KIND/NAME, pod/NAME, node/NAME, namespace/NAME, an address, CIDR or DNS name, world, host or apiserver (repeatable)]:ENDPOINT:_default' \
 '*--to=[Select connections to this endpoint, written as for --from (repeatable)]:ENDPOINT:_default' \
 '--reason=[Reason for the acknowledgement, in at most 1024 characters]:TEXT:_default' \
-'--dry-run=[Show the changes without making them]::client:((client\:"Print what would be written"))' \
+'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
+server\:"Also let the API server check it"))' \
 '-o+[Output\: name]:FORMAT:(name)' \
 '--output=[Output\: name]:FORMAT:(name)' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
 '()--all[All violations, or all that match --from and --to]' \
 '(--reason)--undo[Remove the acknowledgement]' \
 '-y[Do not ask for confirmation; required for --all without a terminal]' \
@@ -282,13 +781,41 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '*--cidr=[Allow a CIDR that contains the addresses that were seen (repeatable)]:CIDR:_default' \
 '*--except=[CIDR that --any leaves out, such as a network of the cluster (repeatable)]:CIDR:_default' \
-'--dry-run=[Show the changes without making them]::client:((client\:"Print what would be written"))' \
+'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
+server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
 '--addresses[Allow each address that was seen (the default for external peers)]' \
 '--any[Allow all external IPv4 and IPv6 addresses; for Istio, every caller]' \
 '--peer[Allow the pods of the peer (the default for pods), or its mesh identity]' \
@@ -304,35 +831,67 @@ _arguments "${_arguments_options[@]}" : \
 '*--input-file=[File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)]:FILE:_files' \
 '--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
 calico\:"Calico\: Goldmane"
-istio\:"Istio ambient\: ztunnel"))' \
+istio\:"Istio ambient\: ztunnel"
+netenf\:"The agent\: flows -o json on a cluster"))' \
 '*--cluster-state=[The cluster'\''s objects, to identify the workloads of pods\: a file, a folder or -]:PLACE:_files' \
 '(--last)--first=[Show only the first N matches]:N:_default' \
 '--last=[Show only the last N matches]:N:_default' \
-'-o+[Output\: compact, wide, or json (the original records, which learn accepts)]:FORMAT:(compact wide json)' \
-'--output=[Output\: compact, wide, or json (the original records, which learn accepts)]:FORMAT:(compact wide json)' \
+'-o+[Output\: compact, wide, json (records that learn accepts) or a template]:FORMAT:(compact wide json jsonpath= go-template= custom-columns=)' \
+'--output=[Output\: compact, wide, json (records that learn accepts) or a template]:FORMAT:(compact wide json jsonpath= go-template= custom-columns=)' \
 '*--from=[Sender, in the same form as WORKLOAD]:ENDPOINT:_default' \
 '*--to=[Receiver, in the same form as WORKLOAD]:ENDPOINT:_default' \
 '*--peer=[Sender or receiver, in the same form as WORKLOAD]:ENDPOINT:_default' \
+'*--match=[Regular expression for the sender or receiver as printed, such as '\''^shop/web-'\'']:REGEX:_default' \
 '*--port=[Port number of the sender or receiver]:PORT:_default' \
 '*--protocol=[Protocol\: tcp, udp, sctp, icmp, vrrp, igmp, esp, ah, gre or a number]:PROTOCOL:_default' \
-'*--verdict=[Verdict that the source reported]:VERDICT:(allowed denied would-deny)' \
+'*--verdict=[Verdict that the source reported; on a cluster, would-deny includes monitor mode]:VERDICT:(allowed denied would-deny)' \
 '*--direction=[Direction that the source reported]:DIRECTION:(ingress egress)' \
 '--since=[Only flows after a time (RFC 3339) or age (5m, 2h, 3d)]:TIME:_default' \
 '--until=[Only flows before a time (RFC 3339) or age (5m, 2h, 3d)]:TIME:_default' \
 '*--not-from=[]:NOT_FROM:_default' \
 '*--not-to=[]:NOT_TO:_default' \
 '*--not-peer=[]:NOT_PEER:_default' \
+'*--not-match=[]:NOT_MATCH:_default' \
 '*--not-port=[]:NOT_PORT:_default' \
 '*--not-protocol=[]:NOT_PROTOCOL:_default' \
 '*--not-verdict=[]:NOT_VERDICT:(allowed denied would-deny)' \
 '*--not-direction=[]:NOT_DIRECTION:(ingress egress)' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
 '--strict[Fail on the first line that cannot be decoded]' \
+'(--input-file)-f[Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C]' \
+'(--input-file)--follow[Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C]' \
 '(--raw --first --last)--group[Count connections by source and destination instead of listing flows]' \
 '--raw[Also show replies, repeated packets and socket events]' \
 '--print-filters[Print the parsed filters, one per line, and exit]' \
@@ -346,18 +905,47 @@ never\:"Never"))' \
 ;;
 (export)
 _arguments "${_arguments_options[@]}" : \
+'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
-'--as=[Kind of objects to export]:FORM:((native\:"NetworkPolicy and AuthorizationPolicy, which the cluster enforces"
+'--form=[Kind of objects to export]:FORM:((native\:"NetworkPolicy and AuthorizationPolicy, which the cluster enforces"
 wnp\:"WorkloadNetworkPolicy, which the agent enforces"))' \
 '*--cluster-state=[The cluster'\''s objects, which show what Istio supports\: a file, a folder or - (repeatable)]:PLACE:_files' \
 '--output-dir=[Folder for one file per object and a kustomization.yaml; by default the objects are printed]:DIR:_files' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
 '--assume-protect[Also export monitoring policies and proposals, as if they protected]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -368,16 +956,45 @@ never\:"Never"))' \
 ;;
 (history)
 _arguments "${_arguments_options[@]}" : \
+'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
 '-o+[Output\: json]:FORMAT:((json\:"JSON"))' \
 '--output=[Output\: json]:FORMAT:((json\:"JSON"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -387,16 +1004,46 @@ never\:"Never"))' \
 ;;
 (rollback)
 _arguments "${_arguments_options[@]}" : \
+'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
 '--to-revision=[Number of the revision, as history shows it; the previous one by default]:N:_default' \
-'--dry-run=[Show the changes without making them]::client:((client\:"Print what would be written"))' \
+'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
+server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -406,15 +1053,48 @@ never\:"Never"))' \
 ;;
 (status)
 _arguments "${_arguments_options[@]}" : \
-'-o+[Output\: json]:FORMAT:((json\:"JSON"))' \
-'--output=[Output\: json]:FORMAT:((json\:"JSON"))' \
+'-o+[Output\: json or a template]:FORMAT:((json\:"JSON"
+jsonpath=\:""
+go-template=\:""
+custom-columns=\:""))' \
+'--output=[Output\: json or a template]:FORMAT:((json\:"JSON"
+jsonpath=\:""
+go-template=\:""
+custom-columns=\:""))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
-'--check[Exit with 1 if nothing was learned, or after errors, losses, missing nodes or exceeded limits]' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'--check[Exit with 1 if nothing was learned, or after errors, losses, missing nodes or exceeded limits; on a cluster also if the agent or its source is down, or of another version]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -424,16 +1104,138 @@ never\:"Never"))' \
 (completion)
 _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 ':shell -- Name of the shell:(bash elvish fish powershell zsh)' \
+":: :_kubectl-netenf__subcmd__completion_commands" \
+"*::: :->completion" \
+&& ret=0
+
+    case $state in
+    (completion)
+        words=($line[2] "${words[@]}")
+        (( CURRENT += 1 ))
+        curcontext="${curcontext%:*:*}:kubectl-netenf-completion-command-$line[2]:"
+        case $line[2] in
+            (install)
+_arguments "${_arguments_options[@]}" : \
+'--bin-dir=[Folder for the script; by default the one on PATH that holds kubectl-netenf]:DIR:_files -/' \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
+&& ret=0
+;;
+        esac
+    ;;
+esac
+;;
+(options)
+_arguments "${_arguments_options[@]}" : \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
 ;;
 (version)
@@ -441,11 +1243,40 @@ _arguments "${_arguments_options[@]}" : \
 '-o+[Output\: json]:FORMAT:((json\:"JSON"))' \
 '--output=[Output\: json]:FORMAT:((json\:"JSON"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'--agent[Also print the version of the agent in the cluster]' \
+'(--agent)--client[]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -455,25 +1286,121 @@ never\:"Never"))' \
 (reference)
 _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
 ;;
-(__complete)
+(man)
 _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; all namespaces by default]:NAMESPACE:_default' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
+':folder -- Folder for the pages, such as /usr/local/share/man/man1:_files' \
+&& ret=0
+;;
+(__complete)
+_arguments "${_arguments_options[@]}" : \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -505,6 +1432,10 @@ _arguments "${_arguments_options[@]}" : \
 _arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
+(review)
+_arguments "${_arguments_options[@]}" : \
+&& ret=0
+;;
 (check)
 _arguments "${_arguments_options[@]}" : \
 && ret=0
@@ -517,7 +1448,19 @@ _arguments "${_arguments_options[@]}" : \
 _arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
+(confirm)
+_arguments "${_arguments_options[@]}" : \
+&& ret=0
+;;
 (demote)
+_arguments "${_arguments_options[@]}" : \
+&& ret=0
+;;
+(ignore)
+_arguments "${_arguments_options[@]}" : \
+&& ret=0
+;;
+(relearn)
 _arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
@@ -555,6 +1498,26 @@ _arguments "${_arguments_options[@]}" : \
 ;;
 (completion)
 _arguments "${_arguments_options[@]}" : \
+":: :_kubectl-netenf__subcmd__help__subcmd__completion_commands" \
+"*::: :->completion" \
+&& ret=0
+
+    case $state in
+    (completion)
+        words=($line[1] "${words[@]}")
+        (( CURRENT += 1 ))
+        curcontext="${curcontext%:*:*}:kubectl-netenf-help-completion-command-$line[1]:"
+        case $line[1] in
+            (install)
+_arguments "${_arguments_options[@]}" : \
+&& ret=0
+;;
+        esac
+    ;;
+esac
+;;
+(options)
+_arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
 (version)
@@ -562,6 +1525,10 @@ _arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
 (reference)
+_arguments "${_arguments_options[@]}" : \
+&& ret=0
+;;
+(man)
 _arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
@@ -585,24 +1552,30 @@ esac
 (( $+functions[_kubectl-netenf_commands] )) ||
 _kubectl-netenf_commands() {
     local commands; commands=(
-'learn:Learn from recorded flows and propose policies' \
+'learn:Learn from traffic and propose policies' \
 'get:List proposals and policies' \
 'diff:Show what promoting would allow, or what protecting would have denied' \
+'review:Review proposals rule by rule, promote them and follow violations, in a terminal' \
 'check:Check whether policies allow a connection, and show which rules decide' \
 'explain:Explain which connections policies allow' \
 'promote:Turn proposals into policies that monitor or protect' \
+'confirm:Keep a policy in protect mode that would return to monitor mode' \
 'demote:Take a policy one step back\: from protect to monitor, or from monitor to a proposal' \
+'ignore:Set a proposal aside, so that it is only promoted by name' \
+'relearn:Delete a proposal, so that it is learned again from new traffic' \
 'violations:List connections that policies deny, or would deny in protect mode' \
 'ack:Acknowledge violations, so that they are no longer reported' \
 'allow:Add a rule for an uncovered item, a violation or a suggested port range' \
-'flows:Show recorded flows' \
+'flows:Show the flows of a cluster or a recording' \
 'export:Export policies as Kubernetes objects to apply' \
 'history:Show the changes of proposals and policies' \
 'rollback:Restore an earlier revision of a proposal or policy' \
 'status:Show how many flows were received, learned, skipped and lost' \
-'completion:Print a completion script for a shell' \
+'completion:Set up completion for kubectl, or print a script for a shell' \
+'options:List the connection flags that every command takes' \
 'version:Print the version' \
 'reference:Print all commands and flags as Markdown' \
+'man:Write the manual pages' \
 '__complete:Print completion candidates for the last word' \
 'help:Print this message or the help of the given subcommand(s)' \
     )
@@ -630,8 +1603,20 @@ _kubectl-netenf__subcmd__check_commands() {
 }
 (( $+functions[_kubectl-netenf__subcmd__completion_commands] )) ||
 _kubectl-netenf__subcmd__completion_commands() {
-    local commands; commands=()
+    local commands; commands=(
+'install:Install the script with which kubectl completes the plugin' \
+    )
     _describe -t commands 'kubectl-netenf completion commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__completion__subcmd__install_commands] )) ||
+_kubectl-netenf__subcmd__completion__subcmd__install_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf completion install commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__confirm_commands] )) ||
+_kubectl-netenf__subcmd__confirm_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf confirm commands' commands "$@"
 }
 (( $+functions[_kubectl-netenf__subcmd__demote_commands] )) ||
 _kubectl-netenf__subcmd__demote_commands() {
@@ -666,24 +1651,30 @@ _kubectl-netenf__subcmd__get_commands() {
 (( $+functions[_kubectl-netenf__subcmd__help_commands] )) ||
 _kubectl-netenf__subcmd__help_commands() {
     local commands; commands=(
-'learn:Learn from recorded flows and propose policies' \
+'learn:Learn from traffic and propose policies' \
 'get:List proposals and policies' \
 'diff:Show what promoting would allow, or what protecting would have denied' \
+'review:Review proposals rule by rule, promote them and follow violations, in a terminal' \
 'check:Check whether policies allow a connection, and show which rules decide' \
 'explain:Explain which connections policies allow' \
 'promote:Turn proposals into policies that monitor or protect' \
+'confirm:Keep a policy in protect mode that would return to monitor mode' \
 'demote:Take a policy one step back\: from protect to monitor, or from monitor to a proposal' \
+'ignore:Set a proposal aside, so that it is only promoted by name' \
+'relearn:Delete a proposal, so that it is learned again from new traffic' \
 'violations:List connections that policies deny, or would deny in protect mode' \
 'ack:Acknowledge violations, so that they are no longer reported' \
 'allow:Add a rule for an uncovered item, a violation or a suggested port range' \
-'flows:Show recorded flows' \
+'flows:Show the flows of a cluster or a recording' \
 'export:Export policies as Kubernetes objects to apply' \
 'history:Show the changes of proposals and policies' \
 'rollback:Restore an earlier revision of a proposal or policy' \
 'status:Show how many flows were received, learned, skipped and lost' \
-'completion:Print a completion script for a shell' \
+'completion:Set up completion for kubectl, or print a script for a shell' \
+'options:List the connection flags that every command takes' \
 'version:Print the version' \
 'reference:Print all commands and flags as Markdown' \
+'man:Write the manual pages' \
 '__complete:Print completion candidates for the last word' \
 'help:Print this message or the help of the given subcommand(s)' \
     )
@@ -711,8 +1702,20 @@ _kubectl-netenf__subcmd__help__subcmd__check_commands() {
 }
 (( $+functions[_kubectl-netenf__subcmd__help__subcmd__completion_commands] )) ||
 _kubectl-netenf__subcmd__help__subcmd__completion_commands() {
-    local commands; commands=()
+    local commands; commands=(
+'install:Install the script with which kubectl completes the plugin' \
+    )
     _describe -t commands 'kubectl-netenf help completion commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__help__subcmd__completion__subcmd__install_commands] )) ||
+_kubectl-netenf__subcmd__help__subcmd__completion__subcmd__install_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf help completion install commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__help__subcmd__confirm_commands] )) ||
+_kubectl-netenf__subcmd__help__subcmd__confirm_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf help confirm commands' commands "$@"
 }
 (( $+functions[_kubectl-netenf__subcmd__help__subcmd__demote_commands] )) ||
 _kubectl-netenf__subcmd__help__subcmd__demote_commands() {
@@ -754,10 +1757,25 @@ _kubectl-netenf__subcmd__help__subcmd__history_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf help history commands' commands "$@"
 }
+(( $+functions[_kubectl-netenf__subcmd__help__subcmd__ignore_commands] )) ||
+_kubectl-netenf__subcmd__help__subcmd__ignore_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf help ignore commands' commands "$@"
+}
 (( $+functions[_kubectl-netenf__subcmd__help__subcmd__learn_commands] )) ||
 _kubectl-netenf__subcmd__help__subcmd__learn_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf help learn commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__help__subcmd__man_commands] )) ||
+_kubectl-netenf__subcmd__help__subcmd__man_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf help man commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__help__subcmd__options_commands] )) ||
+_kubectl-netenf__subcmd__help__subcmd__options_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf help options commands' commands "$@"
 }
 (( $+functions[_kubectl-netenf__subcmd__help__subcmd__promote_commands] )) ||
 _kubectl-netenf__subcmd__help__subcmd__promote_commands() {
@@ -768,6 +1786,16 @@ _kubectl-netenf__subcmd__help__subcmd__promote_commands() {
 _kubectl-netenf__subcmd__help__subcmd__reference_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf help reference commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__help__subcmd__relearn_commands] )) ||
+_kubectl-netenf__subcmd__help__subcmd__relearn_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf help relearn commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__help__subcmd__review_commands] )) ||
+_kubectl-netenf__subcmd__help__subcmd__review_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf help review commands' commands "$@"
 }
 (( $+functions[_kubectl-netenf__subcmd__help__subcmd__rollback_commands] )) ||
 _kubectl-netenf__subcmd__help__subcmd__rollback_commands() {
@@ -794,10 +1822,25 @@ _kubectl-netenf__subcmd__history_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf history commands' commands "$@"
 }
+(( $+functions[_kubectl-netenf__subcmd__ignore_commands] )) ||
+_kubectl-netenf__subcmd__ignore_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf ignore commands' commands "$@"
+}
 (( $+functions[_kubectl-netenf__subcmd__learn_commands] )) ||
 _kubectl-netenf__subcmd__learn_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf learn commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__man_commands] )) ||
+_kubectl-netenf__subcmd__man_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf man commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__options_commands] )) ||
+_kubectl-netenf__subcmd__options_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf options commands' commands "$@"
 }
 (( $+functions[_kubectl-netenf__subcmd__promote_commands] )) ||
 _kubectl-netenf__subcmd__promote_commands() {
@@ -808,6 +1851,16 @@ _kubectl-netenf__subcmd__promote_commands() {
 _kubectl-netenf__subcmd__reference_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf reference commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__relearn_commands] )) ||
+_kubectl-netenf__subcmd__relearn_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf relearn commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__review_commands] )) ||
+_kubectl-netenf__subcmd__review_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf review commands' commands "$@"
 }
 (( $+functions[_kubectl-netenf__subcmd__rollback_commands] )) ||
 _kubectl-netenf__subcmd__rollback_commands() {

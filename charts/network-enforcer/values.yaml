@@ -187,7 +187,7 @@ networkPolicy:
   logShippersFrom: []
 
 rbac:
-  # Create the ClusterRoles viewer, reviewer and promoter, and the admission policy that limits reviewers.
+  # Create the roles for users, such as viewer, reviewer and promoter, and the admission policy that limits reviewers.
   userRoles: true
 
 crds:

@@ -71,7 +71,7 @@ impl<'a> Typed<'a> {
             match needs_next_word(flag, word).then(|| rest.next()) {
                 Some(None) => open_flag = Some(flag),
                 value if flag.is_global_set() => {
-                    global.extend([word].into_iter().chain(value.flatten()))
+                    global.extend([word].into_iter().chain(value.flatten()));
                 }
                 _ => {}
             }

@@ -46,7 +46,7 @@ pub(super) fn collect_message(text: &str) -> bool {
         match (captured, &mut *held()) {
             (Some(captured), _) => captured.messages.push(text.to_owned()),
             (None, Some((messages, _))) if messages.len() < MAX_HELD => {
-                messages.push(text.to_owned())
+                messages.push(text.to_owned());
             }
             (None, Some((_, dropped))) => *dropped += 1,
             (None, None) => return false,

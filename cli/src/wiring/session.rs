@@ -39,6 +39,7 @@ pub(crate) struct Session {
     written: RefCell<Vec<ResourceKey>>,
 }
 
+#[expect(clippy::large_enum_variant, reason = "a command has one")]
 enum OpenStore {
     Folder(DirStore),
     Cluster(ClusterStore),

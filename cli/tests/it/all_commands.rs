@@ -18,8 +18,8 @@ fn fails_without_an_existing_folder() {
     insta::assert_snapshot!(environment.run("get"), @"
     exit 2
     ----- stderr -----
-    error: no folder is given
-    hint: add --dir DIR, or set NETENF_DIR
+    error: no folder is given, and no cluster is configured
+    hint: add --dir DIR, or set NETENF_DIR or KUBECONFIG
     ");
     for verb in [
         "diff",
@@ -81,12 +81,12 @@ fn usage_errors_exit_with_2() {
 
     For more information, try '--help'.
     ");
-    insta::assert_snapshot!(environment.run("get --foo"), @"
+    insta::assert_snapshot!(environment.run("get --xyz"), @"
     exit 2
     ----- stderr -----
-    error: unexpected argument '--foo' found
+    error: unexpected argument '--xyz' found
 
-      tip: to pass '--foo' as a value, use '-- --foo'
+      tip: to pass '--xyz' as a value, use '-- --xyz'
 
     Usage: kubectl netenf get [OPTIONS] [WORKLOAD]...
 
@@ -96,7 +96,7 @@ fn usage_errors_exit_with_2() {
     exit 2
     ----- stderr -----
     error: invalid value 'table' for '--output <FORMAT>'
-      [possible values: wide, json, yaml, name]
+      [possible values: wide, json, yaml, name, tree, jsonpath=, go-template=, custom-columns=]
 
     For more information, try '--help'.
     ");

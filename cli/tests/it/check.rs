@@ -212,8 +212,9 @@ fn reports_unknown_endpoints_with_a_hint() {
     insta::assert_snapshot!(environment.run("check --from a/deploy/b --to c/sts/d:1"), @"
     exit 2
     ----- stderr -----
-    error: no policies are given
-    hint: add --dir, -f or --cluster-state, for example with the output of kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol -A -o yaml
+    error: no folder is given, and no cluster is configured
+    hint: add --dir DIR, or set NETENF_DIR or KUBECONFIG
+    hint: or give -f or --cluster-state, such as the output of kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol -A -o yaml
     ");
 }
 

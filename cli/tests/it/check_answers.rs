@@ -221,9 +221,10 @@ fn hints_do_not_ask_for_what_is_given_or_impossible() {
     for peer in ["world", "node/n1", "nonsense", "10.0.0.1"] {
         assert_eq!(hints(&format!("explain {peer} {state}")), workload, "{peer}");
     }
-    let recording = "  tip: give recorded flows with --input-file, and the cluster's objects with --cluster-state";
+    let recording =
+        "give recorded flows with --input-file, and the cluster's objects with --cluster-state";
     for verb in ["learn", "flows", "violations"] {
-        assert_eq!(hints(&format!("{verb} -f flows.jsonl")), recording, "{verb}");
+        assert!(hints(&format!("{verb} -f flows.jsonl")).ends_with(recording), "{verb}");
     }
 }
 

@@ -28,7 +28,6 @@ const COMMANDS: [(&str, &str, usize); 4] = [
 
 #[tokio::test]
 #[ignore = "a benchmark"]
-#[expect(clippy::print_stdout, reason = "the figures are the result")]
 async fn figures() {
     let plane = plane();
     create_proposals(plane.admin(), "small", 10).await;

@@ -111,7 +111,7 @@ impl Learned<'_> {
     fn apply(&mut self, event: WatchEvent) -> Result<(), CommandError> {
         match event {
             WatchEvent::Listed(listing) => {
-                self.replace(listing.objects.into_iter().map(|it| it.object))?
+                self.replace(listing.objects.into_iter().map(|it| it.object))?;
             }
             WatchEvent::Changed(stored) => {
                 let before = self.objects.remove(&stored.object.key());
