@@ -188,7 +188,7 @@ bench-review: toolchain ## The review in tmux with 10,000 proposals and 1,000 fl
 	NETENF_BENCH_PLUGIN=$$(realpath "$${NETENF_BENCH_PLUGIN:-$${CARGO_TARGET_DIR:-target}/release/kubectl-netenf}") \
 	  $(CARGO) test --locked $(ALL) --test cluster -- --ignored --nocapture review::benchmark
 
-bench-cluster: deps image ## Start times of a local cluster and of the agent's pod, as root; about four minutes
+bench-cluster: deps image ## Start times of a local cluster and of the agent's pod, as root; about five minutes
 	CI=1 NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked $(ALL) --test e2e -- --ignored --nocapture
 
 doc: ## Build the documentation of the crates
