@@ -117,13 +117,11 @@ fn quitting_with_decisions_asks(#[case] key: &str, #[case] expected: &[Effect]) 
 
 #[test]
 fn a_refusal_that_was_written_without_an_answer_can_be_taken_back() {
+    let mut api = proposal("api");
+    let db = &mut api.status.as_mut().unwrap().rules[1];
+    db.selector.get_or_insert_default().match_labels = Some([("app".into(), "db".into())].into());
+    let key = RuleKey::of(db);
     let mut review = Driver::new();
-    let pending = review.press("enter space").saved();
-    let objects = crate::driver::objects();
-    let plan = netenf_tui::WritePlan::new(&pending, None, |key| {
-        objects.iter().find(|it| it.key() == *key)
-    });
-    let write = &plan.writes[0];
-    review.change(write.apply_to(&write.before).unwrap());
+    review.press(REFUSE_DB).change(refuse(&api.into(), &key).unwrap());
     review.press("w").shows("skips 1 decision").press("esc space w").shows("widens");
 }
