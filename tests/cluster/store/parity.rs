@@ -25,7 +25,7 @@ const CHANGING: [&str; 6] = [
     "allow EXTERNAL --cidr 203.0.113.0/24",
     "promote deployment-web-egress --protect STATE --accept traffic --accept-uncovered all",
     "demote deployment-web-egress",
-    "promote sts/db; demote sts/db",
+    "promote deployment/cache; demote deployment/cache",
 ];
 
 #[test]

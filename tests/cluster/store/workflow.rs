@@ -38,7 +38,9 @@ fn relearn_and_promote_through_git(git: &Namespace<'_>, user: User<'_>) {
     git.kubectl.run(&format!("apply -R -f {folder}"));
     git.kubectl.wait("the proposal is replaced", |it| it.get(PROPOSAL).is_none());
     assert_eq!(git.ports(POLICY), [2]);
-    user.run(&format!("{PROTECT} --gitops {folder}"));
+    // The proposal of db still records the connection to port 1.
+    user.expect(&format!("{PROTECT} --gitops {folder}"), 1, "would be denied: 1");
+    user.run(&format!("{PROTECT},traffic --gitops {folder}"));
     git.kubectl.run(&format!("apply -R -f {folder}"));
     user.run("ignore --all --undo");
     assert_eq!(user.column("get", "STATE"), ["learning", "protect"]);
