@@ -43,8 +43,7 @@ pub(crate) fn read_cluster_state(
 ) -> Result<Index, CommandError> {
     let mut objects = ClusterObjects::default();
     objects.read(paths, "--cluster-state", namespace)?;
-    report_diagnostics(objects.diagnostics.iter().chain(objects.index.diagnostics()));
-    Ok(objects.index)
+    Ok(objects.into_index())
 }
 
 /// Reads the objects of a cluster, and reports those that are missing or not valid.
@@ -54,8 +53,7 @@ pub(super) fn fetch_cluster_state(
 ) -> Result<Index, CommandError> {
     let mut objects = ClusterObjects::default();
     objects.fetch(cluster, namespace)?;
-    report_diagnostics(objects.diagnostics.iter().chain(objects.index.diagnostics()));
-    Ok(objects.index)
+    Ok(objects.into_index())
 }
 
 // === impl ClusterObjects ===
@@ -70,11 +68,9 @@ impl ClusterObjects {
         let location = "the cluster";
         let forbidden = cluster.list_objects(namespace, |list| {
             // Reading from memory does not fail.
-            let _ =
-                read_objects(location, list.as_bytes(), Detail::Used, &mut |entry| match entry {
-                    Entry::Object(object) => self.add(object, None),
-                    Entry::Diagnostic(diagnostic) => self.diagnostics.push(diagnostic),
-                });
+            let _ = read_objects(location, list.as_bytes(), Detail::Used, &mut |entry| {
+                self.add(entry, None);
+            });
         })?;
         self.is_incomplete = !forbidden.is_empty();
         if self.is_incomplete {
@@ -131,14 +127,21 @@ impl ClusterObjects {
         let location = input.name();
         let reader = input.open(&Arc::default()).map_err(failed)?;
         let reader = BufReader::with_capacity(BUFFER_SIZE, reader);
-        read_objects(&location, reader, Detail::Used, &mut |entry| match entry {
-            Entry::Object(object) => self.add(object, namespace),
-            Entry::Diagnostic(diagnostic) => self.diagnostics.push(diagnostic),
-        })
-        .map_err(failed)
+        read_objects(&location, reader, Detail::Used, &mut |entry| self.add(entry, namespace))
+            .map_err(failed)
     }
 
-    fn add(&mut self, mut object: Object, namespace: Option<&str>) {
+    /// Reports the problems, and returns the index.
+    fn into_index(self) -> Index {
+        report_diagnostics(self.diagnostics.iter().chain(self.index.diagnostics()));
+        self.index
+    }
+
+    fn add(&mut self, entry: Entry, namespace: Option<&str>) {
+        let mut object = match entry {
+            Entry::Object(object) => object,
+            Entry::Diagnostic(diagnostic) => return self.diagnostics.push(diagnostic),
+        };
         if let Some(namespace) = namespace {
             object.set_default_namespace(namespace);
         }

@@ -159,9 +159,7 @@ impl Session {
     ) -> Result<Vec<Revision>, CommandError> {
         let Some(store) = &self.store else { return Ok(Vec::new()) };
         let history = store.as_store().history(namespace, name)?;
-        for one in &history.diagnostics {
-            report(&escaped(&format!("warning: {one}; {}", one.next_step)));
-        }
+        report_problems(&history.diagnostics);
         Ok(history.revisions)
     }
 
