@@ -84,6 +84,8 @@ kindnet\:"Denies connections from the pod'\''s own node"))' \
 all\:"Also ReplicaSet, Job, CronJob and Pod"))' \
 '--external=[How to treat addresses outside the cluster]:HOW:((uncovered\:"List them as uncovered, so that you can allow them"
 addresses\:"Add a rule for each address"))' \
+'--peer-scope=[Which pods the rule for a peer allows]:SCOPE:((workload\:"Those of its workload"
+namespace\:"All pods of its namespace, also those that were not seen"))' \
 '--max-rules=[Maximum number of peers in a proposal]:N:_default' \
 '--max-ports=[Maximum number of ports per peer]:N:_default' \
 '--ambient-probe-prefix=[Prefix length for the source address of IPv6 health probes in Istio ambient mode]:BITS:_default' \
@@ -332,6 +334,8 @@ never\:"Never"))' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
+'(--from --to)--all[List allowed and denied connections between workloads, as test cases for a cluster]' \
+'--dry-run[With --all, only list the cases; this is also the default, as no packet is ever sent]' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -441,8 +445,9 @@ never\:"Never"))' \
 '(--protect)--monitor[Report connections that the policy would deny (the default)]' \
 '--protect[Deny connections that the policy does not allow]' \
 '--deny-all[Protect even without any rule, which denies everything]' \
-'-y[Do not ask for confirmation if no workloads are given]' \
-'--yes[Do not ask for confirmation if no workloads are given]' \
+'--skip-monitor[Protect proposals that were never in monitor mode, without a question or warning]' \
+'-y[Do not ask for confirmation]' \
+'--yes[Do not ask for confirmation]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -1101,6 +1106,99 @@ never\:"Never"))' \
 '--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
 ;;
+(install)
+_arguments "${_arguments_options[@]}" : \
+'--image=[Image of the agent; its tag is the version of this plugin by default]:REPOSITORY[:TAG][@DIGEST]:_default' \
+'--provider=[Source of the flows]:NAME:(cilium calico istio)' \
+'*-f+[File with values of the chart (repeatable)]:FILE:_files' \
+'*--filename=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
+server\:"Also let the API server check it"))' \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
+&& ret=0
+;;
+(uninstall)
+_arguments "${_arguments_options[@]}" : \
+'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
+server\:"Also let the API server check it"))' \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'-y[Do not ask for confirmation]' \
+'--yes[Do not ask for confirmation]' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
+&& ret=0
+;;
 (completion)
 _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
@@ -1496,6 +1594,14 @@ _arguments "${_arguments_options[@]}" : \
 _arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
+(install)
+_arguments "${_arguments_options[@]}" : \
+&& ret=0
+;;
+(uninstall)
+_arguments "${_arguments_options[@]}" : \
+&& ret=0
+;;
 (completion)
 _arguments "${_arguments_options[@]}" : \
 ":: :_kubectl-netenf__subcmd__help__subcmd__completion_commands" \
@@ -1571,6 +1677,8 @@ _kubectl-netenf_commands() {
 'history:Show the changes of proposals and policies' \
 'rollback:Restore an earlier revision of a proposal or policy' \
 'status:Show how many flows were received, learned, skipped and lost' \
+'install:Install or upgrade the agent in the cluster' \
+'uninstall:Remove the agent from the cluster' \
 'completion:Set up completion for kubectl, or print a script for a shell' \
 'options:List the connection flags that every command takes' \
 'version:Print the version' \
@@ -1670,6 +1778,8 @@ _kubectl-netenf__subcmd__help_commands() {
 'history:Show the changes of proposals and policies' \
 'rollback:Restore an earlier revision of a proposal or policy' \
 'status:Show how many flows were received, learned, skipped and lost' \
+'install:Install or upgrade the agent in the cluster' \
+'uninstall:Remove the agent from the cluster' \
 'completion:Set up completion for kubectl, or print a script for a shell' \
 'options:List the connection flags that every command takes' \
 'version:Print the version' \
@@ -1762,6 +1872,11 @@ _kubectl-netenf__subcmd__help__subcmd__ignore_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf help ignore commands' commands "$@"
 }
+(( $+functions[_kubectl-netenf__subcmd__help__subcmd__install_commands] )) ||
+_kubectl-netenf__subcmd__help__subcmd__install_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf help install commands' commands "$@"
+}
 (( $+functions[_kubectl-netenf__subcmd__help__subcmd__learn_commands] )) ||
 _kubectl-netenf__subcmd__help__subcmd__learn_commands() {
     local commands; commands=()
@@ -1807,6 +1922,11 @@ _kubectl-netenf__subcmd__help__subcmd__status_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf help status commands' commands "$@"
 }
+(( $+functions[_kubectl-netenf__subcmd__help__subcmd__uninstall_commands] )) ||
+_kubectl-netenf__subcmd__help__subcmd__uninstall_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf help uninstall commands' commands "$@"
+}
 (( $+functions[_kubectl-netenf__subcmd__help__subcmd__version_commands] )) ||
 _kubectl-netenf__subcmd__help__subcmd__version_commands() {
     local commands; commands=()
@@ -1826,6 +1946,11 @@ _kubectl-netenf__subcmd__history_commands() {
 _kubectl-netenf__subcmd__ignore_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf ignore commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__install_commands] )) ||
+_kubectl-netenf__subcmd__install_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf install commands' commands "$@"
 }
 (( $+functions[_kubectl-netenf__subcmd__learn_commands] )) ||
 _kubectl-netenf__subcmd__learn_commands() {
@@ -1871,6 +1996,11 @@ _kubectl-netenf__subcmd__rollback_commands() {
 _kubectl-netenf__subcmd__status_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf status commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__uninstall_commands] )) ||
+_kubectl-netenf__subcmd__uninstall_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf uninstall commands' commands "$@"
 }
 (( $+functions[_kubectl-netenf__subcmd__version_commands] )) ||
 _kubectl-netenf__subcmd__version_commands() {

@@ -1,17 +1,20 @@
 //! Arguments that several commands share. Their doc comments are the help texts.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use clap::{Args, ValueEnum};
 use netenf_client::Connection;
-use netenf_store::{Resource, Scope};
+use netenf_store::Scope;
 
 use crate::error::CommandError;
 
 mod kube;
+mod review;
 
 pub(crate) use kube::KubeArgs;
+pub(crate) use review::ReviewedChange;
 
 /// Heading of the global flags in the help.
 const GLOBAL: &str = "Global options";
@@ -55,9 +58,9 @@ pub(crate) struct GlobalArgs {
     /// The cluster to work on; see [`Self::with_store`].
     #[arg(skip)]
     pub(crate) cluster: Option<Connection>,
-    /// Objects as the user saw them. Nothing is changed if their rules differ by now.
+    /// Set if the review runs the command.
     #[arg(skip)]
-    pub(crate) reviewed: Vec<Resource>,
+    pub(crate) review: Option<Arc<ReviewedChange>>,
 }
 
 // === impl GlobalArgs ===
@@ -127,15 +130,24 @@ pub(crate) enum DryRun {
     Server,
 }
 
-// === impl DryRun ===
+/// The flag `--dry-run` of commands that change a store.
+#[derive(Debug, Clone, Copy, Args)]
+pub(crate) struct DryRunArgs {
+    /// Show the changes without making them
+    #[arg(id = "dry_run", long = "dry-run", value_name = "client|server")]
+    #[arg(num_args = 0..=1, default_missing_value = "client", require_equals = true)]
+    pub(crate) mode: Option<DryRun>,
+}
 
-impl DryRun {
+// === impl DryRunArgs ===
+
+impl DryRunArgs {
     /// The end of a line that reports a change, as kubectl prints it.
-    pub(crate) fn suffix(dry_run: Option<Self>) -> &'static str {
-        match dry_run {
+    pub(crate) fn suffix(self) -> &'static str {
+        match self.mode {
             None => "",
-            Some(Self::Client) => " (dry run)",
-            Some(Self::Server) => " (server dry run)",
+            Some(DryRun::Client) => " (dry run)",
+            Some(DryRun::Server) => " (server dry run)",
         }
     }
 }

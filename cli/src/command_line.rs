@@ -19,7 +19,9 @@ use crate::program_name::ProgramName;
     disable_version_flag = true,
     subcommand_required = true,
     arg_required_else_help = true,
-    after_help = "Examples:
+    after_help = "In a cluster, begin with learn, review, violations --watch and promote --protect.
+
+Examples:
   # Learn from a recording
   kubectl netenf learn --input-file flows.jsonl --dir policies
 

@@ -17,6 +17,7 @@ mod flows;
 mod get;
 mod history;
 mod ignore;
+mod install;
 mod learn;
 mod man;
 mod options;
@@ -26,6 +27,7 @@ mod relearn;
 mod review;
 mod rollback;
 mod status;
+mod uninstall;
 mod version;
 mod violations;
 
@@ -82,6 +84,8 @@ verbs! {
     History: history(global),
     Rollback: rollback(global),
     Status: status(global),
+    Install: install(global),
+    Uninstall: uninstall(global),
     Completion: completion(program),
     Options: options(),
     Version: version(global),

@@ -18,10 +18,11 @@ pub(crate) use netenf_proposals::text::{
 };
 
 pub(crate) use capture::{HeldMessages, capture};
-pub(crate) use confirm::confirm;
+pub(crate) use confirm::{can_ask, confirm};
 pub(crate) use name::{commands_for, object_name, policy_name, violation_name};
 pub(crate) use print::{
-    BufferedPrinter, colored, is_colored, print, report, report_error, set_color, set_template,
+    BufferedPrinter, colored, has_template, is_colored, print, report, report_error, set_color,
+    set_template,
 };
 pub(crate) use rule::{cluster_peer, cluster_ports, peers, ports};
 pub(crate) use serialize::{

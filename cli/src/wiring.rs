@@ -5,6 +5,7 @@ mod cluster_state;
 pub(crate) mod denied_traffic;
 pub(crate) mod field_warning;
 mod flow_input;
+pub(crate) mod helm;
 pub(crate) mod interrupt;
 pub(crate) mod learned_state;
 pub(crate) mod learning_window;

@@ -5,12 +5,16 @@
 //! are tests.
 #![expect(clippy::panic, clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
+#[path = "../cluster/background.rs"]
+#[expect(dead_code, reason = "these commands end by themselves")]
+mod background;
 mod cert_manager;
 mod cluster;
 mod fluent_bit;
 mod helm;
 mod lua;
 mod network;
+mod plugin;
 mod pod;
 mod providers;
 mod release;

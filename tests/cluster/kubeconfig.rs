@@ -1,11 +1,13 @@
 //! The plugin connects and logs in as kubectl does, and its errors show no secrets.
 
 use std::fs;
-use std::io::{self, BufRead as _, BufReader, Write as _};
-use std::net::{TcpListener, TcpStream};
-use std::process::Command;
+use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
+use std::net::{Shutdown, TcpListener, TcpStream};
+use std::os::unix::fs::symlink;
 
-use netenf_testkit::binary::workspace_program;
+use netenf_testkit::binary::peer_program;
+use netenf_testkit::tmux::Tmux;
+use rstest::rstest;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -48,8 +50,8 @@ impl Home {
     #[track_caller]
     fn check(&self, words: &str, code: i32, parts: &[&str]) {
         self.write("config", &self.config.to_string());
-        let mut command = Command::new(workspace_program("kubectl-netenf"));
-        command.args(words.split(' ')).current_dir(&self.folder).env_clear();
+        let mut command = admin().plugin(words);
+        command.current_dir(&self.folder).env("PATH", self.folder.path());
         command.env("KUBECONFIG", "missing::first:config").env("NO_PROXY", "a.test,");
         let text = Background::start(command).ends(code, parts);
         // Every JWT starts with eyJ.
@@ -127,23 +129,59 @@ fn runs_a_login_plugin_once_until_its_credentials_expire() {
     }
     home.set_plugin("echo SECRET; echo open the browser >&2; exit 7", &Value::Null);
     home.check("status", 3, &["open the browser", "exit status: 7", "kubectl auth whoami"]);
-    home.set_plugin("exec sleep 600", &Value::Null);
+    home.set_plugin("exec /bin/sleep 600", &Value::Null);
     home.check("status --request-timeout 100ms", 3, &["no answer in 100ms"]);
     *home.user() = json!({"exec": {"command": "./missing", "installHint": "see the wiki"}});
     home.check("status", 3, &["does not start", "hint: see the wiki"]);
 }
 
 #[test]
-fn reads_token_files_and_oidc_tokens() {
+fn reads_a_token_file() {
     let mut home = Home::new();
     home.write("token", &format!("{}\n", token()));
     *home.user() = json!({"tokenFile": "token"});
     home.check("status", 0, &[ACCOUNT]);
-    let expired = "e30.eyJleHAiOjF9.SECRET".to_owned();
-    for (token, code, text) in [(token(), 0, ACCOUNT), (expired, 3, "renew it with kubectl")] {
-        *home.user() = json!({"auth-provider": {"name": "oidc", "config": {"id-token": token}}});
-        home.check("status", code, &[text]);
-    }
+}
+
+#[test]
+fn renews_an_oidc_token_and_keeps_the_next_refresh_token() {
+    let issuer = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", issuer.local_addr().unwrap());
+    let mut home = Home::new();
+    *home.user() = json!({"auth-provider": {"name": "oidc", "config": {
+        "idp-issuer-url": url, "client-id": "a", "id-token": "e30.eyJleHAiOjF9.SECRET", "refresh-token": "SECRET1",
+    }}});
+    home.check("status", 3, &["kubectl did not renew it", "log in again"]);
+
+    let tokens = json!({"access_token": "a", "id_token": token(), "refresh_token": "SECRET2"});
+    std::thread::spawn(move || {
+        for answer in [json!({"token_endpoint": url}), tokens] {
+            let mut client = issuer.accept().unwrap().0;
+            read_head(&client);
+            write!(client, "HTTP/1.0 200 OK\r\nContent-Type: application/json\r\n\r\n{answer}")
+                .unwrap();
+            client.shutdown(Shutdown::Write).unwrap();
+            io::copy(&mut client, &mut io::sink()).unwrap();
+        }
+    });
+    symlink(peer_program("kubectl"), home.folder.path().join("kubectl")).unwrap();
+    home.check("status --kubeconfig config", 0, &[ACCOUNT]);
+    assert!(fs::read_to_string(home.folder.path().join("config")).unwrap().contains("SECRET2"));
+}
+
+#[test]
+fn a_login_plugin_gets_the_terminal_before_the_review() {
+    let Some(tmux) = Tmux::with_plugin(admin(), 160, 30) else { return };
+    let mut home = Home::new();
+    let script = r#"echo Password: >&2; read answer; [ "$answer" = right ] && printf %s "$OUTPUT""#;
+    home.set_plugin(script, &json!({"token": token()}));
+    fs::write(tmux.home().join(".kube/config"), home.config.to_string()).unwrap();
+    tmux.run("netenf review");
+    tmux.await_text("Password:");
+    tmux.enter("right");
+    tmux.await_text("system:serviceaccount:default:default");
+    tmux.press("C-c");
+    tmux.await_exit(0);
 }
 
 #[test]
@@ -161,25 +199,48 @@ fn names_the_cause_of_a_failed_connection() {
     home.check(&words, 3, &["no answer from", "--request-timeout"]);
 }
 
-#[test]
-fn connects_through_a_proxy() {
+#[rstest]
+#[case::http("http://jane:SECRET@", accept_connect)]
+#[case::socks("socks5://", accept_socks)]
+fn connects_through_a_proxy(
+    #[case] prefix: &str,
+    #[case] accept: fn(TcpStream) -> io::Result<TcpStream>,
+) {
     let mut home = Home::new();
     let server = home.cluster()["server"].as_str().unwrap().replace("https://", "");
     let proxy = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = proxy.local_addr().unwrap();
-    home.cluster()["proxy-url"] = json!(format!("http://jane:SECRET@{address}"));
+    home.cluster()["proxy-url"] = json!(format!("{prefix}{address}"));
     // The proxy speaks no TLS, so this address works only through the tunnel.
     home.cluster()["server"] = json!(format!("https://{address}"));
-    std::thread::spawn(move || proxy.incoming().try_for_each(|client| tunnel(client?, &server)));
+    std::thread::spawn(move || {
+        proxy.incoming().try_for_each(|client| tunnel(accept(client?)?, &server))
+    });
     home.check("status -v 1", 0, &[ADMIN, "through the proxy"]);
 }
 
-/// Answers a CONNECT request with a tunnel to `server`.
-fn tunnel(mut client: TcpStream, server: &str) -> io::Result<()> {
-    let lines = BufReader::new(&client).lines().map_while(Result::ok);
-    let head: String = lines.take_while(|line| !line.is_empty()).collect();
+fn read_head(client: &TcpStream) -> String {
+    let lines = BufReader::new(client).lines().map_while(Result::ok);
+    lines.take_while(|line| !line.is_empty()).collect()
+}
+
+fn accept_connect(mut client: TcpStream) -> io::Result<TcpStream> {
+    let head = read_head(&client);
     assert!(head.starts_with("CONNECT") && head.contains("Basic amFuZTpTRUNSRVQ="), "{head}");
     client.write_all(b"HTTP/1.1 200 OK\r\n\r\n")?;
+    Ok(client)
+}
+
+/// Accepts a request for an IPv4 address without authentication (RFC 1928).
+fn accept_socks(mut client: TcpStream) -> io::Result<TcpStream> {
+    client.read_exact(&mut [0; 3])?;
+    client.write_all(&[5, 0])?;
+    client.read_exact(&mut [0; 10])?;
+    client.write_all(&[5, 0, 0, 1, 0, 0, 0, 0, 0, 0])?;
+    Ok(client)
+}
+
+fn tunnel(client: TcpStream, server: &str) -> io::Result<()> {
     let server = TcpStream::connect(server)?;
     for (mut from, mut to) in [(client.try_clone()?, server.try_clone()?), (server, client)] {
         std::thread::spawn(move || io::copy(&mut from, &mut to));

@@ -5,7 +5,6 @@ use std::fs;
 use std::io::Read as _;
 use std::process::{Command, Stdio};
 
-use netenf_testkit::binary::workspace_program;
 use netenf_testkit::control_plane::Client;
 use netenf_testkit::deadline::wait_for;
 use rustix::process::Signal;
@@ -27,9 +26,10 @@ struct Plugin<'a> {
 
 impl Plugin<'_> {
     fn command(&self, words: &str) -> Command {
-        let mut command = Command::new(workspace_program("kubectl-netenf"));
-        command.args(words.split(' ')).args(self.direct.iter().map(|it| format!("--direct={it}")));
-        command.current_dir(repository()).env_clear().env("KUBECONFIG", self.client.kubeconfig());
+        let mut command = self.client.plugin(words);
+        command
+            .args(self.direct.iter().map(|it| format!("--direct={it}")))
+            .current_dir(repository());
         command
     }
 
@@ -48,7 +48,7 @@ fn the_plugin_shows_what_the_agent_receives_and_learns() {
     let plane = plane();
     let account = account(&plane);
     let mut plugin = Plugin { client: plane.admin(), direct: None };
-    plugin.start("learn").ends(3, &["no agent is running", "install the Helm chart"]);
+    plugin.start("learn").ends(3, &["no agent is running", "netenf install"]);
     for namespace in ["shop", "monitoring"] {
         Kubectl::in_new_namespace(plane.admin(), namespace);
     }

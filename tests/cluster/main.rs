@@ -32,6 +32,7 @@ mod lifecycle_table;
 mod live;
 mod live_verbs;
 mod long_names;
+mod many_proposals;
 mod metrics;
 mod namespace;
 mod objects;

@@ -60,3 +60,12 @@ pub(crate) fn violation(port: u16) -> Value {
         "firstSeen": "2026-09-01T10:00:00Z", "lastSeen": "2026-09-01T10:00:00Z",
     })
 }
+
+/// The evidence of a rule for port 5432 of a Deployment in `shop`.
+pub(crate) fn evidence(peer: &str) -> Value {
+    json!({
+        "peer": {"kind": "Deployment", "namespace": "shop", "name": peer},
+        "selector": {"matchLabels": {"app": peer}},
+        "port": 5432, "protocol": "TCP", "provenance": "observed", "count": 7,
+    })
+}

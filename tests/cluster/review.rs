@@ -2,14 +2,14 @@
 
 use std::time::{Duration, Instant};
 
-use netenf_testkit::binary::workspace_program;
 use netenf_testkit::control_plane::Client;
 use netenf_testkit::deadline::wait_every;
 use netenf_testkit::tmux::Tmux;
 use serde_json::{Value, json};
 
 use crate::kubectl::Kubectl;
-use crate::objects::proposal;
+use crate::namespace::{Environment, NATIVE, Namespace, POLICY};
+use crate::objects::{evidence, proposal};
 use crate::{admin, plane};
 
 mod benchmark;
@@ -21,10 +21,10 @@ const MAX_LATENCY: Duration = Duration::from_secs(1);
 
 #[test]
 fn keys_stay_live_and_decisions_stay_while_the_api_server_hangs() {
-    let Some(tmux) = terminal() else { return };
     let plane = plane();
     let shop = with_proposal(plane.admin(), "shop");
-    start(&tmux, plane.admin(), "-n shop --request-timeout=10m");
+    let Some(tmux) = Tmux::with_plugin(plane.admin(), 140, 30) else { return };
+    tmux.run("netenf review -n shop --request-timeout=10m");
     tmux.await_text("deployment/web");
     tmux.press_until("Enter Space w", "- to shop/deployment/db 5432/TCP");
 
@@ -40,22 +40,61 @@ fn keys_stay_live_and_decisions_stay_while_the_api_server_hangs() {
     tmux.press_until("C-c", "1 decision kept");
     tmux.await_exit(3);
 
-    start(&tmux, plane.admin(), "-n shop");
+    tmux.run("netenf review -n shop --timeout=1s");
     assert!(tmux.await_text("~refused").contains("data is"));
     drop(paused);
     tmux.await_text("user: admin");
-    tmux.press_until("w y", "Write decisions: done");
+    tmux.press_until("w y", "press it again");
+    tmux.press_until("y", "Write decisions: stored");
+    tmux.await_text("no agent is running");
     assert_eq!(shop.get("wnpp/web").unwrap()["spec"]["kubernetes"]["egress"], Value::Null);
 }
 
 #[test]
+fn allows_only_the_shown_rule_and_protects_and_demotes() {
+    let Environment { plane, feed, agent, .. } = Environment::start();
+    let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
+    shop.learn("db:5432");
+    let Some(tmux) = Tmux::with_plugin(plane.admin(), 140, 30) else { return };
+    tmux.run("netenf review -n shop --filter dir:egress");
+    tmux.await_text("observed");
+    tmux.press_until("p m", "Confirm");
+    tmux.press_until("y", "Promote to monitor: done");
+    shop.connect("db:6379");
+    tmux.press_until("3", "6379");
+
+    tmux.press_until("u", "+ to shop/deployment/db 6379/TCP");
+    let select_peer = |labels: Value| {
+        let spec = json!({"kubernetes": {"podSelector": {"matchLabels": labels}}});
+        shop.kubectl.patch("wnpp/deployment-db-ingress", &json!({"spec": spec}));
+    };
+    select_peer(json!({"app": "other"}));
+    tmux.press_until("y", "Allow failed");
+    assert_eq!(shop.ports(POLICY), [5432]);
+    select_peer(json!({"app": "db"}));
+    tmux.press_until("n u", "Confirm");
+    tmux.press_until("y", "Allow: done");
+    assert_eq!(shop.ports(POLICY), [5432, 6379]);
+
+    tmux.press_until("2", "6379/TCP");
+    tmux.press_until("p p", "checks to accept");
+    tmux.press_until("dns,quiet,window Enter", "to confirm");
+    tmux.press_until("web Enter", "Promote to protect: done");
+    assert!(shop.kubectl.get(NATIVE).is_some());
+    tmux.await_text("egress  protect");
+    tmux.press_until("x", "Confirm");
+    tmux.press_until("y", "Demote: done");
+    assert_eq!(shop.kubectl.get(NATIVE), None);
+}
+
+#[test]
 fn a_viewer_gets_a_read_only_review_and_can_switch_contexts() {
-    let Some(tmux) = terminal() else { return };
     let shop = with_proposal(admin(), "review-viewer");
     shop.run("create role viewer --verb=get,list,watch --resource=wnpp,wnp");
     shop.run("create rolebinding viewer --role=viewer --user=vera");
     shop.wait("the role applies", |it| it.try_run("get wnp --as=vera").is_ok());
-    start(&tmux, admin(), "-n review-viewer --as=vera");
+    let Some(tmux) = Tmux::with_plugin(admin(), 140, 30) else { return };
+    tmux.run("netenf review -n review-viewer --as=vera");
     tmux.await_text("read-only");
     assert!(tmux.press_until("p", "the review is read-only").contains("user: vera"));
     tmux.enter(":ctx missing");
@@ -66,31 +105,11 @@ fn a_viewer_gets_a_read_only_review_and_can_switch_contexts() {
     tmux.await_text("deployment/web");
 }
 
-fn terminal() -> Option<Tmux> {
-    Tmux::start(140, 30).inspect(|tmux| tmux.install(&workspace_program("kubectl-netenf")))
-}
-
-fn start(tmux: &Tmux, client: &Client, flags: &str) {
-    tmux.run(&command_line(client, flags));
-}
-
-fn command_line(client: &Client, flags: &str) -> String {
-    format!("netenf review --kubeconfig '{}' {flags}", client.kubeconfig().display())
-}
-
 fn with_proposal<'a>(client: &'a Client, namespace: &'a str) -> Kubectl<'a> {
     let kubectl = Kubectl::in_new_namespace(client, namespace);
     kubectl.apply(&proposal("web"));
     kubectl.patch_status("wnpp/web", &json!({"status": {"rules": [evidence("db")]}}));
     kubectl
-}
-
-fn evidence(peer: &str) -> Value {
-    json!({
-        "peer": {"kind": "Deployment", "namespace": "shop", "name": peer},
-        "selector": {"matchLabels": {"app": peer}},
-        "port": 5432, "protocol": "TCP", "provenance": "observed", "count": 7,
-    })
 }
 
 /// Switches between two tabs for a time. Returns the latencies of the keys, sorted.

@@ -1,6 +1,5 @@
 //! The plugin's port-forward to the leading agent.
 
-use netenf_testkit::binary::workspace_program;
 use netenf_testkit::cluster::Cluster;
 use rustix::process::Signal;
 
@@ -47,9 +46,7 @@ fn a_flow_reader_follows_flows_across_a_killed_leader() {
 }
 
 fn plugin(words: &str) -> Background {
-    let mut command = Cluster::shared().command(workspace_program("kubectl-netenf"));
-    command.args(["--as=kim", "-n=follow"]).args(words.split(' '));
-    Background::start(command)
+    Background::start(Cluster::shared().admin().plugin(&format!("--as=kim -n=follow {words}")))
 }
 
 fn await_right(right: &str) {

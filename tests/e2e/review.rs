@@ -1,6 +1,5 @@
 //! The whole loop in the review, in a real terminal.
 
-use netenf_testkit::binary::workspace_program;
 use netenf_testkit::cluster::Cluster;
 use netenf_testkit::tmux::Tmux;
 
@@ -11,13 +10,11 @@ use crate::{await_equal, summary};
 #[test]
 fn a_refused_rule_becomes_a_violation_and_is_acknowledged() {
     let Some(_release) = Release::shared() else { return };
-    let Some(tmux) = Tmux::start(160, 50) else { return };
+    let Some(tmux) = Tmux::with_plugin(Cluster::shared().admin(), 160, 50) else { return };
     let shop = Namespace::create("review");
     shop.add_server("Deployment", "db", "node-1");
     shop.add("Deployment", "web", client("node-2", "db 8080"));
-    tmux.install(&workspace_program("kubectl-netenf"));
-    let kubeconfig = Cluster::shared().admin().kubeconfig().display();
-    tmux.run(&format!("netenf review --kubeconfig '{kubeconfig}' -n review --filter dir:ingress"));
+    tmux.run("netenf review -n review --filter dir:ingress");
     tmux.await_text("observed");
     shop.await_workloads();
     assert!(shop.connects("web", "db:8081"));

@@ -1,10 +1,8 @@
 //! `kubectl netenf` as a viewer, a reviewer and a promoter of one namespace.
 
-use std::process::Command;
-
-use netenf_testkit::binary::workspace_program;
 use netenf_testkit::cluster::Cluster;
 
+use crate::background::Background;
 use crate::namespace::{Namespace, POLICY};
 use crate::release::Release;
 use crate::{await_equal, kubectl, wait};
@@ -48,17 +46,13 @@ fn each_step_needs_its_role_and_protection_ends_without_a_confirmation() {
 /// Checks that the command fails for each role before `first`, and prints `expected` for that one.
 #[track_caller]
 fn run_from(first: &str, words: &str, expected: &str) {
-    let run = |role: &str| {
-        let mut command = Command::new(workspace_program("kubectl-netenf"));
-        command.env_clear().env("KUBECONFIG", Cluster::shared().admin().kubeconfig());
-        command.args(format!("--as roles-{role} -n roles {words}").split(' ')).output().unwrap()
+    let start = |role: &str| {
+        Background::start(
+            Cluster::shared().admin().plugin(&format!("--as roles-{role} -n roles {words}")),
+        )
     };
     for role in ROLES.into_iter().take_while(|role| *role != first) {
-        let output = run(role);
-        let names_a_role = String::from_utf8_lossy(&output.stderr).contains("Role");
-        assert!(output.status.code() == Some(3) && names_a_role, "{role}: {words}: {output:?}");
+        start(role).ends(3, &["Role"]);
     }
-    let output = run(first);
-    let is_printed = String::from_utf8_lossy(&output.stdout).contains(expected);
-    assert!(output.status.success() && is_printed, "{first}: {words}: {output:?}");
+    start(first).ends(0, &[expected]);
 }

@@ -36,7 +36,7 @@ pub const ALLOWED: [(&str, &[&str]); 22] = [
     ("netenf-store", &["netenf-api", "netenf-input", "netenf-proposals"]),
     ("netenf-cluster", &["netenf-api", "netenf-objects"]),
     ("netenf-client", &["netenf-api", "netenf-proposals", "netenf-proto", "netenf-store"]),
-    ("netenf-tui", &["netenf-api", "netenf-proposals"]),
+    ("netenf-tui", &["netenf-api", "netenf-policy", "netenf-proposals"]),
     ("netenf-telemetry", &["netenf-api"]),
     (
         "netenf-agent",

@@ -140,6 +140,40 @@ impl KubeArgs {
         }
     }
 
+    /// The flags as environment variables of Helm, which keep a token out of the process list.
+    /// Fails with the name of a flag that Helm does not have.
+    pub(crate) fn helm_variables(&self) -> Result<Vec<(&'static str, String)>, &'static str> {
+        let unsupported = [
+            ("--cluster", self.cluster.is_some()),
+            ("--user", self.user.is_some()),
+            ("--as-uid", self.as_uid.is_some()),
+            ("--as-user-extra", !self.as_user_extra.is_empty()),
+            ("--username", self.username.is_some()),
+            ("--password", self.password.is_some()),
+            ("--client-certificate", self.client_certificate.is_some()),
+            ("--client-key", self.client_key.is_some()),
+        ];
+        if let Some((flag, _)) = unsupported.into_iter().find(|(_, is_given)| *is_given) {
+            return Err(flag);
+        }
+        let flags = self.clone();
+        let variables = [
+            ("KUBECONFIG", flags.kubeconfig.map(|path| path.display().to_string())),
+            ("HELM_KUBECONTEXT", flags.context),
+            ("HELM_KUBEAPISERVER", flags.server),
+            ("HELM_KUBEASUSER", flags.as_user),
+            ("HELM_KUBEASGROUPS", flags.as_group.map(|groups| groups.join(","))),
+            ("HELM_KUBETOKEN", flags.token),
+            ("HELM_KUBECAFILE", flags.certificate_authority),
+            ("HELM_KUBETLS_SERVER_NAME", flags.tls_server_name),
+            (
+                "HELM_KUBEINSECURE_SKIP_TLS_VERIFY",
+                flags.insecure_skip_tls_verify.map(|it| it.to_string()),
+            ),
+        ];
+        Ok(variables.into_iter().filter_map(|(name, value)| Some((name, value?))).collect())
+    }
+
     /// The settings of a connection.
     pub(crate) fn options(&self) -> Options {
         let flags = self.clone();

@@ -8,15 +8,15 @@ use netenf_analysis::suggestion::similar_names;
 use netenf_api::WorkloadNetworkPolicy;
 use netenf_api::violation::MAX_REASON_LENGTH;
 use netenf_policy::Selector;
+use netenf_proposals::label_selector;
 use netenf_proposals::lifecycle;
 use netenf_proposals::lifecycle::{Acknowledgement, MIN_ID_PREFIX, is_id_match};
 use netenf_store::{Change, NewRevision, Resource, ResourceKey, Stored, Verb};
 
-use crate::args::{DryRun, GlobalArgs};
+use crate::args::{DryRunArgs, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, pluralize, print, report};
-use crate::wiring::selection::label_selector;
 use crate::wiring::session::Session;
 use crate::wiring::violation::{self, EndpointFilter, Entry};
 
@@ -59,9 +59,8 @@ pub(crate) struct Args {
     /// Do not ask for confirmation; required for --all without a terminal
     #[arg(short, long)]
     yes: bool,
-    /// Show the changes without making them
-    #[arg(long, value_name = "client|server", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
-    dry_run: Option<DryRun>,
+    #[command(flatten)]
+    dry_run: DryRunArgs,
     /// Output: name
     #[arg(short, long, value_enum, value_name = "FORMAT")]
     output: Option<Format>,
@@ -90,7 +89,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let global = if args.ids.is_empty() { &store } else { global };
     let namespace = global.selected_namespace();
     let endpoints = args.endpoints.patterns(global, namespace)?;
-    let session = Session::open_for_change(&store, "ack", args.dry_run)?;
+    let session = Session::open_for_change(&store, "ack", args.dry_run.mode)?;
     let mut objects: Vec<&Stored> = session.listing().objects.iter().collect();
     if let Some(selector) = &args.selector {
         objects.retain(|stored| selector.matches(&label_selector::labels(&stored.object)));
@@ -113,7 +112,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     session.write(plan.changes, plan.records)?;
     print(&plan.lines)?;
-    if !plan.changed.is_empty() && !args.undo && args.dry_run.is_none() {
+    if !plan.changed.is_empty() && !args.undo && args.dry_run.mode.is_none() {
         report(&format!("undo with kubectl netenf ack {} --undo", plan.changed.join(" ")));
     }
     plan.errors.iter().for_each(output::report_error);
@@ -135,7 +134,7 @@ impl Args {
             report(
                 "nothing to change; kubectl netenf violations --acknowledged lists all violations",
             );
-        } else if !self.yes && self.dry_run.is_none() {
+        } else if !self.yes && self.dry_run.mode.is_none() {
             output::confirm(&if self.undo {
                 format!("report {count} again")
             } else {
@@ -223,7 +222,7 @@ impl Args {
 
     fn line(&self, id: &str, policy: &str) -> String {
         let object = output::violation_name(id);
-        let dry = DryRun::suffix(self.dry_run);
+        let dry = self.dry_run.suffix();
         match (self.output, self.undo) {
             (Some(Format::Name), _) => format!("{object}\n"),
             (None, false) => format!("{object} acknowledged ({policy}){dry}\n"),

@@ -8,7 +8,7 @@ use netenf_proposals::lifecycle;
 use netenf_proposals::lifecycle::{AllowScope, MIN_ID_PREFIX, is_id_match};
 use netenf_store::{NewRevision, Resource, Stored, Verb};
 
-use crate::args::{DryRun, GlobalArgs};
+use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, print, report};
 use crate::wiring::peer_selector;
@@ -62,15 +62,14 @@ pub(crate) struct Args {
     /// Allow the pods of the peer (the default for pods), or its mesh identity
     #[arg(long, group = "choice")]
     peer: bool,
-    /// Show the changes without making them
-    #[arg(long, value_name = "client|server", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
-    dry_run: Option<DryRun>,
+    #[command(flatten)]
+    dry_run: DryRunArgs,
 }
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     // An ID needs no namespace, so that of the context does not limit the search.
-    let session = Session::open_for_change(&global.with_store()?, "allow", args.dry_run)?;
+    let session = Session::open_for_change(&global.with_store()?, "allow", args.dry_run.mode)?;
     let namespace = global.selected_namespace();
     let mut changed: Vec<(&Stored, Resource, Vec<String>)> = Vec::new();
     // What the rules for earlier IDs also cover.
@@ -86,7 +85,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             }
         };
         let (_, object, ids) = &mut changed[index];
-        let dry = DryRun::suffix(args.dry_run);
+        let dry = args.dry_run.suffix();
         let name = output::object_name(&object.key(), global.is_all_namespaces());
         if !has_id(object, id)
             && let Some(known) = covered.iter().find(|known| is_id_match(known, id))
@@ -110,8 +109,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     let mut records = Vec::new();
     for (stored, object, ids) in &changed {
-        // Git shows the change of a folder, but not to a review.
-        if session.is_cluster() || !global.reviewed.is_empty() {
+        // Git shows the change of a folder, and the review has its own diff.
+        if session.is_cluster() && global.review.is_none() {
             report(&output::spec_difference(&stored.object, object)?);
         }
         records.extend(unrecorded(&session, &stored.object, object)?);
@@ -145,20 +144,16 @@ impl Args {
             let except = not_external.chain(self.except.iter().copied()).collect();
             return Ok(AllowScope::Any { except });
         }
-        if object.suggestions().iter().any(|suggestion| is_id_match(&suggestion.id, id)) {
-            return Ok(AllowScope::Range);
+        let narrowest = AllowScope::narrowest(object, id);
+        if narrowest == AllowScope::Range {
+            return Ok(narrowest);
         }
-        // Pods are allowed by their labels, as their addresses change.
-        let peer = peer(object, id);
-        let has_pods = peer.is_some_and(|peer| {
-            peer.namespace.is_some() && peer.kind.as_deref() != Some("NetworkSet")
-        });
-        let is_istio = object.istio().is_some();
-        if self.peer || (!self.addresses && (has_pods || is_istio)) {
-            let selector = peer.map_or(Ok(None), |peer| peer_selector::resolve(session, peer))?;
-            return Ok(AllowScope::Peer { selector });
+        if self.addresses || (narrowest == AllowScope::Addresses && !self.peer) {
+            return Ok(AllowScope::Addresses);
         }
-        Ok(AllowScope::Addresses)
+        let selector =
+            peer(object, id).map_or(Ok(None), |peer| peer_selector::resolve(session, peer))?;
+        Ok(AllowScope::Peer { selector })
     }
 }
 

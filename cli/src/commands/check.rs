@@ -13,6 +13,8 @@ use crate::error::{CommandError, Exit};
 use crate::output::{self, JsonFormat, colored, escaped, pluralize, print};
 use crate::wiring::policies::{PolicyInput, report_note};
 
+mod all;
+
 /// Check whether policies allow a connection, and show which rules decide
 ///
 /// A connection must be allowed as egress of the source and as ingress of the destination. The
@@ -38,12 +40,18 @@ use crate::wiring::policies::{PolicyInput, report_note};
   kubectl netenf check --from shop/sts/db --to 1.1.1.1:443 -f policy.yaml --cluster-state state.yaml")]
 pub(crate) struct Args {
     /// Source of the connection
-    #[arg(long, value_name = "ENDPOINT")]
-    from: String,
+    #[arg(long, value_name = "ENDPOINT", required_unless_present = "all")]
+    from: Option<String>,
     /// Destination, with the port of the pod or Service: ENDPOINT:PORT[/PROTOCOL], IPv6 addresses
     /// in brackets
-    #[arg(long, value_name = "ENDPOINT:PORT")]
-    to: String,
+    #[arg(long, value_name = "ENDPOINT:PORT", required_unless_present = "all")]
+    to: Option<String>,
+    /// List allowed and denied connections between workloads, as test cases for a cluster
+    #[arg(long, conflicts_with_all = ["from", "to"])]
+    all: bool,
+    /// With --all, only list the cases; this is also the default, as no packet is ever sent
+    #[arg(long, requires = "all")]
+    dry_run: bool,
     #[command(flatten)]
     input: PolicyInput,
     /// Output: json
@@ -53,11 +61,12 @@ pub(crate) struct Args {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let (destination, port, protocol) = parse_destination(&args.to)?;
+    let (Some(from), Some(to)) = (&args.from, &args.to) else { return all::run(global, args) };
+    let (destination, port, protocol) = parse_destination(to)?;
     let global = &args.input.with_store(global)?;
     let policies = args.input.read_for_query(global)?;
     let context = policies.query_context(global);
-    let query = Query::parse(&context, &args.from, destination, (protocol, port))?;
+    let query = Query::parse(&context, from, destination, (protocol, port))?;
     query.note.iter().for_each(|note| report_note(note));
     let answer = query.evaluate(&context, &policies.reachability())?;
     answer.notes.iter().for_each(|note| report_note(note));
@@ -97,11 +106,7 @@ fn parse_destination(text: &str) -> Result<(&str, u16, Protocol), CommandError> 
 }
 
 fn text(query: &Query, answer: &QueryAnswer) -> String {
-    let (verdict, colour) = match answer.verdict {
-        Verdict::Allowed => ("allowed", 32),
-        Verdict::Denied => ("denied", 31),
-        Verdict::Unknown => ("unknown", 33),
-    };
+    let (verdict, colour) = verdict_text(answer.verdict);
     let protocol = output::protocol_name(query.protocol);
     let connection = format!("{} -> {} {}/{protocol}", query.from, query.to, query.port);
     let mut text = format!("{}  {}", colored(colour, verdict), escaped(&connection));
@@ -157,6 +162,15 @@ fn as_json(query: &Query, answer: &QueryAnswer, left_out: &[&str]) -> Value {
         "remarks": answer.remarks,
         "leftOut": left_out,
     })
+}
+
+/// The word for a verdict, and its colour.
+fn verdict_text(verdict: Verdict) -> (&'static str, u8) {
+    match verdict {
+        Verdict::Allowed => ("allowed", 32),
+        Verdict::Denied => ("denied", 31),
+        Verdict::Unknown => ("unknown", 33),
+    }
 }
 
 fn verdict_name(is_allowed: bool) -> &'static str {

@@ -4,7 +4,7 @@ use netenf_api::Mode;
 use netenf_proposals::lifecycle;
 use netenf_store::{Resource, Verb};
 
-use crate::args::{DryRun, GlobalArgs};
+use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, print, report};
 use crate::wiring::selection::Selection;
@@ -30,15 +30,14 @@ pub(crate) struct Args {
     /// Confirm all policies of the namespace that have a time limit
     #[arg(long, conflicts_with = "names")]
     all: bool,
-    /// Show the changes without making them
-    #[arg(long, value_name = "client|server", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
-    dry_run: Option<DryRun>,
+    #[command(flatten)]
+    dry_run: DryRunArgs,
 }
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let global = &global.with_store()?;
-    let session = Session::open_for_change(global, "confirm", args.dry_run)?;
+    let session = Session::open_for_change(global, "confirm", args.dry_run.mode)?;
     let found = args.selection.find_for_change(&session, global, args.all)?;
     let protecting: Vec<_> =
         found.iter().filter(|stored| stored.object.mode() == Some(Mode::Protect)).collect();
@@ -53,7 +52,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         let mut policy = stored.object.clone();
         lifecycle::set_time_limit(&mut policy, None);
         let name = output::object_name(&policy.key(), global.is_all_namespaces());
-        lines.push_str(&format!("{name} confirmed (protect){}\n", DryRun::suffix(args.dry_run)));
+        lines.push_str(&format!("{name} confirmed (protect){}\n", args.dry_run.suffix()));
         records.push(Session::history_record(Verb::Promote, &policy, "confirmed protect"));
         changes.push(stored.replace(policy));
     }

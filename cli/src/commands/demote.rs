@@ -9,7 +9,7 @@ use netenf_proposals::lifecycle::{Demoted, DemotionTarget};
 use netenf_proposals::merge::merge_leftover_proposal;
 use netenf_store::{Change, Resource, ResourceKey, Stored, Verb};
 
-use crate::args::{DryRun, GlobalArgs};
+use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, pluralize, print, report};
 use crate::wiring::denied_traffic;
@@ -39,9 +39,8 @@ pub(crate) struct Args {
     /// State to return to; one step back by default
     #[arg(long, value_enum, value_name = "STATE")]
     to: Option<Target>,
-    /// Show the changes without making them
-    #[arg(long, value_name = "client|server", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
-    dry_run: Option<DryRun>,
+    #[command(flatten)]
+    dry_run: DryRunArgs,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -55,7 +54,7 @@ enum Target {
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let global = &global.with_store()?;
-    let session = Session::open_for_change(global, "demote", args.dry_run)?;
+    let session = Session::open_for_change(global, "demote", args.dry_run.mode)?;
     let mut found = args.selection.find_for_change(&session, global, args.all)?;
     found.retain(|stored| stored.object.as_policy().is_some());
     if found.is_empty() {
@@ -69,7 +68,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     for stored in found {
         let state = args.demote(&session, stored, &mut changes, &mut records)?;
         undo.entry(promotion(&stored.object)).or_default().push(stored.object.key());
-        let dry = DryRun::suffix(args.dry_run);
+        let dry = args.dry_run.suffix();
         lines.push_str(&format!(
             "{} demoted ({state}){dry}\n",
             output::object_name(&stored.object.key(), global.is_all_namespaces())
@@ -84,7 +83,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     session.write(changes, records)?;
     print(&lines)?;
-    if args.dry_run.is_none() {
+    if args.dry_run.mode.is_none() {
         let commands = undo.iter().flat_map(|(verb, keys)| output::commands_for(verb, keys));
         commands.for_each(|command| report(&format!("undo with {command}")));
     }

@@ -1,7 +1,8 @@
 //! `get`: lists proposals and policies.
 
 use clap::ValueEnum;
-use netenf_api::{Mode, RuleEvidence};
+use netenf_api::RuleEvidence;
+use netenf_proposals::lifecycle::State;
 use netenf_store::{Resource, Stored};
 use serde_json::json;
 
@@ -34,8 +35,8 @@ pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
     /// Show only objects in this state (repeatable)
-    #[arg(long, value_enum, value_name = "STATE")]
-    state: Vec<State>,
+    #[arg(long, value_name = "STATE", value_parser = State::ALL.map(State::as_str))]
+    state: Vec<String>,
     #[command(flatten)]
     watch: WatchArgs,
     #[command(flatten)]
@@ -47,16 +48,6 @@ pub(crate) struct Args {
     #[arg(short, long, value_enum, value_name = "FORMAT")]
     #[arg(value_parser = OrTemplate(Format::Json))]
     output: Option<Format>,
-}
-
-/// The progress of an object from learning to enforcement.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum State {
-    Learning,
-    Stable,
-    Ignored,
-    Monitor,
-    Protect,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -72,6 +63,9 @@ enum Format {
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     args.check_tree_flags()?;
     let global = &global.with_store()?;
+    if args.watch.is_given() {
+        return args.follow(global).map(|()| Exit::Done);
+    }
     let mut session = Session::open_namespace(global)?;
     // The objects of other namespaces give the hint for an empty one.
     let needs_others = args.selection.names_a_namespace() || session.listing().objects.is_empty();
@@ -81,10 +75,6 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let mut search = args.selection.search([&*session.listing().objects], global)?;
     let mut found = std::mem::take(&mut search.objects);
     found.retain(|stored| args.has_state(stored));
-    if args.watch.is_given() {
-        search.report_missing(Exit::Done);
-        return args.follow(global, &session).map(|()| Exit::Done);
-    }
     print(&args.text(global, &found, &mut Vec::new())?)?;
     if found.is_empty() && search.missing.is_empty() {
         report(
@@ -111,17 +101,19 @@ impl Args {
     }
 
     fn has_state(&self, stored: &Stored) -> bool {
-        self.state.is_empty() || self.state.contains(&state(&stored.object))
+        let state = State::of(&stored.object).as_str();
+        self.state.is_empty() || self.state.iter().any(|wanted| wanted == state)
     }
 
     /// Prints objects when they change, and reports those that are deleted.
-    fn follow(&self, global: &GlobalArgs, session: &Session) -> Result<(), CommandError> {
+    fn follow(&self, global: &GlobalArgs) -> Result<(), CommandError> {
         let all_namespaces = global.all_namespaces || self.selection.names_a_namespace();
         let watched = GlobalArgs { all_namespaces, ..global.clone() };
         let is_selected =
             |stored: &Stored| self.selection.matches(stored, global) && self.has_state(stored);
         let mut widths = Vec::new();
-        self.watch.follow(&watched, &session.listing().objects, |update| {
+        let check = |objects: &[Stored]| self.selection.check_names(objects, global);
+        self.watch.follow(&watched, check, |update| {
             for (key, stored) in &update.before {
                 if is_selected(stored) && !update.after.contains_key(key) {
                     report(&output::escaped(&format!("{key} deleted")));
@@ -141,11 +133,14 @@ impl Args {
         widths: &mut Vec<usize>,
     ) -> Result<String, CommandError> {
         let objects = found.iter().map(|stored| &stored.object);
+        let is_named = matches!(found, [only] if self.selection.is_name_of(only));
         match self.output {
             None | Some(Format::Wide) => {
                 Ok(self.table(global, found).next_rows(!self.no_headers, widths))
             }
-            Some(Format::Json) if self.watch.is_given() => objects.map(output::json_line).collect(),
+            Some(Format::Json) if self.watch.is_given() || (is_named && output::has_template()) => {
+                objects.map(output::json_line).collect()
+            }
             Some(Format::Json) => output::json(&json!({
                 "apiVersion": "v1",
                 "kind": "List",
@@ -156,10 +151,7 @@ impl Args {
                 objects.map(|object| Ok(output::yaml(object)? + output::YAML_SEPARATOR)).collect()
             }
             Some(Format::Yaml) => output::yaml_documents(objects.cloned()),
-            Some(Format::Tree) => {
-                let objects = objects.map(|object| (object, state_name(object)));
-                self.tree.text(objects, global.selected_namespace())
-            }
+            Some(Format::Tree) => self.tree.text(objects, global.selected_namespace()),
             Some(Format::Name) => Ok(objects
                 .map(|object| output::object_name(&object.key(), global.is_all_namespaces()) + "\n")
                 .collect()),
@@ -191,32 +183,6 @@ impl Args {
     }
 }
 
-fn state(object: &Resource) -> State {
-    match object.as_policy() {
-        Some(policy) if policy.spec.mode == Mode::Protect => State::Protect,
-        Some(_) => State::Monitor,
-        None if object.is_ignored() => State::Ignored,
-        None if is_stable(object) => State::Stable,
-        None => State::Learning,
-    }
-}
-
-fn state_name(object: &Resource) -> &'static str {
-    match state(object) {
-        State::Learning => "learning",
-        State::Stable => "stable",
-        State::Ignored => "ignored",
-        State::Monitor => "monitor",
-        State::Protect => "protect",
-    }
-}
-
-fn is_stable(object: &Resource) -> bool {
-    let status = object.as_proposal().and_then(|proposal| proposal.status.as_ref());
-    let conditions = status.map(|status| status.conditions.as_slice()).unwrap_or_default();
-    conditions.iter().any(|condition| condition.type_ == "Stable" && condition.status == "True")
-}
-
 fn row(object: &Resource) -> Vec<String> {
     let rules: Vec<&RuleEvidence> = object.evidence().iter().filter(|rule| !rule.refused).collect();
     let last = rules.iter().filter_map(|rule| rule.last_seen.as_ref()).max_by_key(|time| time.0);
@@ -228,15 +194,11 @@ fn row(object: &Resource) -> Vec<String> {
                 .as_ref()
                 .is_some_and(|first| last.0.as_second() - first.0.as_second() < 3600)
         };
-        if object.as_policy().is_some() || is_stable(object) {
-            0
-        } else {
-            rules.iter().filter(recent).count()
-        }
+        if State::of(object) == State::Learning { rules.iter().filter(recent).count() } else { 0 }
     });
     vec![
         object.key().name,
-        state_name(object).to_owned(),
+        State::of(object).as_str().to_owned(),
         rules.len().to_string(),
         uncovered(object),
         if new > 0 { format!("+{new}") } else { "0".to_owned() },

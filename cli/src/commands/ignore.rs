@@ -3,7 +3,7 @@
 use netenf_api::metadata::IGNORED_ANNOTATION;
 use netenf_store::Verb;
 
-use crate::args::{DryRun, GlobalArgs};
+use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, print};
 use crate::wiring::selection::Selection;
@@ -31,20 +31,19 @@ pub(crate) struct Args {
     /// No longer ignore the proposals
     #[arg(long)]
     undo: bool,
-    /// Show the changes without making them
-    #[arg(long, value_name = "client|server", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
-    dry_run: Option<DryRun>,
+    #[command(flatten)]
+    dry_run: DryRunArgs,
 }
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let global = &global.with_store()?;
-    let session = Session::open_for_change(global, "ignore", args.dry_run)?;
+    let session = Session::open_for_change(global, "ignore", args.dry_run.mode)?;
     let state = if args.undo { "no longer ignored" } else { "ignored" };
     let (mut changes, mut records, mut lines) = (Vec::new(), Vec::new(), String::new());
     for stored in args.selection.find_proposals(&session, global, args.all)? {
         let name = output::object_name(&stored.object.key(), global.is_all_namespaces());
-        lines.push_str(&format!("{name} {state}{}\n", DryRun::suffix(args.dry_run)));
+        lines.push_str(&format!("{name} {state}{}\n", args.dry_run.suffix()));
         if stored.object.is_ignored() == args.undo {
             let mut proposal = stored.object.clone();
             proposal.set_annotation(IGNORED_ANNOTATION, (!args.undo).then(|| "true".to_owned()));

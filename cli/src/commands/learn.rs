@@ -1,15 +1,17 @@
 //! `learn`: creates proposals from recorded flows, or shows those of the agent.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use clap::ValueEnum;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::endpoint;
 use netenf_analysis::suggestion::similar_names;
-use netenf_learn::classify::SkipReason;
-use netenf_learn::proposal::{LearningResult, Peer, Proposal, Unassigned};
-use netenf_learn::{Config, ExternalPeers, Learner, Limits, Scope, Subjects, Timestamp, Workload};
+use netenf_learn::proposal::{LearningResult, Proposal};
+use netenf_learn::{
+    Backend, Config, ExternalPeers, Learner, Limits, PeerScope, Scope, Subjects, Timestamp,
+    Workload,
+};
 use netenf_objects::Index;
 use netenf_proposals::render;
 use netenf_store::Resource;
@@ -18,10 +20,11 @@ use crate::args::{DryRun, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, BufferedPrinter, escaped, print, report};
 use crate::wiring::recording::{ReadRecording, Recording};
+use crate::wiring::recording_report;
 use crate::wiring::session::{self, LearnOptions, LearnTotals};
-use crate::wiring::{self, recording_report};
 
 mod cluster;
+mod hints;
 
 /// Learn from traffic and propose policies
 ///
@@ -66,6 +69,9 @@ pub(crate) struct Args {
     /// How to treat addresses outside the cluster
     #[arg(long, value_enum, default_value_t = ExternalName::Uncovered, value_name = "HOW")]
     external: ExternalName,
+    /// Which pods the rule for a peer allows
+    #[arg(long, value_enum, default_value_t = PeerScopeName::Workload, value_name = "SCOPE")]
+    peer_scope: PeerScopeName,
     /// Maximum number of peers in a proposal
     #[arg(long, default_value_t = Limits::default().peers, value_name = "N")]
     max_rules: usize,
@@ -100,6 +106,14 @@ enum ExternalName {
     Uncovered,
     /// Add a rule for each address
     Addresses,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum PeerScopeName {
+    /// Those of its workload
+    Workload,
+    /// All pods of its namespace, also those that were not seen
+    Namespace,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -209,10 +223,22 @@ impl Args {
             scope,
             subjects,
             external,
+            peer_scope: self.peer_scope(config.backend)?,
             limits: self.limits(),
             ambient_probe_v6_prefix: self.ambient_probe_prefix,
             ..config
         })
+    }
+
+    fn peer_scope(&self, backend: Backend) -> Result<PeerScope, CommandError> {
+        match (self.peer_scope, backend) {
+            (PeerScopeName::Workload, _) => Ok(PeerScope::Workload),
+            (PeerScopeName::Namespace, Backend::Kubernetes) => Ok(PeerScope::Namespace),
+            (PeerScopeName::Namespace, Backend::Istio) => Err(CommandError::usage(
+                "--peer-scope namespace cannot widen the identities in Istio's rules",
+            )
+            .with_hint("run the command without it, or with --backend kubernetes")),
+        }
     }
 
     fn limits(&self) -> Limits {
@@ -256,75 +282,6 @@ impl Args {
             }
         }
         Ok(())
-    }
-
-    /// Reports traffic that got no proposal, and hints at the flags that help. `learn_again` is added to
-    /// the suggestion to learn the same recording again.
-    fn report_hints(
-        &self,
-        outcome: &LearningResult,
-        learner: &Learner<Arc<Index>>,
-        index: &Index,
-        learn_again: &str,
-    ) {
-        for (what, count) in &outcome.entries_over_limit {
-            report(&format!(
-                "warning: too many distinct {what}: {count} are counted but not listed"
-            ));
-        }
-        let mut reasons: BTreeMap<&str, usize> = BTreeMap::new();
-        for unassigned in &outcome.unassigned {
-            *reasons.entry(unassigned.uncovered.reason.name()).or_default() += 1;
-        }
-        if !reasons.is_empty() {
-            let reasons: Vec<String> =
-                reasons.iter().map(|(reason, count)| format!("{count} {reason}")).collect();
-            report(&format!("seen, but without a proposal: {}", reasons.join(", ")));
-        }
-        let (unknown_pods, missing_owners) =
-            (unknown_pods(outcome, learner), index.missing_owners());
-        let of_other_kinds: BTreeSet<&str> = outcome
-            .unassigned
-            .iter()
-            .filter(|unassigned| pod(unassigned).is_none_or(|pod| !unknown_pods.contains(&pod)))
-            .filter_map(|unassigned| unassigned.subject.kind.as_deref())
-            .filter(|kind| Subjects::All.cover(kind) && !Subjects::Standard.cover(kind))
-            // The workload is probably the missing owner.
-            .filter(|kind| !missing_owners.contains(*kind))
-            .collect();
-        if !of_other_kinds.is_empty() && self.subjects == SubjectsName::Standard {
-            let kinds = of_other_kinds.into_iter().collect::<Vec<_>>().join(", ");
-            report(&format!(
-                "hint: --subjects all also creates proposals for these kinds: {kinds}"
-            ));
-        }
-        let lacks_workload = |unassigned: &Unassigned| {
-            let kind = unassigned.subject.kind.as_deref();
-            kind.is_none_or(|kind| kind == "Pods" || kind == "Pod")
-        };
-        if index.is_empty() && outcome.unassigned.iter().any(lacks_workload) {
-            report(&format!(
-                "hint: the recording lacks the workload or the labels of some pods; export the cluster's objects:\n      \
-                 {} > state.yaml\n      and learn again with --cluster-state state.yaml{learn_again}",
-                wiring::GET_STATE
-            ));
-        } else if let Some(pod) = unknown_pods.first().filter(|_| !index.is_empty()) {
-            report(&escaped(&format!(
-                "hint: --cluster-state lacks {} of this recording, such as {}/pod/{}; \
-                 export the objects while these pods exist",
-                output::pluralize(unknown_pods.len(), "pod"),
-                pod.namespace,
-                pod.name
-            )));
-        } else if outcome.proposal_count == 0
-            && outcome.funnel.skipped.contains_key(SkipReason::ClusterDns.name())
-        {
-            report("hint: the cluster's DNS gets no ingress policy, since every workload needs it");
-        } else if outcome.proposal_count == 0 {
-            report(
-                "hint: no selected workload was seen; check the reasons above, and -n, --subjects and --exclude-workload",
-            );
-        }
     }
 
     /// Prints the proposals one by one, without keeping them in memory.
@@ -384,23 +341,6 @@ impl Args {
             }
         }
     }
-}
-
-/// The pod that got no proposal; `None` for other endpoints.
-fn pod(unassigned: &Unassigned) -> Option<Workload> {
-    let Peer { kind, namespace, name, .. } = &unassigned.subject;
-    let kind = kind.clone().filter(|kind| &**kind == "Pod")?;
-    Some(Workload::new(namespace.clone()?, kind, name.clone()?))
-}
-
-/// The pods of the recording of which neither the recording nor the cluster's objects show the
-/// workload. They get no proposal with any flag.
-fn unknown_pods(outcome: &LearningResult, learner: &Learner<Arc<Index>>) -> BTreeSet<Workload> {
-    let mut pods: BTreeSet<Workload> = outcome.unassigned.iter().filter_map(pod).collect();
-    for known in learner.workloads() {
-        pods.remove(known);
-    }
-    pods
 }
 
 /// Warns if the flows are from a time that was learned before, as they may be counted twice.

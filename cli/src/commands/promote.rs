@@ -16,7 +16,7 @@ use netenf_proposals::lifecycle::{
 };
 use netenf_store::{Resource, ResourceKey, Stored};
 
-use crate::args::{DryRun, GlobalArgs};
+use crate::args::{DryRunArgs, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, JsonFormat, escaped, report};
@@ -29,7 +29,7 @@ use crate::wiring::session::Session;
 mod preflight_table;
 mod write;
 
-use preflight_table::print_preflight;
+use preflight_table::report_preflight;
 
 /// Turn proposals into policies that monitor or protect
 ///
@@ -78,18 +78,20 @@ pub(crate) struct Args {
     /// Protect even without any rule, which denies everything
     #[arg(long, requires = "protect")]
     deny_all: bool,
+    /// Protect proposals that were never in monitor mode, without a question or warning
+    #[arg(long, requires = "protect")]
+    skip_monitor: bool,
     /// Let the agent return to monitor mode after this time, unless you run confirm
     #[arg(long, value_name = "TIME", requires = "protect", value_parser = clock::parse_seconds)]
     revert_after: Option<i64>,
     /// Write the policies as manifests to this folder, and leave it to you to apply them
     #[arg(long, value_name = "DIR", conflicts_with_all = ["revert_after", "dry_run"])]
     gitops: Option<PathBuf>,
-    /// Do not ask for confirmation if no workloads are given
+    /// Do not ask for confirmation
     #[arg(short, long)]
     yes: bool,
-    /// Show the changes without making them
-    #[arg(long, value_name = "client|server", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
-    dry_run: Option<DryRun>,
+    #[command(flatten)]
+    dry_run: DryRunArgs,
     /// Output: json (the preflight)
     #[arg(short, long, value_enum, value_name = "FORMAT")]
     output: Option<JsonFormat>,
@@ -111,7 +113,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         return Err(CommandError::usage("--revert-after needs the agent, and a folder has none")
             .with_hint("run the command on a cluster, without --dir"));
     }
-    let session = Session::open_for_change(global, "promote", args.dry_run)?;
+    let session = Session::open_for_change(global, "promote", args.dry_run.mode)?;
     let found =
         args.selection.find_for_change(&session, global, args.all || global.cluster.is_some())?;
     args.check_ids(&found)?;
@@ -131,12 +133,13 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         }
     }
     if args.protect && !plans.is_empty() {
-        refuse_new_violations(&session, &global.reviewed)?;
+        if let Some(review) = &global.review {
+            refuse_new_violations(&session, &review.before)?;
+        }
         let (state, index) = session.recorded_traffic(&args.cluster_state, global)?;
         args.run_preflight(&session, &state, &ClusterChecks::new(&index), &mut plans);
     }
-    print_preflight(&plans, args.mode(), args.output)?;
-    fail_unless_all_pass(&plans)?;
+    report_preflight(global, args, &plans)?;
     refusals.iter().for_each(output::report_error);
     // One refusal prevents all changes to protect mode; changes to monitor mode are still made.
     if refusals.is_empty() || !args.protect {
@@ -151,23 +154,6 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 /// The help of `--accept`, with its values.
 fn accept_help() -> String {
     format!("Preflight checks to accept if they fail: {}", preflight::ACCEPTED_BY_NAME.join(", "))
-}
-
-/// Fails if the preflight of one object fails.
-fn fail_unless_all_pass(plans: &[Plan<'_>]) -> Result<(), CommandError> {
-    let failed =
-        |plan: &Plan<'_>| plan.items.iter().filter(|item| item.result == CheckResult::Fail).count();
-    let names: Vec<String> = plans
-        .iter()
-        .filter(|plan| failed(plan) > 0)
-        .map(|plan| plan.stored.object.key().name)
-        .collect();
-    if names.is_empty() {
-        return Ok(());
-    }
-    let checks = output::pluralize(plans.iter().map(failed).sum(), "check");
-    Err(CommandError::negative(format!("not promoted: {checks} failed ({})", names.join(", ")))
-        .with_hint("each FAIL line shows what to do; without --protect the policy only monitors"))
 }
 
 // === impl Args ===
@@ -251,6 +237,7 @@ impl Args {
                 is_recorded: !is_complete || workloads.contain(&plan.object),
                 index,
                 cluster_state: &cluster_state,
+                is_live: session.is_cluster(),
                 enforcer: index.enforcer(None, plan.object.backend()),
                 reach: reach.as_ref(),
                 allowing: &allowing,

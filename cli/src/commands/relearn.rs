@@ -1,6 +1,6 @@
 //! `relearn`: deletes proposals, so that learning starts again.
 
-use crate::args::{DryRun, GlobalArgs};
+use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, pluralize, print};
 use crate::wiring::selection::Selection;
@@ -29,17 +29,16 @@ pub(crate) struct Args {
     /// Do not ask for confirmation; required without a terminal
     #[arg(short, long)]
     yes: bool,
-    /// Show the changes without making them
-    #[arg(long, value_name = "client|server", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
-    dry_run: Option<DryRun>,
+    #[command(flatten)]
+    dry_run: DryRunArgs,
 }
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let global = &global.with_store()?;
-    let session = Session::open_for_change(global, "relearn", args.dry_run)?;
+    let session = Session::open_for_change(global, "relearn", args.dry_run.mode)?;
     let found = args.selection.find_proposals(&session, global, args.all)?;
-    if !args.yes && args.dry_run.is_none() {
+    if !args.yes && args.dry_run.mode.is_none() {
         output::confirm(&format!(
             "delete {} with all evidence",
             pluralize(found.len(), "proposal")
@@ -48,7 +47,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     session.write(found.iter().map(|stored| stored.delete()).collect(), Vec::new())?;
     for stored in found {
         let name = output::object_name(&stored.object.key(), global.is_all_namespaces());
-        print(&format!("{name} deleted{}\n", DryRun::suffix(args.dry_run)))?;
+        print(&format!("{name} deleted{}\n", args.dry_run.suffix()))?;
     }
     Ok(Exit::Done)
 }

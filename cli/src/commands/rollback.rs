@@ -6,7 +6,7 @@ use netenf_api::Mode;
 use netenf_proposals::lifecycle::{self, RuleWithEvidence};
 use netenf_store::{Resource, Verb};
 
-use crate::args::{DryRun, GlobalArgs};
+use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, print, report};
 use crate::wiring::selection::Selection;
@@ -33,15 +33,14 @@ pub(crate) struct Args {
     /// Number of the revision, as history shows it; the previous one by default
     #[arg(long, value_name = "N")]
     to_revision: Option<u64>,
-    /// Show the changes without making them
-    #[arg(long, value_name = "client|server", num_args = 0..=1, default_missing_value = "client", require_equals = true)]
-    dry_run: Option<DryRun>,
+    #[command(flatten)]
+    dry_run: DryRunArgs,
 }
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let global = &global.with_store()?;
-    let session = Session::open_for_change(global, "rollback", args.dry_run)?;
+    let session = Session::open_for_change(global, "rollback", args.dry_run.mode)?;
     if args.selection.names.is_empty() {
         return Err(CommandError::usage("rollback needs the name of a proposal or policy")
             .with_hint("kubectl netenf get lists the names, for example deployment-web-egress"));
@@ -106,18 +105,18 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         format!("back to revision {}", revision.number),
     );
     session.write(vec![stored.replace(object)], vec![record])?;
-    let dry = DryRun::suffix(args.dry_run);
+    let dry = args.dry_run.suffix();
     print(&format!(
         "{} rolled back to revision {}{dry}\n",
         output::object_name(&key, global.is_all_namespaces()),
         revision.number
     ))?;
     if stops_blocking {
-        let verb = if args.dry_run.is_some() { "would be" } else { "is" };
+        let verb = if args.dry_run.mode.is_some() { "would be" } else { "is" };
         report(&format!("nothing {verb} blocked any more: the revision only monitors"));
     }
     if removed > 0 {
-        let verb = if args.dry_run.is_some() { "would deny" } else { "now denies" };
+        let verb = if args.dry_run.mode.is_some() { "would deny" } else { "now denies" };
         let rules = output::pluralize(removed, "rule");
         report(&format!(
             "the policy {verb} connections that only {rules} of the replaced revision allowed"

@@ -85,20 +85,19 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let endpoints =
         args.endpoints.patterns(global, global.selected_namespace().filter(|_| !is_named))?;
     let scope = GlobalArgs { all_namespaces: global.all_namespaces || !is_named, ..global.clone() };
-    let session = Session::open(global)?;
-    let search = args.selection.search([&*session.listing().objects], &scope)?;
     let is_recent = |violation: &Violation| {
         let last = violation.last_seen.0.as_nanosecond();
         since.is_none_or(|since| last >= i128::from(since.0))
     };
     if args.watch.is_given() {
-        search.report_missing(Exit::Done);
-        return args.follow(global, &session, |entry| {
+        return args.follow(global, &scope, |entry| {
             args.selection.matches(entry.policy, &scope)
                 && endpoints.matches(entry)
                 && is_recent(&entry.violation)
         });
     }
+    let session = Session::open(global)?;
+    let search = args.selection.search([&*session.listing().objects], &scope)?;
     let (mut entries, mut denials) = args.entries(&session, &search.objects)?;
     entries.retain(|entry| endpoints.matches(entry) && is_recent(&entry.violation));
     denials.retain(|denial| {

@@ -6,10 +6,14 @@ use super::capture::is_capturing;
 use super::report;
 use crate::error::CommandError;
 
+/// Whether a person can answer a question.
+pub(crate) fn can_ask() -> bool {
+    !is_capturing() && std::io::stdin().is_terminal() && std::io::stderr().is_terminal()
+}
+
 /// Asks the user to confirm `action`. Without a terminal this is an error that suggests `--yes`.
 pub(crate) fn confirm(action: &str) -> Result<(), CommandError> {
-    let input = std::io::stdin();
-    if is_capturing() || !input.is_terminal() || !std::io::stderr().is_terminal() {
+    if !can_ask() {
         return Err(CommandError::usage(format!(
             "cannot ask for confirmation without a terminal: {action}?"
         ))
@@ -17,7 +21,7 @@ pub(crate) fn confirm(action: &str) -> Result<(), CommandError> {
     }
     report(&format!("{action}? [y/N]"));
     let mut answer = String::new();
-    input
+    std::io::stdin()
         .read_line(&mut answer)
         .map_err(|error| CommandError::failed("cannot read the answer").with_cause(error))?;
     match answer.trim().to_ascii_lowercase().as_str() {

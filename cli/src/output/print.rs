@@ -22,6 +22,11 @@ pub(crate) fn set_template(template: Template) {
     TEMPLATE.get_or_init(|| Mutex::new(template));
 }
 
+/// Whether JSON is printed through a template.
+pub(crate) fn has_template() -> bool {
+    TEMPLATE.get().is_some()
+}
+
 /// Decides for the whole run whether standard output is coloured.
 pub(crate) fn set_color(choice: ColorChoice) {
     let is_colored = match choice {

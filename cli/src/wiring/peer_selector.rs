@@ -27,7 +27,7 @@ pub(crate) fn resolve(
     let selector = objects.find_map(|stored| stored.object.kubernetes()?.pod_selector.clone());
     match selector {
         Some(selector) => Ok(Some(selector)),
-        None => Ok(from_edges(&session.edges()?, peer)),
+        None => Ok(from_edges(session.edges()?, peer)),
     }
 }
 

@@ -2,7 +2,8 @@
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_analysis::query::{
@@ -44,9 +45,9 @@ pub(crate) struct PolicyInput {
 
 /// Policies and objects, ready to be evaluated.
 pub(crate) struct LoadedPolicies {
-    pub(crate) index: Index,
+    pub(crate) index: Rc<Index>,
     /// The store, unless only files are given.
-    session: Option<Session>,
+    session: Option<Rc<Session>>,
     /// Proposals and policies of netenf. For each name, the folder comes before `--filename`, and
     /// that before `--cluster-state`.
     resources: Vec<Resource>,
@@ -59,6 +60,15 @@ pub(crate) struct LoadedPolicies {
     diagnostics: Vec<Diagnostic>,
     ignored: Vec<IgnoredPolicy>,
     /// Whether the user may not list some objects of the cluster.
+    is_incomplete: bool,
+}
+
+/// What was read, before it is known which of our policies count.
+struct Sources {
+    index: Rc<Index>,
+    session: Option<Rc<Session>>,
+    policies: Vec<Object>,
+    diagnostics: Vec<Diagnostic>,
     is_incomplete: bool,
 }
 
@@ -95,12 +105,26 @@ impl PolicyInput {
         Ok(policies)
     }
 
-    /// Reads policies and objects before and after a change, and reports each problem once.
+    /// Reads the policies before and after a change, and reports each problem once: those of the
+    /// `older` folder and of the store, or else those that protect and all.
     pub(crate) fn read_both(
-        (before, global_before): (&Self, &GlobalArgs),
-        (after, global_after): (&Self, &GlobalArgs),
+        &self,
+        global: &GlobalArgs,
+        older: Option<&Path>,
     ) -> Result<(LoadedPolicies, LoadedPolicies), CommandError> {
-        let (mut before, mut after) = (before.load(global_before)?, after.load(global_after)?);
+        let (mut before, mut after) = match older {
+            Some(older) => {
+                let input = Self { filename: vec![older.to_owned()], ..self.clone() };
+                (input.load(&GlobalArgs { dir: None, ..global.clone() })?, self.load(global)?)
+            }
+            None => {
+                let sources = self.read_sources(global)?;
+                (
+                    sources.policies(PolicyScope::InForce),
+                    sources.policies(PolicyScope::AssumeProtect),
+                )
+            }
+        };
         before.ignore_istio_policies();
         after.ignore_istio_policies();
         let new = after.diagnostics.iter().filter(|one| !before.diagnostics.contains(one));
@@ -109,6 +133,12 @@ impl PolicyInput {
     }
 
     fn load(&self, global: &GlobalArgs) -> Result<LoadedPolicies, CommandError> {
+        let scope =
+            if self.assume_protect { PolicyScope::AssumeProtect } else { PolicyScope::InForce };
+        Ok(self.read_sources(global)?.policies(scope))
+    }
+
+    fn read_sources(&self, global: &GlobalArgs) -> Result<Sources, CommandError> {
         let has_store = global.folder().is_some() || global.cluster.is_some();
         let session = has_store.then(|| Session::open(global)).transpose()?;
         if session.is_none() && self.filename.is_empty() && self.cluster_state.is_empty() {
@@ -118,32 +148,13 @@ impl PolicyInput {
         }
         let ClusterObjects { index, policies, mut diagnostics, is_incomplete, .. } =
             self.read_objects(global)?;
-        let resources = unique_resources(&policies, session.as_ref());
         diagnostics.extend(index.diagnostics().cloned());
         diagnostics.extend(equal_priorities(&index));
-        let scope =
-            if self.assume_protect { PolicyScope::AssumeProtect } else { PolicyScope::InForce };
-        let applicable = applicable_policies(&resources, scope);
-        let mut istio_policies = applicable.istio_policies;
-        istio_policies.extend(other_istio_policies(&policies, &istio_policies));
-        let ignored = find_ignored(&policies, &istio_policies, &mut diagnostics);
-        diagnostics.extend(applicable.diagnostics);
-        let own = applicable.policies;
-        let names = || own.iter().map(|policy| (&*policy.namespace, &*policy.name));
-        diagnostics.extend(index.conflicts(names()));
-        let mut network_policies: Vec<NetworkPolicy> =
-            index.other_native_policies(names()).cloned().collect();
-        network_policies.extend(own);
-        let edges = OnceCell::new();
-        Ok(LoadedPolicies {
-            index,
-            session,
-            resources,
-            edges,
-            network_policies,
-            istio_policies,
+        Ok(Sources {
+            index: index.into(),
+            session: session.map(Rc::new),
+            policies,
             diagnostics,
-            ignored,
             is_incomplete,
         })
     }
@@ -161,6 +172,39 @@ impl PolicyInput {
         let (state, files) = objects.policies.split_at(in_state);
         report_replaced(state, files);
         Ok(objects)
+    }
+}
+
+// === impl Sources ===
+
+impl Sources {
+    fn policies(&self, scope: PolicyScope) -> LoadedPolicies {
+        let Self { index, session, policies, .. } = self;
+        let mut diagnostics = self.diagnostics.clone();
+        let resources = unique_resources(policies, session.as_deref());
+        let applicable = applicable_policies(&resources, scope);
+        let mut istio_policies = applicable.istio_policies;
+        istio_policies.extend(other_istio_policies(policies, &istio_policies));
+        let ignored = find_ignored(policies, &istio_policies, &mut diagnostics);
+        diagnostics.extend(applicable.diagnostics);
+        let own = applicable.policies;
+        let names = || own.iter().map(|policy| (&*policy.namespace, &*policy.name));
+        diagnostics.extend(index.conflicts(names()));
+        let mut network_policies: Vec<NetworkPolicy> =
+            index.other_native_policies(names()).cloned().collect();
+        network_policies.extend(own);
+        let edges = OnceCell::new();
+        LoadedPolicies {
+            index: Rc::clone(index),
+            session: session.clone(),
+            resources,
+            edges,
+            network_policies,
+            istio_policies,
+            diagnostics,
+            ignored,
+            is_incomplete: self.is_incomplete,
+        }
     }
 }
 
@@ -271,7 +315,7 @@ impl LoadedPolicies {
     /// The recorded connections of the folder.
     fn edges(&self) -> &[ObservedEdge] {
         self.edges.get_or_init(|| {
-            let state = self.session.as_ref().map(Session::state);
+            let state = self.session.as_deref().map(Session::state);
             state.and_then(Result::ok).map(|state| state.edges()).unwrap_or_default()
         })
     }

@@ -6,6 +6,7 @@ use netenf_analysis::endpoint::parse_workload;
 use netenf_analysis::suggestion::similar_names;
 use netenf_api::Direction;
 use netenf_policy::Selector;
+use netenf_proposals::label_selector;
 use netenf_store::{Resource, Stored};
 
 use super::session::Session;
@@ -13,7 +14,6 @@ use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output;
 
-pub(crate) mod label_selector;
 mod object_reference;
 
 use object_reference::ObjectReference;
@@ -88,6 +88,21 @@ impl Selection {
             Some(error) => Err(error),
             None => Ok(found.objects),
         }
+    }
+
+    /// Reports the names that are not among `objects`. Fails if that is the only name.
+    pub(crate) fn check_names(
+        &self,
+        objects: &[Stored],
+        global: &GlobalArgs,
+    ) -> Result<(), CommandError> {
+        self.search([objects], global)?.report_missing(Exit::Done);
+        Ok(())
+    }
+
+    /// Whether the user gave the name of this object, and nothing else.
+    pub(crate) fn is_name_of(&self, stored: &Stored) -> bool {
+        matches!(&*self.names, [name] if name.rsplit('/').next() == Some(&stored.object.key().name))
     }
 
     /// Finds the selected objects for a change, which needs names, labels or `--all`.

@@ -1,20 +1,22 @@
 //! The folder or the cluster while a command works on it.
 
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_api::Backend;
 use netenf_client::ClusterStore;
+use netenf_learn::proposal::ObservedEdge;
 use netenf_store::{
     Batch, Change, Diagnostic, DirStore, Listing, MissingFolder, NewRevision, Resource,
     ResourceKey, Revision, SavedState, Scope, Severity, Store, StoreError, Verb, Writer,
 };
 
 use super::learned_state::LearnedState;
-use crate::args::{DryRun, GlobalArgs};
+use crate::args::{DryRun, GlobalArgs, ReviewedChange};
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{escaped, pluralize, report};
@@ -34,7 +36,9 @@ pub(crate) struct Session {
     store: Option<OpenStore>,
     listing: Listing,
     has_all_namespaces: bool,
+    edges: OnceCell<Vec<ObservedEdge>>,
     dry_run: Option<DryRun>,
+    review: Option<Arc<ReviewedChange>>,
     /// The objects for which the agent's answer is awaited.
     written: RefCell<Vec<ResourceKey>>,
 }
@@ -82,8 +86,10 @@ impl Session {
             }
             None => Self::lock(global.required_folder()?, command, MissingFolder::Refuse, dry_run)?,
         };
-        global.reviewed.iter().try_for_each(|object| session.require_unchanged(object))?;
-        Ok(session)
+        if let Some(review) = &global.review {
+            review.check_listing(&session.listing)?;
+        }
+        Ok(Self { review: global.review.clone(), ..session })
     }
 
     /// Opens and locks the folder for learning, and creates it if it is missing. A dry run only
@@ -125,7 +131,15 @@ impl Session {
 
     fn new(store: Option<OpenStore>, listing: Listing, scope: Scope<'_>) -> Self {
         let (has_all_namespaces, dry_run) = (scope == Scope::All, Some(DryRun::Client));
-        Self { store, listing, has_all_namespaces, dry_run, written: RefCell::default() }
+        Self {
+            store,
+            listing,
+            has_all_namespaces,
+            dry_run,
+            review: None,
+            edges: OnceCell::new(),
+            written: RefCell::default(),
+        }
     }
 
     /// The objects of the store.
@@ -169,6 +183,9 @@ impl Session {
         changes: Vec<Change>,
         records: Vec<NewRevision>,
     ) -> Result<(), CommandError> {
+        if let Some(review) = &self.review {
+            review.check_changes(&changes)?;
+        }
         let author = self.author();
         let records =
             records.into_iter().map(|record| NewRevision { author: author.clone(), ..record });
@@ -179,6 +196,9 @@ impl Session {
         match (&self.store, self.dry_run) {
             (Some(store), None) => {
                 let applied = store.as_store().apply(batch)?;
+                if let Some(review) = &self.review {
+                    review.results().is_stored = !applied.written.is_empty();
+                }
                 report_problems(&applied.diagnostics);
                 self.written.borrow_mut().extend(applied.written.into_iter().map(|(key, _)| key));
             }
@@ -246,15 +266,6 @@ impl Session {
             first.key()
         ))
         .with_hint("use another folder with --dir"))
-    }
-
-    /// Fails if the rules or the mode of an object are no longer those that the user reviewed.
-    fn require_unchanged(&self, reviewed: &Resource) -> Result<(), StoreError> {
-        let key = reviewed.key();
-        match self.listing.find(&key) {
-            Some(stored) if stored.object.has_same_spec(reviewed) => Ok(()),
-            Some(_) | None => Err(StoreError::Changed { location: format!("the {key}") }),
-        }
     }
 
     /// Fails if a file could not be read: a change could conflict with what it holds.

@@ -49,6 +49,27 @@ pub(crate) fn watch(
     }
 }
 
+/// Watches for a command, and prints the problems of the connection. The first event is the list;
+/// a failure before it is an error.
+pub(crate) fn watch_and_report(
+    global: &GlobalArgs,
+    mut handle: impl FnMut(WatchEvent) -> Result<ControlFlow<()>, CommandError>,
+) -> Result<(), CommandError> {
+    let (mut is_listed, mut is_interrupted) = (false, false);
+    let mut result = Ok(ControlFlow::Continue(()));
+    watch(global, |event| {
+        is_listed |= matches!(event, WatchEvent::Listed(_));
+        if is_listed {
+            report_connection(&event, &mut is_interrupted);
+            result = handle(event);
+        } else if let WatchEvent::Interrupted { error, .. } = event {
+            result = Err(error.into());
+        }
+        *result.as_ref().unwrap_or(&ControlFlow::Break(()))
+    })?;
+    result.map(drop)
+}
+
 // === impl WatchArgs ===
 
 impl WatchArgs {
@@ -57,28 +78,31 @@ impl WatchArgs {
         self.watch || self.watch_only
     }
 
-    /// Passes each change to `print` once, until the program is ended. `listed` are the objects that
-    /// the command has read already.
+    /// Passes the first list to `check`, and then each change to `print` once, until the program
+    /// is ended.
     pub(crate) fn follow(
         self,
         global: &GlobalArgs,
-        listed: &[Stored],
+        check: impl Fn(&[Stored]) -> Result<(), CommandError>,
         mut print: impl FnMut(&Update) -> Result<(), CommandError>,
     ) -> Result<(), CommandError> {
-        let mut known = if self.watch_only { by_key(listed.to_vec()) } else { BTreeMap::new() };
-        known.retain(|key, _| global.scope().contains(&key.namespace));
-        let (mut result, mut is_interrupted) = (Ok(()), false);
-        watch(global, |event| {
-            report_connection(&event, &mut is_interrupted);
-            result = print(&update(&mut known, event));
-            if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
-        })?;
-        result
+        let (mut known, mut is_listed) = (BTreeMap::new(), false);
+        watch_and_report(global, |event| {
+            if let WatchEvent::Listed(listing) = &event
+                && !std::mem::replace(&mut is_listed, true)
+            {
+                check(&listing.objects)?;
+                if self.watch_only {
+                    known = by_key(listing.objects.clone());
+                }
+            }
+            print(&update(&mut known, event)).map(ControlFlow::Continue)
+        })
     }
 }
 
 /// Reports a lost or restored connection, and objects that cannot be read.
-pub(crate) fn report_connection(event: &WatchEvent, is_interrupted: &mut bool) {
+fn report_connection(event: &WatchEvent, is_interrupted: &mut bool) {
     match event {
         WatchEvent::Listed(listing) => {
             if std::mem::take(is_interrupted) {

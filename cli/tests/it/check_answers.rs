@@ -287,3 +287,23 @@ fn suggests_to_start_over_after_a_first_recording_without_objects() {
         .run("learn --input-file ztunnel.jsonl --dir policies --cluster-state state.yaml --fresh");
     assert!(!run.stderr.contains("learned before"), "{run}");
 }
+
+#[test]
+fn lists_test_cases_with_their_verdicts() {
+    let environment = Environment::with_proposals();
+    insta::assert_snapshot!(environment.run_ok("check --all --dry-run -n shop --dir policies --assume-protect"), @"
+    FROM                                TO                                  PORT       VERDICT
+    shop/deployment/api                 monitoring/statefulset/prometheus   80/TCP     denied
+    shop/deployment/web                 monitoring/statefulset/prometheus   80/TCP     denied
+    shop/statefulset/db                 monitoring/statefulset/prometheus   80/TCP     allowed
+    monitoring/statefulset/prometheus   shop/deployment/api                 9102/TCP   allowed
+    monitoring/statefulset/prometheus   shop/deployment/api                 9103/TCP   denied
+    shop/deployment/web                 shop/deployment/api                 8080/TCP   allowed
+    shop/deployment/web                 shop/deployment/api                 8081/TCP   denied
+    shop/statefulset/db                 shop/deployment/api                 8080/TCP   denied
+    monitoring/statefulset/prometheus   shop/deployment/web                 80/TCP     denied
+    monitoring/statefulset/prometheus   shop/statefulset/db                 5432/TCP   denied
+    shop/deployment/api                 shop/statefulset/db                 5432/TCP   allowed
+    shop/deployment/api                 shop/statefulset/db                 5433/TCP   denied
+    ");
+}

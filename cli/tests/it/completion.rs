@@ -69,6 +69,8 @@ fn completes_for_kubectl() {
     history	Show the changes of proposals and policies
     rollback	Restore an earlier revision of a proposal or policy
     status	Show how many flows were received, learned, skipped and lost
+    install	Install or upgrade the agent in the cluster
+    uninstall	Remove the agent from the cluster
     completion	Set up completion for kubectl, or print a script for a shell
     options	List the connection flags that every command takes
     version	Print the version

@@ -35,6 +35,7 @@ mod installation;
 mod learn;
 mod manual_edits;
 mod output_formats;
+mod peer_scope;
 mod progress;
 mod promote;
 mod recording;

@@ -500,7 +500,7 @@ fn selectors_must_match_the_present_pods() {
     PREFLIGHT  statefulset-web-egress  recorded connections that would be denied: 1, listed as uncovered: 0  FAIL  (promote statefulset-worker-egress together with it, which allows some of them; kubectl netenf diff --against-traffic statefulset-web-egress -n shop --cluster-state shared.yaml lists them; accept with --accept traffic)
     PREFLIGHT  statefulset-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
     PREFLIGHT  statefulset-web-egress  DNS is not allowed, so name lookups would fail  accepted
-    PREFLIGHT  statefulset-web-egress  workloads whose pods the selectors miss: 1      FAIL  (learn again with --cluster-state or correct the selectors, or accept with --accept selectors)
+    PREFLIGHT  statefulset-web-egress  workloads whose pods the selectors miss: 1      FAIL  (correct the selectors, learn again with the current pods, or accept with --accept selectors)
       - the egress rules do not match any pod of shop/statefulset/db
       - the policy also applies to shop/statefulset/worker
     ----- stderr -----

@@ -12,3 +12,4 @@ pub mod query;
 pub mod reachability;
 pub mod root_policy;
 pub mod suggestion;
+pub mod test_case;

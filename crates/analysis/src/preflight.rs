@@ -70,6 +70,8 @@ pub struct PreflightInput<'a> {
     pub index: &'a Index,
     /// The values of `--cluster-state`, which hints repeat.
     pub cluster_state: &'a [String],
+    /// Whether an agent learned the traffic, so that hints do not ask for recordings.
+    pub is_live: bool,
     /// The enforcer of the cluster, which a folder alone does not show.
     pub enforcer: Enforcer,
     /// What it selects in other namespaces, if it is an Istio policy in the root namespace.
@@ -142,11 +144,13 @@ fn window(input: &PreflightInput<'_>, requirements: &Requirements) -> Check {
         Some(gaps) => format!("{message}{pauses}, {link}with {gaps}"),
         None => message + &pauses,
     };
+    let hint = |for_recordings: &str| {
+        let next = if input.is_live { "let the agent learn longer" } else { for_recordings };
+        Some(format!("{next}, or accept with --accept window"))
+    };
     match input.recorded.window() {
         None => Check {
-            hint: Some(
-                "learn from a recording with times, or accept with --accept window".to_owned(),
-            ),
+            hint: hint("learn from a recording with times"),
             ..item(
                 "window",
                 CheckResult::Fail,
@@ -163,7 +167,7 @@ fn window(input: &PreflightInput<'_>, requirements: &Requirements) -> Check {
             item("window", result, with_gaps(message, "but "))
         }
         Some(window) => Check {
-            hint: Some("record longer, or accept with --accept window".to_owned()),
+            hint: hint("record longer"),
             ..item(
                 "window",
                 CheckResult::Fail,
@@ -339,10 +343,7 @@ fn not_recorded(object: &Resource) -> Check {
     });
     let namespace = object.key().namespace;
     Check {
-        hint: Some(
-            "learn flows of this workload into the folder, or accept with --accept traffic"
-                .to_owned(),
-        ),
+        hint: Some("learn flows of this workload, or accept with --accept traffic".to_owned()),
         ..item(
             "traffic",
             CheckResult::Fail,
@@ -416,11 +417,15 @@ fn enforcer(input: &PreflightInput<'_>) -> Check {
             ),
             ..item("enforcer", CheckResult::Fail, format!("no enforcer: {why}"))
         },
-        Enforcer::Unknown if input.cluster_state.is_empty() && input.index.is_empty() => item(
-            "enforcer",
-            CheckResult::Warn,
-            "enforcer: unknown, because --cluster-state is not specified".to_owned(),
-        ),
+        Enforcer::Unknown
+            if !input.is_live && input.cluster_state.is_empty() && input.index.is_empty() =>
+        {
+            item(
+                "enforcer",
+                CheckResult::Warn,
+                "enforcer: unknown, because --cluster-state is not specified".to_owned(),
+            )
+        }
         Enforcer::Unknown => item(
             "enforcer",
             CheckResult::Warn,

@@ -14,7 +14,9 @@ use transport::Transport;
 
 mod kubeconfig;
 mod login;
+mod oidc;
 mod options;
+mod process;
 mod proxy;
 mod transport;
 
@@ -44,6 +46,8 @@ impl Connection {
     /// Reads the kubeconfig, and runs its login plugin if it has one. Sends no request.
     pub fn open(options: &Options) -> Result<Self, ClientError> {
         let (context, config) = kubeconfig::load(options)?;
+        // A renewal reads the kubeconfig again, whose current context may be another one by then.
+        let options = &Options { context: Some(context.clone()), ..options.clone() };
         let server = proxy::without_credentials(&config.cluster_url);
         let route = match &config.proxy_url {
             Some(url) => format!("{server} through the proxy {}", proxy::without_credentials(url)),

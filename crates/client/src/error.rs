@@ -144,7 +144,7 @@ fn refusal_hint(code: u16, message: &str) -> &'static str {
         }
         404 if has(&["page not found", "could not find the requested resource"]) => {
             "the CRDs of netenf are not installed; check kubectl config current-context, \
-             or install the Helm chart network-enforcer"
+             or run kubectl netenf install"
         }
         404 => "check the name and the namespace with kubectl netenf get -A",
         409 => "the object was changed meanwhile; run the command again",

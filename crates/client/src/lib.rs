@@ -9,6 +9,7 @@ mod error;
 mod list;
 mod objects;
 mod resource;
+mod retry;
 mod runtime;
 mod store;
 mod watch;

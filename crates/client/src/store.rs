@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use netenf_proposals::lifecycle::Decisions;
 use netenf_store::{
     Applied, Batch, History, Listing, Resource, ResourceKey, SavedState, Scope, Store, StoreError,
     Stored,
@@ -31,6 +32,8 @@ pub struct ClusterStore {
     connection: Connection,
     /// The objects as they were read, which show what a change is meant to change.
     read: Mutex<BTreeMap<ResourceKey, Resource>>,
+    /// What the agent is to move to the status of the written objects.
+    sent: Mutex<BTreeMap<ResourceKey, Decisions>>,
 }
 
 // === impl ClusterStore ===
@@ -38,7 +41,7 @@ pub struct ClusterStore {
 impl ClusterStore {
     /// Creates a store without sending a request.
     pub fn new(connection: Connection) -> Self {
-        Self { connection, read: Mutex::default() }
+        Self { connection, read: Mutex::default(), sent: Mutex::default() }
     }
 
     /// The connection to the API server.
@@ -63,6 +66,10 @@ impl ClusterStore {
 
     fn read(&self) -> MutexGuard<'_, BTreeMap<ResourceKey, Resource>> {
         self.read.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn sent(&self) -> MutexGuard<'_, BTreeMap<ResourceKey, Decisions>> {
+        self.sent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -91,6 +98,11 @@ impl Store for ClusterStore {
             let Some(key) = operation.after().map(Resource::key) else { continue };
             let records = batch.records.iter().filter(|record| record.object.key() == key);
             history::record(&self.connection, operation.before(), records.collect(), &mut applied);
+            if let Operation::Update { before, after } | Operation::Promote { before, after } =
+                &operation
+            {
+                self.sent().insert(key.clone(), Decisions::between(before, after));
+            }
             applied.written.push((key, version));
         }
         Ok(applied)

@@ -16,15 +16,13 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 use crate::connection::Connection;
 use crate::error::ClientError;
 use crate::resource::{self, KINDS};
+use crate::retry::Retry;
 
 /// The server ends each watch after this many seconds. One that is silent for longer hangs.
 const WATCH_SECONDS: u32 = 15;
 const LONGEST_SILENCE: Duration = Duration::from_secs(WATCH_SECONDS as u64 + 5);
 
-/// The number of failures in a row after which a watch ends: about eight minutes.
-const MAX_FAILURES: u32 = 20;
 const SHORTEST_PAUSE: Duration = Duration::from_secs(1);
-const LONGEST_PAUSE: Duration = Duration::from_secs(30);
 
 const IDLE_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -88,15 +86,16 @@ impl Connection {
 
 impl Watch {
     async fn run(&self) -> Result<Infallible, ClientError> {
-        let (mut failures, mut was_connected) = (0, false);
+        let mut retry = Retry::default();
         loop {
             let error = match resource::list(&self.connection, self.namespace.as_deref()).await {
                 Ok((listing, versions)) => {
                     self.send(WatchEvent::Listed(listing)).await;
                     let started = Instant::now();
                     let result = self.follow_all(versions).await;
+                    // A user who may list but not watch is refused at once.
                     if started.elapsed() > SHORTEST_PAUSE {
-                        (failures, was_connected) = (0, true);
+                        retry.on_open(started);
                     }
                     result.err()
                 }
@@ -108,11 +107,8 @@ impl Watch {
             };
             // A server that restarts refuses requests until it has read roles and definitions.
             let is_refused = matches!(error.code(), Some(401 | 403 | 404));
-            if (is_refused && !was_connected) || failures == MAX_FAILURES {
-                return Err(error);
-            }
-            let retry_in = (SHORTEST_PAUSE * (1 << failures)).min(LONGEST_PAUSE);
-            failures += 1;
+            let retry_in = retry.on_failure().filter(|_| retry.was_open() || !is_refused);
+            let Some(retry_in) = retry_in else { return Err(error) };
             self.send(WatchEvent::Interrupted { error, retry_in }).await;
             sleep(retry_in).await;
         }

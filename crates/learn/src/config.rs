@@ -17,6 +17,8 @@ pub struct Config {
     pub subjects: Subjects,
     /// How addresses outside the cluster are handled.
     pub external: ExternalPeers,
+    /// Which pods the rule for a peer allows.
+    pub peer_scope: PeerScope,
     /// Limits.
     pub limits: Limits,
     /// Reports of one 5-tuple within this time belong to one connection.
@@ -74,6 +76,15 @@ pub enum ExternalPeers {
     Addresses,
 }
 
+/// Which pods the rule for a peer allows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PeerScope {
+    /// Those of its workload.
+    Workload,
+    /// All pods of its namespace. Rules for DNS and for mesh identities are not widened.
+    Namespace,
+}
+
 /// Deviations of network plugins from Kubernetes' rules. Proposals are adapted to them on request.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Compat {
@@ -114,6 +125,7 @@ impl Default for Config {
             scope: Scope::default(),
             subjects: Subjects::Standard,
             external: ExternalPeers::Uncovered,
+            peer_scope: PeerScope::Workload,
             limits: Limits::default(),
             pairing_window: Duration::from_mins(1),
             answer_timeout: Duration::from_secs(30),

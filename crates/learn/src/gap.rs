@@ -20,7 +20,10 @@ const MAX_ORIGINS: usize = 16;
 const OTHER_ORIGINS: &str = "other reasons";
 
 /// The reason of the gap that an [`Interruption`] leaves.
-const INTERRUPTED: &str = "Interrupted: flows of this time may be missing";
+pub const INTERRUPTED: &str = "Interrupted: flows of this time may be missing";
+
+/// How many outages of the whole source are listed separately.
+const MAX_OUTAGES: usize = 10;
 
 /// The losses and the last known state of each node.
 #[derive(Debug, Clone, Default)]
@@ -30,7 +33,9 @@ pub(crate) struct NodeReports {
     origin_counts: Map<Option<Arc<str>>, usize>,
     states: Map<Arc<str>, ReportedState>,
     /// The start of the first interruption and the end of the last, by node.
-    interruptions: Map<Option<Arc<str>>, (Timestamp, Timestamp)>,
+    interruptions: Map<Arc<str>, (Timestamp, Timestamp)>,
+    /// The interruptions of the whole source. The time between them counts as observed.
+    outages: Vec<(Timestamp, Timestamp)>,
 }
 
 /// The entry was not stored because a limit is reached.
@@ -54,6 +59,21 @@ struct ReportedState {
     time: Option<Timestamp>,
     state: NodeState,
     message: Option<Arc<str>>,
+}
+
+/// Sorts outages by their start, and joins those that overlap. Of too many, the closest are joined,
+/// so no time of an outage is lost.
+pub fn join_outages(outages: &mut Vec<(Timestamp, Timestamp)>) {
+    outages.sort_unstable();
+    loop {
+        let distances = outages.windows(2).map(|pair| pair[1].0.0.saturating_sub(pair[0].1.0));
+        let closest = distances.zip(0..).min();
+        let must_join =
+            |&(distance, _): &(i64, usize)| distance <= 0 || outages.len() > MAX_OUTAGES;
+        let Some((_, position)) = closest.filter(must_join) else { return };
+        let (_, end) = outages.remove(position + 1);
+        outages[position].1 = outages[position].1.max(end);
+    }
 }
 
 // === impl NodeReports ===
@@ -83,10 +103,15 @@ impl NodeReports {
     }
 
     pub(crate) fn add_interruption(&mut self, new: &Interruption) -> Result<(), LimitReached> {
-        if self.interruptions.len() >= MAX_NODES && !self.interruptions.contains_key(&new.node) {
+        let Some(node) = &new.node else {
+            self.outages.push((new.since, new.until));
+            join_outages(&mut self.outages);
+            return Ok(());
+        };
+        if self.interruptions.len() >= MAX_NODES && !self.interruptions.contains_key(node) {
             return Err(LimitReached);
         }
-        let known = self.interruptions.entry(new.node.clone()).or_insert((new.since, new.until));
+        let known = self.interruptions.entry(node.clone()).or_insert((new.since, new.until));
         *known = (known.0.min(new.since), known.1.max(new.until));
         Ok(())
     }
@@ -136,9 +161,11 @@ impl NodeReports {
         let interruptions = self
             .interruptions
             .iter()
-            .filter(|(node, _)| node.as_ref().is_none_or(|node| includes(nodes, node)))
+            .filter(|(node, _)| includes(nodes, node))
+            .map(|(node, period)| (Some(node.clone()), period))
+            .chain(self.outages.iter().map(|period| (None, period)))
             .map(|(node, (since, until))| Gap {
-                node: node.clone(),
+                node,
                 reason: INTERRUPTED.to_owned(),
                 lost: None,
                 since: Some(*since),

@@ -54,8 +54,8 @@ mod totals;
 pub mod wording;
 
 pub use cluster_lookup::{ClusterLookup, NoObjects};
-pub use config::{Backend, Compat, Config, ExternalPeers, Limits, Scope, Subjects};
-pub use gap::without_cluster;
+pub use config::{Backend, Compat, Config, ExternalPeers, Limits, PeerScope, Scope, Subjects};
+pub use gap::{INTERRUPTED, join_outages, without_cluster};
 pub use identity::{DeletedWorkload, Identity, SelectorOrigin, Workload, WorkloadSelector};
 pub use learner::{Learner, Sizes, Snapshot};
 pub use observation::{

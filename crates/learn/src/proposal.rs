@@ -127,7 +127,7 @@ pub enum RulePeer {
     Pods {
         /// Namespace.
         namespace: Arc<str>,
-        /// Selects the pods; never empty.
+        /// Selects the pods; empty only with [`PeerScope::Namespace`](crate::PeerScope).
         selector: Selector,
     },
     /// A range of addresses.

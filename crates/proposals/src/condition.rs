@@ -18,11 +18,11 @@ const BLOCKED: &str = "Blocked";
 const DENIED: &str = "DeniedWhileLearning";
 const SELECTOR_SHARED: &str = "SelectorShared";
 const SELECTOR_VOLATILE: &str = "SelectorVolatile";
-const STABLE: &str = "Stable";
+pub(crate) const STABLE: &str = "Stable";
 const TRUNCATED: &str = "Truncated";
 
 /// How long a proposal must be without new rules to be stable, in nanoseconds.
-const STABLE_AFTER: i128 = 3_600_000_000_000;
+pub(crate) const STABLE_AFTER: i128 = 3_600_000_000_000;
 
 /// The conditions of a proposal with this status and selector, and whether the selector was
 /// inferred from flows. `over_limits` has a message for each exceeded limit.

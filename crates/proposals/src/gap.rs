@@ -3,13 +3,21 @@
 use netenf_api::Gap;
 use netenf_learn as learn;
 use netenf_learn::proposal::Proposal;
+use netenf_learn::{INTERRUPTED, Timestamp, join_outages};
 use netenf_objects::time::{api_time, earlier, later};
 
-/// The most gaps in a status. Nodes are replaced over time, and each may report its own losses.
+/// The most gaps in a status, besides outages. Nodes are replaced over time, and each may report
+/// its own losses.
 const MAX_LISTED: usize = 20;
 
 /// The reason of the gap that stands for all gaps over the limit.
 const UNLISTED: &str = "over the limit of 20 gaps, and not listed";
+
+/// The first and the last second of an outage of the whole source; `None` for other gaps.
+pub fn outage(gap: &Gap) -> Option<(i64, i64)> {
+    let period = (gap.since.as_ref()?.0.as_second(), gap.until.as_ref()?.0.as_second());
+    (gap.node.is_none() && gap.reason == INTERRUPTED).then_some(period)
+}
 
 /// Merges the gaps of `fresh` into the known ones. The gap of a node that reports again is ended.
 pub(crate) fn update(known: Vec<Gap>, fresh: &Proposal) -> Vec<Gap> {
@@ -26,9 +34,27 @@ pub(crate) fn update(known: Vec<Gap>, fresh: &Proposal) -> Vec<Gap> {
     gaps
 }
 
+/// Merges two lists of gaps. Outages of the whole source stay separate, and come first.
+pub(super) fn merge(mut known: Vec<Gap>, mut fresh: Vec<Gap>) -> Vec<Gap> {
+    let outages = known.iter().chain(&fresh).filter_map(outage);
+    let mut outages =
+        outages.map(|(since, until)| [since, until].map(Timestamp::from_seconds).into()).collect();
+    join_outages(&mut outages);
+    let outages = outages.into_iter().map(|(since, until)| Gap {
+        node: None,
+        reason: INTERRUPTED.to_owned(),
+        since: api_time(since),
+        until: api_time(until),
+        lost: None,
+    });
+    known.retain(|gap| outage(gap).is_none());
+    fresh.retain(|gap| outage(gap).is_none());
+    outages.chain(merge_by_node(known, fresh)).collect()
+}
+
 /// Merges gaps with the same node and reason. Over the limit, ongoing gaps are preferred to ended
 /// ones, and then known gaps to new ones, so that the list stays stable.
-pub(super) fn merge(known: Vec<Gap>, fresh: Vec<Gap>) -> Vec<Gap> {
+fn merge_by_node(known: Vec<Gap>, fresh: Vec<Gap>) -> Vec<Gap> {
     let (mut unlisted, mut all): (Vec<Gap>, Vec<Gap>) = known.into_iter().partition(is_unlisted);
     let before = all.len();
     for gap in fresh {

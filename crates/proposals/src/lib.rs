@@ -12,7 +12,8 @@ pub mod condition;
 mod convert;
 #[cfg(any(test, feature = "fixtures"))]
 pub mod fixture;
-mod gap;
+pub mod gap;
+pub mod label_selector;
 pub mod lifecycle;
 pub mod merge;
 pub mod native_policy;

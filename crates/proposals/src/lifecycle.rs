@@ -34,6 +34,7 @@ mod revert;
 mod rule_evidence;
 #[cfg(test)]
 pub(crate) mod sample;
+mod state;
 mod suggested_range;
 mod validation;
 
@@ -60,4 +61,5 @@ pub use refuse::{RuleKey, refuse};
 pub use resource::{Resource, ResourceKey, ResourceKind};
 pub use revert::{has_time_limit, set_time_limit};
 pub use rule_evidence::{MatchedEvidence, RuleWithEvidence, rules_with_evidence};
+pub use state::State;
 pub use validation::{Findings, InvalidField, validate};

@@ -12,7 +12,9 @@ use std::time::{Duration, Instant};
 use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
+use crate::binary::workspace_program;
 use crate::command::run;
+use crate::control_plane::Client;
 use crate::deadline::wait_every;
 
 const TIMEOUT: Duration = Duration::from_mins(3);
@@ -46,6 +48,15 @@ impl Tmux {
              new-session -d -x {width} -y {height} bash --noediting --rcfile profile"
         ));
         tmux.await_exit(0);
+        Some(tmux)
+    }
+
+    /// Starts a shell in which `netenf` works on the cluster of `client`.
+    pub fn with_plugin(client: &Client, width: u16, height: u16) -> Option<Self> {
+        let tmux = Self::start(width, height)?;
+        tmux.install(&workspace_program("kubectl-netenf"));
+        std::fs::create_dir(tmux.home().join(".kube")).unwrap();
+        std::fs::copy(client.kubeconfig(), tmux.home().join(".kube/config")).unwrap();
         Some(tmux)
     }
 

@@ -1,5 +1,7 @@
 //! Changes of the store. All but the writing of decisions are commands of the command line.
 
+use std::collections::BTreeSet;
+
 use netenf_api::Mode;
 use netenf_proposals::lifecycle::{Resource, ResourceKind};
 
@@ -20,6 +22,8 @@ pub enum Job {
 pub struct Command {
     /// The objects that it changes, as the user saw them.
     pub objects: Vec<Resource>,
+    /// The objects that its dry run gave. It must not write other rules.
+    pub results: Vec<Resource>,
     pub(crate) verb: Verb,
     /// IDs of violations. Without any, the command names the objects.
     pub(crate) violations: Vec<String>,
@@ -27,14 +31,27 @@ pub struct Command {
 }
 
 /// How a job or a dry run ended.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq)]
 pub struct Outcome {
     /// Whether it succeeded.
-    pub is_success: bool,
+    pub status: Status,
     /// What it printed.
     pub lines: Vec<Line>,
     /// The names of the preflight's failed checks.
-    pub failed_checks: Vec<String>,
+    pub failed_checks: BTreeSet<String>,
+    /// The objects that it wrote, or would write.
+    pub objects: Vec<Resource>,
+}
+
+/// Whether a job or a dry run succeeded.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Status {
+    /// It did.
+    Done,
+    /// The change is stored, but something else failed, such as the agent's answer.
+    Stored,
+    /// It did not.
+    Failed,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -61,7 +78,7 @@ impl Job {
 
 impl Command {
     pub(crate) fn new(verb: Verb, objects: Vec<Resource>, violations: Vec<String>) -> Self {
-        Self { objects, verb, violations, flags: Vec::new() }
+        Self { objects, results: Vec::new(), verb, violations, flags: Vec::new() }
     }
 
     /// The arguments after `kubectl netenf`, without those that select the store.
@@ -86,7 +103,7 @@ impl Command {
     }
 
     /// Whether it promotes to protect mode, which has a preflight.
-    pub fn protects(&self) -> bool {
+    pub(crate) fn protects(&self) -> bool {
         self.verb == Verb::Promote(Mode::Protect)
     }
 

@@ -81,7 +81,7 @@ impl Decision {
             Self::Deny(id) => {
                 lifecycle::accept_uncovered(object, Selection::Ids(slice::from_ref(id)))
             }
-            Self::Allow(id) => return allow(id, narrowest_scope(object, id)),
+            Self::Allow(id) => return allow(id, AllowScope::narrowest(object, id)),
             Self::AllowNetworks(id, networks) => return allow(id, parse_networks(networks)?),
         };
         Ok((changed?, Vec::new()))
@@ -213,19 +213,6 @@ impl Decisions {
             self.pending.insert(key.clone(), decisions);
         }
         old
-    }
-}
-
-/// Pods are allowed by their labels or identity, as their addresses change.
-fn narrowest_scope(object: &Resource, id: &str) -> AllowScope {
-    let Some(item) = object.uncovered().iter().find(|item| item.id == id) else {
-        return AllowScope::Range;
-    };
-    let has_pods = item.peer.namespace.is_some() && item.peer.kind.as_deref() != Some("NetworkSet");
-    if has_pods || object.istio().is_some() {
-        AllowScope::Peer { selector: None }
-    } else {
-        AllowScope::Addresses
     }
 }
 

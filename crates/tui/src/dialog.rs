@@ -32,6 +32,8 @@ pub(crate) struct Dialog {
     pub(crate) body: Vec<Line>,
     pub(crate) scroll: usize,
     pub(crate) control: Control,
+    /// Until it is drawn, keys cannot confirm a change.
+    pub(crate) is_drawn: bool,
 }
 
 /// The last line of a dialog.

@@ -1,8 +1,9 @@
 //! The filter of a list: words that must all match.
 
-use std::collections::BTreeMap;
-use std::str::FromStr;
+use std::str::{FromStr, SplitWhitespace};
 
+use netenf_policy::{Labels, Selector};
+use netenf_proposals::label_selector;
 use regex_lite::{Regex, RegexBuilder};
 
 /// Selects rows. The empty filter selects all.
@@ -12,10 +13,16 @@ pub struct Filter {
     terms: Vec<Term>,
 }
 
-/// A filter with an invalid regular expression.
+/// Why a filter cannot be parsed.
 #[derive(Debug, thiserror::Error)]
-#[error("invalid regular expression: {0}")]
-pub struct InvalidFilter(regex_lite::Error);
+pub enum InvalidFilter {
+    /// A word is not a regular expression.
+    #[error("invalid regular expression: {0}")]
+    Pattern(regex_lite::Error),
+    /// The text after `-l` is not a label selector.
+    #[error("{0}")]
+    Selector(String),
+}
 
 /// The parts of a row that filters look at.
 #[derive(Debug, Default)]
@@ -26,7 +33,7 @@ pub(crate) struct Fields {
     pub(crate) peers: String,
     /// The first and last port of each range.
     pub(crate) ports: Vec<(u16, u16)>,
-    pub(crate) labels: BTreeMap<String, String>,
+    pub(crate) labels: Labels,
 }
 
 #[derive(Debug, Clone)]
@@ -36,7 +43,7 @@ enum Term {
     Literal(String),
     Pattern(Regex),
     Fuzzy(String),
-    Labels(String),
+    Labels(Selector),
     Direction(String),
     State(String),
     Peer(String),
@@ -68,7 +75,7 @@ impl FromStr for Filter {
             // An unfinished word selects everything, so that the list stays while it is typed.
             let term = match negated.unwrap_or(word) {
                 "" | "port:" => None,
-                "-l" => words.next().map(|selector| Term::Labels(selector.to_owned())),
+                "-l" => take_selector(&mut words)?.map(Term::Labels),
                 "-f" => words.next().map(|letters| Term::Fuzzy(letters.to_lowercase())),
                 word => Some(Term::parse(word)?),
             };
@@ -92,7 +99,10 @@ impl Term {
                 Self::Literal(lower)
             }
             _ => Self::Pattern(
-                RegexBuilder::new(word).case_insensitive(true).build().map_err(InvalidFilter)?,
+                RegexBuilder::new(word)
+                    .case_insensitive(true)
+                    .build()
+                    .map_err(InvalidFilter::Pattern)?,
             ),
         })
     }
@@ -106,7 +116,7 @@ impl Term {
                 let mut rest = text.chars();
                 letters.chars().all(|letter| rest.any(|character| character == letter))
             }
-            Self::Labels(selector) => selector.split(',').all(|one| has_label(&fields.labels, one)),
+            Self::Labels(selector) => selector.matches(&fields.labels),
             Self::Direction(prefix) => fields.direction.starts_with(prefix),
             Self::State(prefix) => fields.state.starts_with(prefix),
             Self::Peer(name) => fields.peers.contains(name),
@@ -117,15 +127,16 @@ impl Term {
     }
 }
 
-/// Evaluates `KEY`, `!KEY`, `KEY=VALUE` or `KEY!=VALUE`.
-fn has_label(labels: &BTreeMap<String, String>, requirement: &str) -> bool {
-    if let Some((key, value)) = requirement.split_once("!=") {
-        labels.get(key).is_none_or(|own| own != value)
-    } else if let Some((key, value)) = requirement.split_once('=') {
-        labels.get(key).is_some_and(|own| own == value.trim_start_matches('='))
-    } else if let Some(key) = requirement.strip_prefix('!') {
-        !labels.contains_key(key)
-    } else {
-        labels.contains_key(requirement)
+/// Takes as many words as make a selector, which may have spaces: `tier in (a, b)`.
+fn take_selector(words: &mut SplitWhitespace<'_>) -> Result<Option<Selector>, InvalidFilter> {
+    let rest: Vec<&str> = words.clone().collect();
+    let mut result = Ok(None);
+    for last in (0..rest.len()).rev() {
+        result = label_selector::parse(&rest[..=last].join(" ")).map(Some);
+        if result.is_ok() {
+            words.nth(last);
+            break;
+        }
     }
+    result.map_err(InvalidFilter::Selector)
 }

@@ -29,6 +29,8 @@ pub enum Message {
     Focused,
     /// The terminal has this size.
     Resized(Size),
+    /// A frame was drawn, and all keys from before it are handled.
+    Drawn,
     /// This is the current time.
     Tick(Timestamp),
     /// News from the store.

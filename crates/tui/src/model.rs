@@ -200,7 +200,7 @@ impl Model {
     }
 
     pub(crate) fn open_dialog(&mut self, title: &str, body: Vec<Line>, control: Control) {
-        let dialog = Dialog { title: title.to_owned(), body, scroll: 0, control };
+        let dialog = Dialog { title: title.to_owned(), body, scroll: 0, control, is_drawn: false };
         self.overlay = Some(Overlay::Dialog(dialog.into()));
     }
 

@@ -29,6 +29,11 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
         Message::Wheel(position, rows) => navigate::wheel(model, position, rows),
         Message::Focused => model.focused_at = Some(model.now),
         Message::Resized(size) => model.size = size,
+        Message::Drawn => {
+            if let Some(Overlay::Dialog(dialog)) = &mut model.overlay {
+                dialog.is_drawn = true;
+            }
+        }
         Message::Tick(now) => model.now = now,
         Message::Store(event) => on_store_event(model, event),
         Message::Flows(event) => on_flow_event(model, event),

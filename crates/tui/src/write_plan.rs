@@ -91,11 +91,11 @@ impl ObjectWrite {
         Self { before: stored.clone(), after, decisions, warnings, skipped: skipped.len() }
     }
 
-    /// Applies the decisions to the `current` object, which may have newer counts. `None` if the
-    /// result has other rules or another mode than the user confirmed.
+    /// Applies the decisions to the `current` object, which may have newer counts. `None` if it or
+    /// the result has other rules or another mode than the user confirmed.
     pub fn apply_to(&self, current: &Resource) -> Option<Resource> {
         let object = Draft::new(current, &self.decisions).object;
-        object.has_same_spec(&self.after).then_some(object)
+        (current.has_same_spec(&self.before) && object.has_same_spec(&self.after)).then_some(object)
     }
 
     /// The decisions in one line, for the history.

@@ -4,23 +4,17 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 use std::{env, fs, thread};
 
-use futures_util::{StreamExt as _, stream};
-use kube::api::{Api, PostParams};
-use netenf_api::WorkloadNetworkPolicyProposal;
 use netenf_testkit::binary::workspace_program;
-use netenf_testkit::control_plane::Client;
 use netenf_testkit::deadline::wait_for;
 use netenf_testkit::tmux::Tmux;
-use serde_json::json;
 
-use super::{command_line, evidence, switch_tabs};
+use super::switch_tabs;
 use crate::agent::account;
 use crate::feed::Feed;
 use crate::kubectl::{Kubectl, TIMEOUT};
-use crate::objects::proposal;
-use crate::{connect, plane};
+use crate::many_proposals::{PEERS, create_proposals};
+use crate::plane;
 
-const PEERS: [&str; 5] = ["auth", "cache", "db", "mail", "queue"];
 const FLOWS_PER_SECOND: u32 = 1000;
 const PHASE: Duration = Duration::from_secs(10);
 
@@ -36,14 +30,12 @@ fn figures() {
     tmux.install(&program.unwrap_or_else(|| workspace_program("kubectl-netenf")));
     // The agent has a cluster of its own, so that it spends no CPU on the proposals.
     let (cluster, other) = (plane(), plane());
-    for plane in [&cluster, &other] {
-        Kubectl::in_new_namespace(plane.admin(), "shop");
-    }
-    create_proposals(cluster.admin(), count);
+    Kubectl::in_new_namespace(other.admin(), "shop");
+    create_proposals(cluster.admin(), "shop", count);
     let feed = Feed::new(other.admin(), "flows");
     let agent = feed.start(&account(&other), "one");
-    let line =
-        command_line(cluster.admin(), &format!("-n shop --direct {}", agent.address("grpc")));
+    let (kubeconfig, address) = (cluster.admin().kubeconfig().display(), agent.address("grpc"));
+    let line = format!("netenf review --kubeconfig '{kubeconfig}' -n shop --direct {address}");
 
     println!("{count} proposals of {} rules", PEERS.len());
     println!("without a cache: {}", measure_start(&tmux, &line, count));
@@ -118,29 +110,4 @@ fn await_cache(tmux: &Tmux) {
         files.find(|file| file.path().extension().is_some())
     };
     wait_for(TIMEOUT, "the list is cached", || Ok(is_cached())).unwrap();
-}
-
-#[tokio::main]
-async fn create_proposals(client: &Client, count: usize) {
-    let api = &Api::<WorkloadNetworkPolicyProposal>::namespaced(connect(client).await, "shop");
-    let create = |number| async move {
-        let (name, parameters) = (format!("app-{number}"), PostParams::default());
-        let mut object = learned_proposal(&name);
-        object.metadata = api.create(&parameters, &object).await.unwrap().metadata;
-        api.replace_status(&name, &parameters, &object).await.unwrap();
-    };
-    stream::iter(0..count).for_each_concurrent(16, create).await;
-}
-
-fn learned_proposal(name: &str) -> WorkloadNetworkPolicyProposal {
-    let mut object = proposal(name);
-    let rules = PEERS.map(|peer| {
-        let mut rule = object["spec"]["kubernetes"]["egress"][0].clone();
-        rule["to"][0]["podSelector"]["matchLabels"]["app"] = json!(peer);
-        rule
-    });
-    object["spec"]["kubernetes"]["egress"] = json!(rules);
-    object["spec"]["targetRef"]["name"] = json!(name);
-    object["status"] = json!({"rules": PEERS.map(evidence)});
-    serde_json::from_value(object).unwrap()
 }

@@ -4,16 +4,10 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Instant;
 
-use futures_util::{StreamExt as _, stream};
-use kube::api::{Api, Patch, PatchParams, PostParams};
-use netenf_api::WorkloadNetworkPolicyProposal;
 use netenf_testkit::binary::peer_program;
-use netenf_testkit::control_plane::Client;
-use serde_json::json;
 
-use crate::kubectl::Kubectl;
-use crate::objects::proposal;
-use crate::{connect, plane};
+use crate::many_proposals::create_proposals;
+use crate::plane;
 
 const PROPOSALS: usize = 5_000;
 const RUNS: usize = 7;
@@ -26,12 +20,12 @@ const COMMANDS: [(&str, &str, usize); 4] = [
     ("get -n large -o json", "get wnpp,wnp -n large -o json", PROPOSALS),
 ];
 
-#[tokio::test]
+#[test]
 #[ignore = "a benchmark"]
-async fn figures() {
+fn figures() {
     let plane = plane();
-    create_proposals(plane.admin(), "small", 10).await;
-    create_proposals(plane.admin(), "large", PROPOSALS).await;
+    create_proposals(plane.admin(), "small", 10);
+    create_proposals(plane.admin(), "large", PROPOSALS);
     let plugin = std::env::var("NETENF_BENCH_PLUGIN").expect("run make bench-plugin");
     let kubectl = peer_program("kubectl");
     println!("| command | ms | kubectl's ms |\n|---|---|---|");
@@ -49,24 +43,4 @@ async fn figures() {
         let [own, peer] = [own, peer].map(|mut times| *times.select_nth_unstable(RUNS / 2).1);
         println!("| `{ours}` | {own} | {peer} |");
     }
-}
-
-/// Creates proposals with evidence for five rules.
-async fn create_proposals(admin: &Client, namespace: &str, count: usize) {
-    Kubectl::in_new_namespace(admin, namespace);
-    let api = &Api::<WorkloadNetworkPolicyProposal>::namespaced(connect(admin).await, namespace);
-    let rules = [1, 2, 3, 4, 5].map(|port| {
-        json!({
-            "peer": {"kind": "Deployment", "namespace": "shop", "name": "db"}, "port": port, "protocol": "TCP",
-            "provenance": "observed", "count": 812, "firstSeen": "2026-09-01T10:00:00Z", "lastSeen": "2026-09-02T10:00:00Z",
-        })
-    });
-    let status = &Patch::Merge(json!({"status": {"rules": rules}}));
-    let create = |number| async move {
-        let name = format!("deployment-web{number}-egress");
-        let object = serde_json::from_value(proposal(&name)).unwrap();
-        api.create(&PostParams::default(), &object).await.unwrap();
-        api.patch_status(&name, &PatchParams::default(), status).await.unwrap();
-    };
-    stream::iter(0..count).for_each_concurrent(8, create).await;
 }

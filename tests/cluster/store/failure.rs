@@ -2,6 +2,7 @@
 
 use std::sync::Once;
 
+use netenf_api::GROUP;
 use netenf_testkit::control_plane::proxy::{Action, Stage};
 use rstest::rstest;
 use serde_json::{Value, json};
@@ -9,7 +10,7 @@ use serde_json::{Value, json};
 use super::user::{PROTECT, User};
 use crate::admin;
 use crate::kubectl::Kubectl;
-use crate::namespace::{NAME, POLICY};
+use crate::namespace::{Environment, NAME, Namespace, POLICY};
 use crate::objects::{policy, violation};
 use crate::proxy::proxied;
 
@@ -91,4 +92,26 @@ fn an_answer_without_all_objects_is_no_success() {
         3,
         "you may not list all namespaces",
     );
+}
+
+#[test]
+fn decisions_that_the_agent_cannot_store_are_an_error() {
+    let Environment { plane, feed, agent, .. } = Environment::start();
+    let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
+    let user = User { client: plane.admin(), namespace: shop.name };
+    shop.learn("db:5432");
+    user.run("promote deployment/web");
+    shop.connect("cache:6379");
+    shop.assert_violation("monitor", 6379);
+
+    let list = "/spec/versions/0/schema/openAPIV3Schema/properties/status/properties/acknowledgedViolations";
+    let limit = json!([{"op": "add", "path": format!("{list}/maxItems"), "value": 0}]);
+    shop.kubectl.run(&format!("patch crd workloadnetworkpolicies.{GROUP} --type=json -p {limit}"));
+    let probe = json!({"status": {"acknowledgedViolations": [{}]}});
+    let probe =
+        format!("patch {POLICY} --subresource=status --dry-run=server --type=merge -p {probe}");
+    shop.kubectl.wait("the limit applies", |it| {
+        it.try_run(&probe).is_err_and(|error| error.to_string().contains("Too many"))
+    });
+    user.expect("ack --all --yes --reason known", 1, "lacks your decisions");
 }

@@ -2,7 +2,6 @@
 
 use std::process::Command;
 
-use netenf_testkit::binary::workspace_program;
 use netenf_testkit::control_plane::Client;
 
 /// Protects the egress of `web` after a short time of learning, in a cluster without DNS.
@@ -17,10 +16,7 @@ pub(super) struct User<'a> {
 
 impl User<'_> {
     pub(super) fn command(self, words: &str) -> Command {
-        let mut command = Command::new(workspace_program("kubectl-netenf"));
-        command.env_clear().env("KUBECONFIG", self.client.kubeconfig());
-        command.args(words.split(' ')).args(["-n", self.namespace]);
-        command
+        self.client.plugin(&format!("{words} -n {}", self.namespace))
     }
 
     /// Returns standard output.

@@ -5,13 +5,15 @@ use std::process::{Child, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 
 use netenf_testkit::deadline::wait_for;
+use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use super::user::User;
+use crate::background::Background;
 use crate::kubectl::{Kubectl, TIMEOUT};
 use crate::namespace::{NAME, POLICY};
 use crate::objects::{policy, violation};
-use crate::plane;
+use crate::{admin, plane};
 
 /// A command whose first lines are read, as by `head`.
 struct Head {
@@ -59,10 +61,14 @@ fn each_change_is_printed_once_although_the_server_restarts_and_forgets_its_hist
     report(1);
     let mut violations = Head::start(user, "violations --watch -o json", 3);
     let table = Head::start(user, "get -w", 3);
+    let modes = Head::start(user, r#"get -w -o jsonpath={.spec.mode}{"\n"}"#, 2);
+    assert_eq!(modes.line(), user.run(&format!("get {NAME} -o jsonpath={{.spec.mode}}")));
     let (titles, row) = (table.line(), table.line());
     assert_eq!((violations.port(), titles.find("STATE")), (json!(1), row.find("monitor")));
     kubectl.apply(&policy(NAME, "protect"));
     assert_eq!(table.line(), row.replace("monitor", "protect"));
+
+    assert_eq!(modes.line(), "protect");
 
     report(2);
     assert_eq!(violations.port(), 2);
@@ -73,4 +79,22 @@ fn each_change_is_printed_once_although_the_server_restarts_and_forgets_its_hist
     report(4);
     let status = wait_for(TIMEOUT, "the command ends", || Ok(violations.child.try_wait()?));
     assert_eq!(status.unwrap().code(), Some(0));
+}
+
+#[test]
+fn a_command_lists_the_policies_once() {
+    Kubectl::in_new_namespace(admin(), "one-list").apply(&policy(NAME, "monitor"));
+    let user = User { client: admin(), namespace: "one-list" };
+    for (words, end) in [
+        ("get -w", "watch=true"),
+        ("violations -w", "watch=true"),
+        ("diff --connectivity -o json", "leftOut"),
+    ] {
+        let command = Background::start(user.command(&format!("{words} -v=6")));
+        command.expect(end);
+        let log = command.stop(Signal::TERM);
+        let is_list =
+            |line: &&str| line.contains("/workloadnetworkpolicies?") && line.contains("limit=");
+        assert_eq!(log.lines().filter(is_list).count(), 1, "{words}\n{log}");
+    }
 }

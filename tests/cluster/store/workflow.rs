@@ -1,10 +1,13 @@
 //! The verbs that change objects, together with the agent.
 
+use netenf_testkit::tmux::Tmux;
 use serde_json::json;
 
 use super::user::{PROTECT, User};
+use crate::admin;
 use crate::kubectl::Kubectl;
 use crate::namespace::{Environment, NAME, NATIVE, Namespace, POLICY, PROPOSAL};
+use crate::objects::proposal;
 
 #[test]
 fn a_proposal_goes_to_protect_mode_and_back() {
@@ -47,6 +50,7 @@ fn relearn_and_promote_through_git(git: &Namespace<'_>, user: User<'_>) {
 }
 
 fn promote_to_monitor(shop: &Namespace<'_>, user: User<'_>) {
+    user.expect("promote --protect", 1, "let the agent learn longer");
     user.expect("promote", 2, "promote 2 objects to monitor mode?");
     user.expect("promote -l app=web --dry-run=server", 0, "promoted (monitor) (server dry run)");
     assert_eq!(shop.kubectl.run("get wnp,wnpr -o name"), "");
@@ -81,6 +85,7 @@ fn acknowledge_and_allow(shop: &Namespace<'_>, user: User<'_>) {
 fn protect_and_demote(shop: &Namespace<'_>, user: User<'_>) {
     user.run(PROTECT);
     assert!(shop.kubectl.get(NATIVE).is_some());
+    user.expect("get -o tree", 0, &format!("└─ networkpolicy/{NAME} ("));
     user.run("check --from deployment/web --to deployment/db:5432");
     user.expect("check --from deployment/web --to deployment/db:5433", 1, NAME);
     let manifest = user.run("export --as wnp");
@@ -126,4 +131,19 @@ fn the_agent_ends_protect_mode_unless_it_is_confirmed() {
     agent.stop();
     let hint = format!("end that now with kubectl delete networkpolicy {NAME} -n shop");
     user.expect("demote deployment/web --timeout 1s", 3, &hint);
+}
+
+#[test]
+fn a_person_is_asked_before_monitor_mode_is_skipped() {
+    let Some(tmux) = Tmux::with_plugin(admin(), 200, 50) else { return };
+    let kubectl = Kubectl::in_new_namespace(admin(), "unmonitored");
+    kubectl.apply(&proposal(NAME));
+    let line = format!("netenf {PROTECT} -n unmonitored --timeout 0s");
+    tmux.run(&line);
+    assert!(tmux.await_text("[y/N]").contains("monitor mode is skipped for 1 proposal"));
+    tmux.enter("n");
+    tmux.await_exit(1);
+    assert_eq!(kubectl.get(POLICY), None);
+    tmux.run(&format!("{line} --skip-monitor"));
+    assert!(!tmux.await_text("promoted (protect)").contains("is skipped"));
 }

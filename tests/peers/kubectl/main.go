@@ -5,6 +5,9 @@ import (
 	"k8s.io/component-base/cli"
 	"k8s.io/kubectl/pkg/cmd"
 	"k8s.io/kubectl/pkg/cmd/util"
+
+	// The auth-provider "oidc".
+	_ "k8s.io/client-go/plugin/pkg/client/auth"
 )
 
 func main() {

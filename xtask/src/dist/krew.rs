@@ -15,7 +15,7 @@ enforce them.
 ";
 
 const CAVEATS: &str = "\
-Learning in a cluster needs the agent: install the Helm chart network-enforcer.
+Learning in a cluster needs the agent: kubectl netenf install
 For completion, run: kubectl netenf completion install
 ";
 

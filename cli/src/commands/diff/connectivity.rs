@@ -46,7 +46,9 @@ impl Args {
     pub(super) fn compare_connectivity(&self, global: &GlobalArgs) -> Result<Exit, CommandError> {
         let has_files = self.filename.is_some() || !self.evaluation.cluster_state.is_empty();
         let global = &if has_files { global.clone() } else { global.with_store()? };
-        let (before, after) = self.sides(global)?;
+        let EvaluationArgs { cluster_state, assume_protect } = self.evaluation.clone();
+        let input = PolicyInput { filename: Vec::new(), cluster_state, assume_protect };
+        let (before, after) = input.read_both(global, self.filename.as_deref())?;
         let (reach_before, reach_after) = (before.reachability(), after.reachability());
         let (mut old, mut new) = (
             before.query_context(global).workloads_with_endpoints(),
@@ -99,28 +101,6 @@ impl Args {
         }
         let exit = if changes.is_empty() { Exit::Done } else { Exit::Negative };
         Ok(after.fail_if_unreadable(before.fail_if_unreadable(exit)))
-    }
-
-    /// The policies before and after the change: of the older folder and of this one, or those that
-    /// protect now and all of them.
-    fn sides(&self, global: &GlobalArgs) -> Result<(LoadedPolicies, LoadedPolicies), CommandError> {
-        let side = |filename: Vec<PathBuf>, assume_protect| PolicyInput {
-            filename,
-            cluster_state: self.evaluation.cluster_state.clone(),
-            assume_protect,
-        };
-        let assume = self.evaluation.assume_protect;
-        match &self.filename {
-            Some(old) => {
-                let without_dir = GlobalArgs { dir: None, ..global.clone() };
-                let (before, after) = (side(vec![old.clone()], assume), side(Vec::new(), assume));
-                PolicyInput::read_both((&before, &without_dir), (&after, global))
-            }
-            None => {
-                let (before, after) = (side(Vec::new(), false), side(Vec::new(), true));
-                PolicyInput::read_both((&before, global), (&after, global))
-            }
-        }
     }
 }
 

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use netenf_analysis::endpoint::parse_workload;
-use netenf_api::Direction;
-use netenf_proposals::lifecycle::{MatchedEvidence, RuleWithEvidence, rules_with_evidence};
+use netenf_api::{ConditionType, Direction, Mode};
+use netenf_proposals::lifecycle::{MatchedEvidence, RuleWithEvidence, State, rules_with_evidence};
+use netenf_proposals::native_policy::NativePolicyKind;
 use netenf_proposals::text::{PeerNames, port_text};
 use netenf_store::Resource;
 
@@ -43,10 +44,10 @@ impl TreeArgs {
         self.from.is_some() || self.to.is_some()
     }
 
-    /// Draws objects, each given with its state.
+    /// Draws objects.
     pub(super) fn text<'a>(
         &self,
-        objects: impl Iterator<Item = (&'a Resource, &'static str)>,
+        objects: impl Iterator<Item = &'a Resource>,
         namespace: Option<&str>,
     ) -> Result<String, CommandError> {
         let parse = |text: &String| full_name(text, namespace);
@@ -55,14 +56,15 @@ impl TreeArgs {
             server: self.to.as_ref().map(parse).transpose()?,
         };
         let mut workloads: BTreeMap<String, Vec<Node>> = BTreeMap::new();
-        for (object, state) in objects {
+        for object in objects {
             let key = object.key();
             let target = object.target_ref().map_or_else(|| "<none>".to_owned(), output::workload);
             let workload = format!("{}/{target}", key.namespace);
             let mut children = filter.allowed(object, &workload);
             children.extend(filter.uncovered(object, &workload));
             if !children.is_empty() || !self.has_filter() {
-                let label = format!("{} ({state})", key.name);
+                children.extend(native_policy(object));
+                let label = format!("{} ({})", key.name, State::of(object).as_str());
                 workloads.entry(workload).or_default().push(Node { label, children });
             }
         }
@@ -134,6 +136,17 @@ impl Node {
         }
         text
     }
+}
+
+/// The object that enforces a policy in protect mode, with what the agent reports about it.
+fn native_policy(object: &Resource) -> Option<Node> {
+    (object.mode() == Some(Mode::Protect)).then(|| {
+        let kind = NativePolicyKind::of(object.backend()).as_str().to_lowercase();
+        let reason = object
+            .condition(ConditionType::Enforced.as_str())
+            .map(|it| format!(" ({})", it.reason));
+        Node::leaf(format!("{kind}/{}{}", object.key().name, reason.unwrap_or_default()))
+    })
 }
 
 fn full_name(text: &str, namespace: Option<&str>) -> Result<String, CommandError> {

@@ -9,7 +9,7 @@ use netenf_client::WatchEvent;
 use netenf_learn::{Limits, Workload};
 use netenf_store::{Resource, ResourceKey};
 
-use super::{Args, ExternalName, Format, SubjectsName, report_totals};
+use super::{Args, ExternalName, Format, PeerScopeName, SubjectsName, report_totals};
 use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::{CommandError, Exit};
@@ -19,7 +19,7 @@ use crate::wiring::interrupt::Interrupt;
 use crate::wiring::learning_window::LearningWindow;
 use crate::wiring::live_flows;
 use crate::wiring::session::{LearnTotals, Session};
-use crate::wiring::watch::{report_connection, watch};
+use crate::wiring::watch::watch_and_report;
 
 /// The proposals and policies of the selected workloads.
 struct Learned<'a> {
@@ -40,12 +40,13 @@ pub(super) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             .with_hint("to learn from a recording, give --input-file FILE"));
     }
     let mut learned = Learned { args, global: &global, workloads, objects: BTreeMap::new() };
-    learned
-        .replace(Session::open(&global)?.listing().objects.iter().map(|it| it.object.clone()))?;
     if args.watch || args.duration.is_some() {
         agent.lines().iter().take(1).for_each(|source| report(&escaped(source)));
         learned.follow()?;
         agent = AgentStatus::read(&global, &cluster)?;
+    } else {
+        let session = Session::open_namespace(&global)?;
+        learned.replace(session.listing().objects.iter().map(|it| it.object.clone()))?;
     }
     learned.summarize(&agent)?;
     Ok(if agent.absence().is_some() { Exit::Failed } else { Exit::Done })
@@ -58,6 +59,7 @@ fn reject_recording_flags(args: &Args) -> Result<(), CommandError> {
         ("--exclude-workload", !args.exclude_workload.is_empty()),
         ("--subjects", args.subjects != SubjectsName::Standard),
         ("--external", args.external != ExternalName::Uncovered),
+        ("--peer-scope", args.peer_scope != PeerScopeName::Workload),
         ("--max-rules", args.max_rules != Limits::default().peers),
         ("--max-ports", args.max_ports != Limits::default().ports),
         ("--ambient-probe-prefix", args.ambient_probe_prefix != 128),
@@ -94,18 +96,15 @@ impl Learned<'_> {
         let length =
             limit.map(|it| format!(" for {}", clock::format_duration(it))).unwrap_or_default();
         report(&format!("watching what the agent learns{length}; Ctrl-C prints the summary"));
-        let (mut result, mut is_interrupted) = (Ok(()), false);
-        watch(self.global, |event| {
-            report_connection(&event, &mut is_interrupted);
-            result = self.apply(event);
+        watch_and_report(self.global, |event| {
+            self.apply(event)?;
             let is_due = limit.is_some_and(|it| start.elapsed().as_secs() >= it.unsigned_abs());
-            if is_due || interrupt.is_caught() || result.is_err() {
+            Ok(if is_due || interrupt.is_caught() {
                 ControlFlow::Break(())
             } else {
                 ControlFlow::Continue(())
-            }
-        })?;
-        result
+            })
+        })
     }
 
     fn apply(&mut self, event: WatchEvent) -> Result<(), CommandError> {

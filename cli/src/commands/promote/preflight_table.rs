@@ -4,12 +4,45 @@ use netenf_analysis::preflight::{Check, CheckResult};
 use netenf_api::Mode;
 use serde_json::{Value, json};
 
-use super::Plan;
+use super::{Args, Plan};
+use crate::args::GlobalArgs;
 use crate::error::CommandError;
 use crate::output::{self, JsonFormat, colored, escaped, print, wrapped};
 
+/// Shows the checks, or hands them to the review. Fails if one of them failed.
+pub(super) fn report_preflight(
+    global: &GlobalArgs,
+    args: &Args,
+    plans: &[Plan<'_>],
+) -> Result<(), CommandError> {
+    if let Some(review) = &global.review {
+        let checked = plans.iter().filter(|plan| !plan.items.is_empty());
+        review.results().preflight =
+            checked.map(|plan| (plan.object.key(), plan.items.clone())).collect();
+        return require_passed(plans);
+    }
+    print_preflight(plans, args.mode(), args.output)?;
+    require_passed(plans).map_err(|error| {
+        error.with_hint(
+            "each FAIL line shows what to do; without --protect the policy only monitors",
+        )
+    })
+}
+
+fn require_passed(plans: &[Plan<'_>]) -> Result<(), CommandError> {
+    let failed =
+        |plan: &Plan<'_>| plan.items.iter().filter(|item| item.result == CheckResult::Fail).count();
+    let names: Vec<String> =
+        plans.iter().filter(|plan| failed(plan) > 0).map(|plan| plan.object.key().name).collect();
+    if names.is_empty() {
+        return Ok(());
+    }
+    let checks = output::pluralize(plans.iter().map(failed).sum(), "check");
+    Err(CommandError::negative(format!("not promoted: {checks} failed ({})", names.join(", "))))
+}
+
 /// Prints the checks of all policies, as a table or as JSON.
-pub(super) fn print_preflight(
+fn print_preflight(
     plans: &[Plan<'_>],
     mode: Mode,
     format: Option<JsonFormat>,

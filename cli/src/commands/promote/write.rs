@@ -7,7 +7,7 @@ use netenf_api::Mode;
 use netenf_store::{Change, NewRevision, Resource, ResourceKey, Verb};
 
 use super::{Args, Plan};
-use crate::args::{DryRun, GlobalArgs};
+use crate::args::GlobalArgs;
 use crate::error::CommandError;
 use crate::output::{self, escaped, print, report};
 use crate::wiring::manifest;
@@ -41,12 +41,12 @@ impl Args {
         session: &Session,
         plans: Vec<Plan<'_>>,
     ) -> Result<(), CommandError> {
-        self.confirm(&plans)?;
+        self.confirm(session, &plans)?;
         let mut changes = Vec::new();
         let mut records = Vec::new();
         let mut lines = String::new();
         let mut undo: BTreeMap<&str, Vec<ResourceKey>> = BTreeMap::new();
-        let dry = DryRun::suffix(self.dry_run);
+        let dry = self.dry_run.suffix();
         for plan in plans {
             undo.entry(self.demotion(&plan.stored.object)).or_default().push(plan.policy.key());
             records.push(record(self.mode(), &plan.policy));
@@ -66,17 +66,24 @@ impl Args {
         if self.output.is_none() {
             print(&lines)?;
         }
-        if self.dry_run.is_none() {
+        if self.dry_run.mode.is_none() {
             let commands = undo.iter().flat_map(|(verb, keys)| output::commands_for(verb, keys));
             commands.for_each(|command| report(&format!("undo with {command}")));
         }
         Ok(())
     }
 
-    /// Asks before it promotes objects that the user did not select.
-    fn confirm(&self, plans: &[Plan<'_>]) -> Result<(), CommandError> {
-        let is_selected = self.all || self.selection.is_given();
-        if is_selected || self.yes || self.dry_run.is_some() || plans.is_empty() {
+    /// Asks before it promotes objects that the user did not select, and before a cluster enforces
+    /// rules that it never monitored. A script only gets a warning for the latter.
+    fn confirm(&self, session: &Session, plans: &[Plan<'_>]) -> Result<(), CommandError> {
+        let mut must_ask = !self.all && !self.selection.is_given();
+        let proposals = plans.iter().filter(|plan| plan.object.as_proposal().is_some()).count();
+        if proposals > 0 && self.protect && !self.skip_monitor && session.is_cluster() {
+            let proposals = output::pluralize(proposals, "proposal");
+            report(&format!("warning: monitor mode is skipped for {proposals}"));
+            must_ask |= output::can_ask();
+        }
+        if !must_ask || self.yes || self.dry_run.mode.is_some() || plans.is_empty() {
             return Ok(());
         }
         for plan in plans {

@@ -6,7 +6,7 @@ use std::{io, thread};
 
 use crossterm::event;
 use jiff::Timestamp;
-use netenf_tui::{Effect, Job, Message, Model, Settings, Tone, message_for, update};
+use netenf_tui::{Effect, Job, Message, Model, Settings, Status, Tone, message_for, update};
 use ratatui::layout::Size;
 
 use super::saved::{SavedDecisions, Saver};
@@ -129,7 +129,11 @@ impl<'a> Review<'a> {
             self.handle(Message::Resized(crossterm::terminal::size()?.into()));
         }
         if let Some(screen) = self.screen.as_mut().filter(|_| self.next_frame <= Instant::now()) {
+            let has_earlier_keys = event::poll(Duration::ZERO)?;
             screen.draw(&self.model)?;
+            if !has_earlier_keys {
+                update(&mut self.model, Message::Drawn);
+            }
             self.next_frame = Instant::now() + TICK;
         }
         Ok(())
@@ -244,7 +248,7 @@ impl<'a> Review<'a> {
         while !self.signals.take() {
             if let Ok(Message::Finished(outcome)) = self.results.1.recv_timeout(POLL_INTERVAL) {
                 outcome.lines.iter().for_each(|line| report(line.text()));
-                let exit = if outcome.is_success { Exit::Done } else { Exit::Negative };
+                let exit = if outcome.status == Status::Done { Exit::Done } else { Exit::Negative };
                 self.handle(Message::Finished(outcome));
                 return Ok(exit);
             }

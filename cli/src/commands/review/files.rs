@@ -55,6 +55,14 @@ pub(super) fn write(path: &Path, content: &[u8]) -> io::Result<()> {
     Ok(())
 }
 
+/// Waits for other reviews that change the file. The lock lasts as long as the result.
+pub(super) fn lock(path: &Path) -> io::Result<fs::File> {
+    fs::create_dir_all(path.parent().unwrap_or(path))?;
+    let file = fs::File::create(path.with_extension("lock"))?;
+    file.lock()?;
+    Ok(file)
+}
+
 fn path(variable: &str, default: &str, name: &str) -> io::Result<PathBuf> {
     let given = env::var_os(variable).map(PathBuf::from).filter(|path| path.is_absolute());
     let base = given.or_else(|| Some(env::home_dir()?.join(default)));

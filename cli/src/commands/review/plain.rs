@@ -82,18 +82,21 @@ fn confirm_and_write(
         return Ok(Exit::Done);
     }
     report(&plan.preview().iter().map(|line| format!("\n{}", line.text())).collect::<String>());
-    match ask("Write these changes? yes, no, discard")?.as_deref() {
-        Some("y" | "yes") => job::write(global, plan)?,
-        Some("discard") => report("the decisions are discarded"),
+    let session = match ask("Write these changes? yes, no, discard")?.as_deref() {
+        Some("y" | "yes") => Some(job::write(global, plan)?),
+        Some("discard") => {
+            report("the decisions are discarded");
+            None
+        }
         Some(_) | None => {
             return Err(CommandError::negative("nothing was written")
                 .with_hint("the decisions are kept for the next review"));
         }
-    }
+    };
     let mut pending = saved.known.clone();
     pending.retain(|key, _| plan.keys().all(|written| written != *key));
     saved.save(pending)?;
-    Ok(Exit::Done)
+    session.map_or(Ok(Exit::Done), |session| session.await_agent(global, Exit::Done))
 }
 
 /// The answer; `None` at the end of the input.

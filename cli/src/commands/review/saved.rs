@@ -59,6 +59,7 @@ impl SavedDecisions {
         if *pending == self.known {
             return Ok(());
         }
+        let _lock = files::lock(&self.path)?;
         let mut all = read(&self.path)?;
         let is_changed = |key: &_| self.known.get(key) != pending.get(key);
         for (key, saved) in all.iter_mut().filter(|(key, _)| is_changed(*key)) {

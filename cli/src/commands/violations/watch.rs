@@ -1,12 +1,12 @@
 //! `violations --watch`: prints violations when they are new, and when they happen again.
 
+use netenf_api::GROUP;
 use netenf_store::Stored;
 
 use super::{Args, Format, as_json};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, print, report};
-use crate::wiring::session::Session;
 use crate::wiring::violation::{Entry, stored_violations};
 use crate::wiring::watch::Update;
 
@@ -16,7 +16,7 @@ impl Args {
     pub(super) fn follow(
         &self,
         global: &GlobalArgs,
-        session: &Session,
+        scope: &GlobalArgs,
         is_selected: impl Fn(&Entry<'_>) -> bool,
     ) -> Result<Exit, CommandError> {
         if self.recording.is_given() {
@@ -29,9 +29,11 @@ impl Args {
             }
             None => "watching violations in all namespaces; Ctrl-C ends".to_owned(),
         }));
-        let watched = GlobalArgs { all_namespaces: session.has_all_namespaces(), ..global.clone() };
+        let all_namespaces = global.all_namespaces || may_watch_all(global)?;
+        let watched = GlobalArgs { all_namespaces, ..global.clone() };
+        let check = |objects: &[Stored]| self.selection.check_names(objects, scope);
         let mut widths = Vec::new();
-        self.watch.follow(&watched, &session.listing().objects, |update| {
+        self.watch.follow(&watched, check, |update| {
             let mut entries = changed(update);
             entries
                 .retain(|it| is_selected(it) && (self.acknowledged || it.acknowledged.is_none()));
@@ -50,6 +52,12 @@ impl Args {
         })?;
         Ok(Exit::Done)
     }
+}
+
+/// Policies of other namespaces have violations by workloads of the selected one.
+fn may_watch_all(global: &GlobalArgs) -> Result<bool, CommandError> {
+    let Some(cluster) = &global.cluster else { return Ok(true) };
+    Ok(cluster.can("watch", &format!("workloadnetworkpolicies.{GROUP}"), None)?)
 }
 
 /// The violations that differ from those of the earlier policies, the latest last.

@@ -13,6 +13,7 @@ use netenf_api::{Direction, PeerRef, Protocol, UncoveredReason, Violation};
 use netenf_learn::Workload;
 use netenf_objects::Index;
 use netenf_policy::PodEndpoint;
+use netenf_proposals::gap::outage;
 use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_store::{Listing, Resource};
 
@@ -63,7 +64,7 @@ pub(super) fn edges(listing: &Listing, index: &Index) -> Vec<Edge> {
     edges.into_values().collect()
 }
 
-/// The time from the first connection of the object until `end`, without gaps in which no node reported.
+/// The time from the first connection of the object until `end`, without outages of the source.
 pub(super) fn recorded(object: &Resource, end: i64) -> RecordedTime {
     let mut recorded = RecordedTime::default();
     let Some(mut start) = object.learned_period().0.map(|since| since.0.as_second()) else {
@@ -72,11 +73,7 @@ pub(super) fn recorded(object: &Resource, end: i64) -> RecordedTime {
     // The agent may have run long before the workload existed.
     let first = entries(object).filter_map(|entry| entry.seen.0).min();
     start = first.map_or(start, |first| start.max(first.0.as_second()));
-    let gaps = object.gaps().iter().filter(|gap| gap.node.is_none() && gap.lost.is_none());
-    let second = |time: &Option<Time>| time.as_ref().map(|time| time.0.as_second());
-    let mut gaps: Vec<_> = gaps
-        .filter_map(|gap| Some((second(&gap.since)?, second(&gap.until).unwrap_or(end))))
-        .collect();
+    let mut gaps: Vec<_> = object.gaps().iter().filter_map(outage).collect();
     gaps.sort_unstable();
     for (since, until) in gaps {
         recorded.add_period((start, since.min(end)));

@@ -2,7 +2,6 @@
 
 use std::time::{Duration, Instant};
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use netenf_api::metadata::REVERT_AT_ANNOTATION;
 use netenf_api::{ConditionReason, ConditionType, Mode};
 use netenf_client::{Answer, ClusterStore};
@@ -22,8 +21,8 @@ const QUIET_TIME: Duration = Duration::from_secs(3);
 // === impl Session ===
 
 impl Session {
-    /// Waits for the agent's answer to what was written. Returns `exit`, or `Negative` if a policy
-    /// does not do what its mode says.
+    /// Waits for the agent's answer to what was written. Returns `exit`, or `Negative` if a change
+    /// does not have its effect.
     pub(crate) fn await_agent(
         &self,
         global: &GlobalArgs,
@@ -33,10 +32,12 @@ impl Session {
         let Some(store) = self.cluster().filter(|_| !timeout.is_zero()) else { return Ok(exit) };
         let mut exit = exit;
         for key in self.written.take() {
-            let object = await_answer(store, &key, timeout)?;
-            if let Err(error) = report_answer(&object) {
-                output::report_error(&error);
-                exit = Exit::Negative;
+            match await_answer(store, &key, timeout).and_then(|object| report_answer(&object)) {
+                Err(error) if error.exit() == Exit::Negative => {
+                    output::report_error(&error);
+                    exit = Exit::Negative;
+                }
+                other => other?,
             }
         }
         Ok(exit)
@@ -52,6 +53,16 @@ fn await_answer(
     loop {
         match store.answer(key)? {
             Answer::Done(object) => return Ok(object),
+            Answer::Rejected => {
+                let ResourceKey { namespace, name, kind } = key;
+                return Err(CommandError::negative(format!(
+                    "the status of the {key} lacks your decisions"
+                ))
+                .with_hint(format!(
+                    "kubectl events -n {namespace} --for {}/{name} shows why",
+                    kind.as_str()
+                )));
+            }
             Answer::Deleted => {
                 return Err(CommandError::negative(format!(
                     "the {key} was deleted after the change"
@@ -90,17 +101,19 @@ fn unanswered(store: &ClusterStore, key: &ResourceKey) -> CommandError {
 
 /// Whether the policy was demoted, and its native policy may still exist.
 fn is_still_enforced(object: &Resource) -> bool {
-    let enforced = condition(object, ConditionType::Enforced);
+    let enforced = object.condition(ConditionType::Enforced.as_str());
     object.mode() == Some(Mode::Monitor) && enforced.is_some_and(|it| it.status != "False")
 }
 
 fn report_answer(object: &Resource) -> Result<(), CommandError> {
     let key = object.key();
-    if let Some(ready) = condition(object, ConditionType::Ready).filter(|it| it.status == "False") {
+    if let Some(ready) =
+        object.condition(ConditionType::Ready.as_str()).filter(|it| it.status == "False")
+    {
         return Err(CommandError::negative(format!("the {key} is not ready: {}", ready.message))
             .with_hint(format!("see kubectl describe wnp {} -n {}", key.name, key.namespace)));
     }
-    let enforced = condition(object, ConditionType::Enforced);
+    let enforced = object.condition(ConditionType::Enforced.as_str());
     if let Some(enforced) = enforced.filter(|it| it.reason != ConditionReason::Monitoring.as_str())
     {
         let severity = if enforced.status == "True" { "" } else { "warning: " };
@@ -111,9 +124,4 @@ fn report_answer(object: &Resource) -> Result<(), CommandError> {
         report(&escaped(&format!("it returns to monitor mode at {time} unless you run {command}")));
     }
     Ok(())
-}
-
-fn condition(object: &Resource, type_: ConditionType) -> Option<&Condition> {
-    let conditions = &object.as_policy()?.status.as_ref()?.conditions;
-    conditions.iter().find(|condition| condition.type_ == type_.as_str())
 }

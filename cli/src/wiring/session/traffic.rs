@@ -25,7 +25,14 @@ impl Session {
     }
 
     /// The recorded connections, with all labels of their workloads.
-    pub(crate) fn edges(&self) -> Result<Vec<ObservedEdge>, CommandError> {
+    pub(crate) fn edges(&self) -> Result<&[ObservedEdge], CommandError> {
+        match self.edges.get() {
+            Some(edges) => Ok(edges),
+            None => self.read_edges().map(|edges| &**self.edges.get_or_init(|| edges)),
+        }
+    }
+
+    fn read_edges(&self) -> Result<Vec<ObservedEdge>, CommandError> {
         let Some(store) = self.cluster() else { return Ok(self.state()?.edges()) };
         let listed = self.listing.objects.first().map(|stored| stored.object.key().namespace);
         let index = fetch_cluster_state(store.connection(), listed.as_deref())?;

@@ -79,7 +79,7 @@ impl<'a> ClusterChecks<'a> {
             return warning("selectors", message, details);
         }
         let check = warning("selectors", "workloads whose pods the selectors miss", details)?;
-        let hint = "learn again with --cluster-state or correct the selectors, or accept with \
+        let hint = "correct the selectors, learn again with the current pods, or accept with \
                     --accept selectors";
         Some(Check {
             result: CheckResult::Fail,

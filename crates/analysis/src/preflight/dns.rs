@@ -32,6 +32,7 @@ pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
             "allow UDP and TCP port {} to the DNS pods in the namespace {}",
             servers.port, servers.namespace
         ),
+        None if input.is_live => "add a rule for the DNS servers of the cluster".to_owned(),
         None if input.cluster_state.is_empty() => {
             "learn with --cluster-state so that the cluster's DNS is known".to_owned()
         }

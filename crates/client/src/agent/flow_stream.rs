@@ -10,6 +10,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::seen_flows::SeenFlows;
 use super::service::{Agent, Replica, describe};
 use crate::error::ClientError;
+use crate::retry::Retry;
 use crate::runtime::Runtime;
 
 /// Maximum number of events that wait for the reader. Beyond it, the agent counts losses.
@@ -20,11 +21,6 @@ const IDLE: Duration = Duration::from_millis(250);
 
 /// After this time without a flow, the agent is asked whether it still leads.
 const PROBE_INTERVAL: Duration = Duration::from_secs(5);
-
-/// The stream ends after this number of failures in a row.
-const MAX_FAILURES: u32 = 20;
-
-const MAX_DELAY: Duration = Duration::from_secs(5);
 
 /// What happens while flows are read.
 #[derive(Debug)]
@@ -58,8 +54,7 @@ struct Reader {
     request: WatchFlowsRequest,
     events: mpsc::Sender<Result<FlowEvent, ClientError>>,
     seen: SeenFlows,
-    /// When the current stream was opened.
-    opened: Option<Instant>,
+    retry: Retry,
 }
 
 // === impl FlowStream ===
@@ -71,7 +66,8 @@ impl FlowStream {
         let request = WatchFlowsRequest { last: u64::MAX, mark_live: true, ..request };
         let runtime = agent.runtime.clone();
         let seen = SeenFlows::default();
-        let reader = Reader { agent, request, events: sender.clone(), seen, opened: None };
+        let reader =
+            Reader { agent, request, events: sender.clone(), seen, retry: Retry::default() };
         runtime.spawn(async move {
             tokio::select! {
                 () = sender.closed() => {}
@@ -97,16 +93,12 @@ impl Iterator for FlowStream {
 
 impl Reader {
     async fn run(mut self) -> Result<(), ClientError> {
-        let mut failures = 0;
         while let Err(error) = self.read().await {
-            let has_worked = self.opened.is_some() || failures > 0;
-            let was_stable = self.opened.take().is_some_and(|at| at.elapsed() > PROBE_INTERVAL);
-            failures = if was_stable { 1 } else { failures + 1 };
-            let is_final = matches!(error.code(), Some(401 | 403)) || failures >= MAX_FAILURES;
-            if is_final || !has_worked || !self.request.follow {
+            let is_refused = matches!(error.code(), Some(401 | 403));
+            let continues = self.request.follow && self.retry.was_open() && !is_refused;
+            let Some(retry_in) = self.retry.on_failure().filter(|_| continues) else {
                 return Err(error);
-            }
-            let retry_in = Duration::from_secs(failures.into()).min(MAX_DELAY);
+            };
             self.send(FlowEvent::Interrupted { error, retry_in }).await;
             self.seen.reconnect();
             sleep(retry_in).await;
@@ -119,7 +111,7 @@ impl Reader {
         require_source(&replica).await?;
         let mut client = replica.client.clone();
         let mut stream = replica.call(client.watch_flows(self.request.clone())).await?.into_inner();
-        self.opened = Some(Instant::now());
+        self.retry.on_open(Instant::now());
         loop {
             match timeout(PROBE_INTERVAL, stream.message()).await {
                 Ok(Ok(Some(message))) => self.deliver(message.event).await,

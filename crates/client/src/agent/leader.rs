@@ -145,7 +145,7 @@ fn renewal(lease: &Lease) -> Option<Timestamp> {
 fn not_installed() -> ClientError {
     ClientError::agent(
         format!("no agent is running: there is no Lease {}", leader::LEASE),
-        "install the Helm chart network-enforcer, or check its pods with \
+        "run kubectl netenf install, or check its pods with \
          kubectl get pods -A -l app.kubernetes.io/name=network-enforcer",
     )
 }

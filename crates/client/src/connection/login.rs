@@ -1,23 +1,25 @@
-//! Gets credentials from a login plugin or a token file.
+//! Gets credentials from a login plugin, an OIDC provider or a token file.
 //!
 //! kube can run plugins too, but it does so three times for one client, without a time limit, and its
 //! errors quote their output.
 //!
 //! <https://kubernetes.io/docs/reference/access-authn-authz/authentication/#client-go-credential-plugins>
 
-use std::io::{self, IsTerminal as _, Read as _};
-use std::process::{Child, Command, ExitStatus, Stdio};
-use std::time::{Duration, Instant};
+use std::io::{self, IsTerminal as _};
+use std::process::{Command, Stdio};
+use std::time::Duration;
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::ByteString;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::config::{AuthInfo, ExecConfig, ExecInteractiveMode};
 use serde::Deserialize;
 use serde_json::json;
 
 use super::kubeconfig::VIEW;
+use super::oidc;
 use super::options::Options;
+use super::process::wait;
 use crate::error::ClientError;
 
 /// The time that a person has to log in, for example in a browser.
@@ -25,9 +27,6 @@ const ATTENDED_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// How long a token from a file is used before the file is read again.
 const FILE_LIFETIME: SignedDuration = SignedDuration::from_mins(1);
-
-/// Maximum size of a plugin's output, in bytes.
-const MAX_OUTPUT: u64 = 1 << 20;
 
 #[derive(Deserialize)]
 struct ExecCredential {
@@ -43,16 +42,11 @@ struct Credentials {
     expiration_timestamp: Option<Time>,
 }
 
-/// Replaces the plugin or token file of `user` with its credentials. Returns when they expire.
+/// Replaces the plugin, provider or token file of `user` with its credentials. Returns when they expire.
 pub(super) fn log_in(
     user: &mut AuthInfo,
     options: &Options,
 ) -> Result<Option<Timestamp>, ClientError> {
-    if let Some(provider) = &mut user.auth_provider {
-        // Many issuers accept a refresh token once. Using it without saving the next one in the
-        // kubeconfig would log kubectl out.
-        provider.config.remove("refresh-token");
-    }
     let mut token = json!(user)["token"].as_str().unwrap_or_default().to_owned();
     let mut expiry = None;
     if let Some(path) = user.token_file.take() {
@@ -61,13 +55,18 @@ pub(super) fn log_in(
         })?;
         expiry = Some(Timestamp::now() + FILE_LIFETIME);
     }
+    if user.auth_provider.take_if(|provider| provider.name == "oidc").is_some() {
+        let current = oidc::id_token(options)?;
+        (token, expiry) = (current.text, Some(current.expiry));
+    }
     if let Some(plugin) = user.exec.take().filter(|_| token.is_empty()) {
         let credentials = run(&plugin, options)?;
         token = credentials.token.unwrap_or_default();
         expiry = credentials.expiration_timestamp.map(|time| time.0);
         if let Some(key) = credentials.client_key_data.filter(|key| !key.is_empty()) {
-            user.client_certificate_data = credentials.client_certificate_data.map(base64);
-            user.client_key_data = Some(base64(key).into());
+            user.client_certificate_data =
+                credentials.client_certificate_data.map(|it| BASE64_STANDARD.encode(it));
+            user.client_key_data = Some(BASE64_STANDARD.encode(key).into());
         }
     }
     let token = token.trim();
@@ -79,10 +78,6 @@ pub(super) fn log_in(
     }
     user.token = (!token.is_empty()).then(|| token.into());
     Ok(expiry)
-}
-
-fn base64(text: String) -> String {
-    json!(ByteString(text.into_bytes())).as_str().unwrap_or_default().to_owned()
 }
 
 fn run(plugin: &ExecConfig, options: &Options) -> Result<Credentials, ClientError> {
@@ -138,25 +133,6 @@ fn command(plugin: &ExecConfig, is_interactive: bool, options: &Options) -> Comm
         .stdout(Stdio::piped())
         .stderr(if options.is_unattended { Stdio::null() } else { Stdio::inherit() });
     command
-}
-
-/// Collects the output of a plugin, or kills it after `limit`.
-fn wait(mut child: Child, limit: Duration) -> io::Result<(ExitStatus, Vec<u8>)> {
-    let stdout = child.stdout.take().ok_or(io::ErrorKind::BrokenPipe)?;
-    let reader = std::thread::spawn(move || {
-        let mut output = Vec::new();
-        stdout.take(MAX_OUTPUT).read_to_end(&mut output).map(|_| output)
-    });
-    let start = Instant::now();
-    while start.elapsed() < limit {
-        if let Some(status) = child.try_wait()?.filter(|_| reader.is_finished()) {
-            return Ok((status, reader.join().map_err(|_| io::ErrorKind::BrokenPipe)??));
-        }
-        std::thread::sleep(Duration::from_millis(5));
-    }
-    child.kill()?;
-    child.wait()?;
-    Err(io::Error::other(format!("no answer in {limit:?}")))
 }
 
 fn login_hint(program: &str) -> &'static str {

@@ -8,6 +8,9 @@ use kube::config::{AuthInfo, Cluster};
 /// The time limit of a request, unless the user sets one.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 
+/// Credentials are renewed this long before they expire, as by kubectl.
+pub(super) const EXPIRY_MARGIN: Duration = Duration::from_secs(10);
+
 /// Stands for no limit where a deadline is needed.
 const UNLIMITED: Duration = Duration::from_hours(24 * 365);
 

@@ -5,18 +5,15 @@ use std::time::Instant;
 
 use http::header::{DATE, USER_AGENT, WARNING};
 use http::{HeaderMap, HeaderValue, Request, Response, StatusCode};
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use kube::client::Body;
 use kube::{Client, Config};
 use tower::BoxError;
 
 use super::kubeconfig::invalid;
 use super::login::log_in;
-use super::options::{Notice, Options};
+use super::options::{EXPIRY_MARGIN, Notice, Options};
 use crate::error::ClientError;
-
-/// Credentials are renewed this long before they expire.
-const MARGIN: SignedDuration = SignedDuration::from_secs(10);
 
 const PROGRAM: &str = concat!("kubectl-netenf/", env!("CARGO_PKG_VERSION"));
 
@@ -72,7 +69,7 @@ impl Transport {
 
     async fn client(&self) -> Result<Client, BoxError> {
         let mut current = self.current.lock().await;
-        if current.valid_until().is_some_and(|expiry| expiry < Timestamp::now() + MARGIN) {
+        if current.valid_until().is_some_and(|expiry| expiry < Timestamp::now() + EXPIRY_MARGIN) {
             let (config, options) = (self.config.clone(), self.options.clone());
             *current = tokio::task::spawn_blocking(move || authenticated_client(config, &options))
                 .await??;

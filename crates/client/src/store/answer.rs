@@ -16,6 +16,8 @@ pub enum Answer {
     Pending,
     /// The status of the object describes the change.
     Done(Resource),
+    /// The agent has acted, but the status lacks decisions of the change.
+    Rejected,
     /// Somebody deleted the object.
     Deleted,
 }
@@ -31,8 +33,11 @@ impl ClusterStore {
         };
         let proposal = read(&key.with_kind(ResourceKind::Proposal))?;
         let Some(object) = read(key)? else { return Ok(Answer::Deleted) };
-        let is_pending = is_pending(&object, proposal.as_ref());
-        Ok(if is_pending { Answer::Pending } else { Answer::Done(object) })
+        if is_pending(&object, proposal.as_ref()) {
+            return Ok(Answer::Pending);
+        }
+        let is_rejected = self.sent().get(key).is_some_and(|sent| sent.are_missing_in(&object));
+        Ok(if is_rejected { Answer::Rejected } else { Answer::Done(object) })
     }
 }
 

@@ -68,3 +68,26 @@ fn the_interruptions_of_a_node_are_one_gap_of_the_workloads_on_it() {
     assert_eq!(gaps(&nodes), [(INTERRUPTED.to_owned(), Some(10), Some(40))]);
     assert_eq!(nodes.gaps(&["n2"].into_iter().collect()), []);
 }
+
+proptest::proptest! {
+    #![proptest_config(proptest::test_runner::Config {
+        rng_seed: proptest::test_runner::RngSeed::Fixed(1),
+        ..Default::default()
+    })]
+
+    #[test]
+    fn gaps_cover_each_outage_and_below_the_limit_nothing_else(
+        outages in proptest::collection::vec((0..200_i64, 1..9_i64), 0..2 * MAX_OUTAGES),
+    ) {
+        let mut nodes = NodeReports::default();
+        for &(start, length) in &outages {
+            let [since, until] = [start, start + length].map(Timestamp::from_seconds);
+            nodes.add_interruption(&Interruption { node: None, since, until }).unwrap();
+        }
+        let gaps = gaps(&nodes);
+        let listed: HashSet<i64> = gaps.iter().flat_map(|gap| gap.1.unwrap()..gap.2.unwrap()).collect();
+        let missed: HashSet<i64> = outages.iter().flat_map(|&(start, length)| start..start + length).collect();
+        assert!(gaps.len() <= MAX_OUTAGES && listed.is_superset(&missed));
+        assert!(outages.len() > MAX_OUTAGES || listed == missed);
+    }
+}

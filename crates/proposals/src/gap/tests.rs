@@ -68,3 +68,17 @@ fn shortens_a_list_that_is_over_the_limit() {
     assert_eq!(gaps.len(), MAX_LISTED + 1);
     assert_eq!(merge(gaps.clone(), Vec::new()), gaps);
 }
+
+#[test]
+fn outages_stay_separate_beside_any_number_of_nodes() {
+    let source = |since, until| Gap {
+        node: None,
+        reason: INTERRUPTED.to_owned(),
+        ..silent("", since, Some(until))
+    };
+    let nodes = (0..2 * MAX_LISTED).map(|number| silent(&format!("n{number}"), 0, Some(99)));
+    let fresh = vec![source(70, 80), source(15, 30)];
+    let gaps = merge(nodes.chain([source(10, 20)]).collect(), fresh.clone());
+    assert_eq!(gaps.iter().filter_map(outage).collect::<Vec<_>>(), [(10, 30), (70, 80)]);
+    assert_eq!(merge(gaps.clone(), fresh), gaps);
+}

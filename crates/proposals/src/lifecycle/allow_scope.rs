@@ -6,9 +6,10 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_api::PeerRef;
 
 use super::body;
-use super::candidate::Candidate;
+use super::candidate::{self, Candidate};
 use super::peer::{address_blocks, is_private_network, private_blocks};
 use super::refusal::RefusalReason;
+use super::resource::Resource;
 use crate::backend::network_policy::pod_peer;
 
 /// How a peer is to be allowed.
@@ -148,6 +149,24 @@ fn block_peer(block: IpNet, except: Option<Vec<String>>, candidate: &PeerRef) ->
         pod_selector: None,
     };
     NewPeer { rule_peer, block: Some(block), evidence_peer, is_everyone: false }
+}
+
+// === impl AllowScope ===
+
+impl AllowScope {
+    /// The narrowest scope for the entry `id`. Pods are allowed by their labels or identity, as
+    /// their addresses change.
+    pub fn narrowest(object: &Resource, id: &str) -> Self {
+        let has_pods =
+            |peer: &PeerRef| peer.namespace.is_some() && peer.kind.as_deref() != Some("NetworkSet");
+        match candidate::find(object, id) {
+            Ok(entry) if entry.is_suggestion() => Self::Range,
+            Ok(entry) if has_pods(&entry.peer) || object.istio().is_some() => {
+                Self::Peer { selector: None }
+            }
+            Ok(_) | Err(_) => Self::Addresses,
+        }
+    }
 }
 
 // === impl NewPeer ===

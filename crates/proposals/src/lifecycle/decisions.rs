@@ -77,6 +77,29 @@ impl Decisions {
         &self.removed
     }
 
+    /// Whether the status of `object` lists an entry as if it had not been decided. Entries that
+    /// are gone do not count, since the agent also removes some.
+    pub fn are_missing_in(&self, object: &Resource) -> bool {
+        let is_active = |id: &str| object.violations().iter().any(|known| known.id == id);
+        let is_acknowledged =
+            |id: &str| object.acknowledged().iter().any(|known| known.violation.id == id);
+        let has_old_item = |item: &UncoveredPeer| {
+            object
+                .uncovered()
+                .iter()
+                .any(|known| known.id == item.id && known.accepted != item.accepted)
+        };
+        let has_old_rule = |rule: &RuleEvidence| {
+            let known =
+                find_rule(object.evidence(), rule).map(|position| &object.evidence()[position]);
+            known.is_some_and(|known| !missing_in(&known.notes, &rule.notes).is_empty())
+        };
+        self.acknowledged_violations.iter().any(|entry| is_active(&entry.violation.id))
+            || self.violations.iter().any(|violation| is_acknowledged(&violation.id))
+            || self.uncovered.iter().any(has_old_item)
+            || self.rules.iter().any(has_old_rule)
+    }
+
     /// Changes the status of `object`. Counts and times that the agent added since are kept.
     pub fn apply(&self, object: &mut Resource) {
         if *self == Self::default() {

@@ -4,7 +4,9 @@ use std::fmt;
 use std::sync::Arc;
 
 use k8s_openapi::api::networking::v1::NetworkPolicySpec;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, MicroTime, ObjectMeta, Time};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{
+    Condition, LabelSelector, MicroTime, ObjectMeta, Time,
+};
 use netenf_api::metadata::IGNORED_ANNOTATION;
 use netenf_api::{
     AcknowledgedViolation, Backend, Direction, Gap, IstioPolicySpec, Mode, RuleEvidence,
@@ -222,6 +224,15 @@ impl Resource {
             }
             Self::Policy(policy) => policy.status.as_ref().map_or(&[], |status| &status.uncovered),
         }
+    }
+
+    /// The condition of this type in the status.
+    pub fn condition(&self, type_: &str) -> Option<&Condition> {
+        let conditions = match self {
+            Self::Proposal(proposal) => &proposal.status.as_ref()?.conditions,
+            Self::Policy(policy) => &policy.status.as_ref()?.conditions,
+        };
+        conditions.iter().find(|condition| condition.type_ == type_)
     }
 
     /// Times and nodes that learning did not see.

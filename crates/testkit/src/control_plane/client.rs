@@ -10,7 +10,7 @@ use anyhow::{Context as _, bail};
 
 use super::START_TIMEOUT;
 use super::certificate::Pair;
-use crate::binary::peer_program;
+use crate::binary::{peer_program, workspace_program};
 use crate::deadline::wait_for;
 
 static KUBECTL: LazyLock<PathBuf> = LazyLock::new(|| peer_program("kubectl"));
@@ -67,6 +67,13 @@ impl Client {
     /// The path of its kubeconfig.
     pub fn kubeconfig(&self) -> &Path {
         &self.kubeconfig
+    }
+
+    /// The command `kubectl netenf WORDS` as this client, without the environment of the machine.
+    pub fn plugin(&self, words: &str) -> Command {
+        let mut command = Command::new(workspace_program("kubectl-netenf"));
+        command.args(words.split(' ')).env_clear().env("KUBECONFIG", &self.kubeconfig);
+        command
     }
 
     /// Runs kubectl as this client, and returns its standard output.

@@ -1,7 +1,8 @@
 //! The row of a proposal or a policy.
 
 use netenf_api::Mode;
-use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::label_selector;
+use netenf_proposals::lifecycle::{Resource, State};
 use netenf_proposals::text::workload;
 
 use super::{Cell, Columns, Row, RowId, direction_name, peer_name, port_range};
@@ -35,24 +36,11 @@ fn fields(object: &Resource) -> Fields {
     let rules = object.evidence().iter().map(|it| (&it.peer, port_range(it.port, it.end_port)));
     let uncovered = object.uncovered().iter().map(|it| (&it.peer, port_range(it.port, None)));
     let all = rules.chain(uncovered);
-    let pod_labels = object.selector().and_then(|selector| selector.match_labels.clone());
     Fields {
         direction: direction_name(object.direction()),
-        state: state(object),
+        state: State::of(object).as_str(),
         peers: all.clone().map(|(peer, _)| peer_name(peer) + " ").collect(),
         ports: all.filter_map(|(_, ports)| ports).collect(),
-        labels: pod_labels.into_iter().chain(object.metadata().labels.clone()).flatten().collect(),
-    }
-}
-
-fn state(object: &Resource) -> &'static str {
-    match object {
-        Resource::Policy(policy) => policy.spec.mode.as_str(),
-        Resource::Proposal(_) if object.is_ignored() => "ignored",
-        Resource::Proposal(proposal) => {
-            let mut conditions = proposal.status.iter().flat_map(|status| &status.conditions);
-            let is_stable = conditions.any(|it| it.type_ == "Stable" && it.status == "True");
-            if is_stable { "stable" } else { "learning" }
-        }
+        labels: label_selector::labels(object),
     }
 }

@@ -10,7 +10,7 @@ use netenf_proposals::text::pluralize;
 
 use super::{decide, navigate};
 use crate::action::Action;
-use crate::command::{Command, Job, Outcome, Verb};
+use crate::command::{Command, Job, Outcome, Status, Verb};
 use crate::dialog::{Control, Question, Step};
 use crate::diff::Diff;
 use crate::line::{Line, Tone};
@@ -95,20 +95,21 @@ pub(super) fn check(model: &mut Model, command: Command) {
 }
 
 /// Shows the result of a dry run, unless the user has cancelled it.
-pub(super) fn on_checked(model: &mut Model, command: Command, outcome: Outcome) {
+pub(super) fn on_checked(model: &mut Model, mut command: Command, outcome: Outcome) {
     let control = model.dialog().map(|dialog| &dialog.control);
     if !matches!(control, Some(Control::Checking(awaited, _)) if *awaited == command) {
         return;
     }
     let (title, mut body) = (command.title(), outcome.lines);
-    if command.verb == Verb::Allow && outcome.is_success {
-        body.insert(0, Tone::Warning.line("! widens the policy by a rule for each violation"));
+    command.results = outcome.objects;
+    if command.verb == Verb::Allow && outcome.status == Status::Done {
+        body.splice(0..0, added_rules(&command));
         body.extend(selected_violation(model, &command));
     }
     body.push(command_line(model, &command.arguments()));
     let control = if !outcome.failed_checks.is_empty() {
-        Control::ask(Question::Checks(command, outcome.failed_checks))
-    } else if !outcome.is_success {
+        Control::ask(Question::Checks(command, Vec::from_iter(outcome.failed_checks)))
+    } else if outcome.status != Status::Done {
         Control::close()
     } else if command.protects() {
         Control::ask(Question::Confirmation(command))
@@ -134,23 +135,38 @@ pub(super) fn on_finished(model: &mut Model, outcome: Outcome) {
     }
     let is_awaited = model.dialog().is_some_and(|it| matches!(it.control, Control::Running(_)));
     model.overlay.take_if(|_| is_awaited);
-    if outcome.is_success {
-        on_success(model, job, &outcome.lines);
-    } else if is_awaited {
-        show_failure(model, &job, outcome.lines);
-    } else {
-        let lines: Vec<&str> = outcome.lines.iter().map(Line::text).collect();
-        model.notify(Tone::Bad, format!("{} failed: {}", job.title(), lines.join("; ")));
+    let title = job.title();
+    match outcome.status {
+        Status::Done => show_success(model, title, &outcome.lines),
+        Status::Stored if is_awaited => {
+            model.open_dialog(
+                &format!("{title}: stored, with a problem"),
+                outcome.lines,
+                Control::close(),
+            );
+        }
+        Status::Failed if is_awaited => show_failure(model, &job, outcome.lines),
+        Status::Stored => notify_error(model, &format!("{title}: stored"), &outcome.lines),
+        Status::Failed => notify_error(model, &format!("{title} failed"), &outcome.lines),
+    }
+    if outcome.status != Status::Failed {
+        on_stored(model, job);
     }
 }
 
-fn on_success(model: &mut Model, job: Job, output: &[Line]) {
+fn show_success(model: &mut Model, title: &str, output: &[Line]) {
     match output.iter().find(|line| line.tone == Tone::Warning) {
-        Some(warning) => {
-            model.notify(Tone::Warning, format!("{}: done; {}", job.title(), warning.text()));
-        }
-        None => model.notify(Tone::Good, format!("{}: done", job.title())),
+        Some(warning) => model.notify(Tone::Warning, format!("{title}: done; {}", warning.text())),
+        None => model.notify(Tone::Good, format!("{title}: done")),
     }
+}
+
+fn notify_error(model: &mut Model, title: &str, output: &[Line]) {
+    let lines: Vec<&str> = output.iter().map(Line::text).collect();
+    model.notify(Tone::Bad, format!("{title}: {}", lines.join("; ")));
+}
+
+fn on_stored(model: &mut Model, job: Job) {
     match job {
         Job::Write(plan) => on_written(model, plan),
         Job::Run(command) => {
@@ -204,6 +220,20 @@ fn for_selection(model: &mut Model, verb: Verb) -> Option<Command> {
         keys.iter().filter_map(|key| model.objects.stored(key)).cloned().collect();
     let violations = rows.iter().filter_map(|row| row.violation()).cloned().collect();
     (!objects.is_empty()).then(|| Command::new(verb, objects, violations))
+}
+
+/// The rules that the dry run of the command added.
+fn added_rules(command: &Command) -> Vec<Line> {
+    let mut lines = Vec::new();
+    for after in &command.results {
+        let key = after.key();
+        let added = Diff::new(command.objects.iter().find(|it| it.key() == key), after).added;
+        lines.push(
+            Tone::Warning.line(format!("! widens {key} by {}", pluralize(added.len(), "rule"))),
+        );
+        lines.extend(added);
+    }
+    lines
 }
 
 /// The evidence of the selected violation, if the command is only about it.

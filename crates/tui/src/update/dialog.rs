@@ -73,6 +73,9 @@ fn take(model: &mut Model, dialog: &Dialog, step: Step) -> Result<(), String> {
         Step::Decide(key, decisions) => decide::add(model, &key, decisions)?,
         Step::PreviewWrite => change::preview_write(model),
         Step::Check(command) => change::check(model, command),
+        Step::Start(_) if !dialog.is_drawn => {
+            return Err("the key came before this dialog was shown; press it again".to_owned());
+        }
         Step::Start(job) => change::start(model, job),
         Step::Quit => model.effects.push(Effect::Quit),
         Step::DiscardAndQuit => {

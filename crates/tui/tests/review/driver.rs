@@ -6,7 +6,7 @@ use netenf_proposals::fixture;
 use netenf_proposals::lifecycle::Resource;
 use netenf_tui::{
     Command, Effect, Filter, Flow, FlowEvent, Job, Message, Model, Outcome, Pending, Place,
-    Settings, StoreEvent, Tone, Verdict, message_for, screenshot, update,
+    Settings, Status, StoreEvent, Tone, Verdict, message_for, screenshot, update,
 };
 use ratatui::crossterm::event::{
     Event, KeyCode, KeyEvent, KeyModifiers, MouseEvent, MouseEventKind,
@@ -47,7 +47,13 @@ pub(crate) fn objects() -> Vec<Resource> {
 }
 
 pub(crate) fn outcome(is_success: bool, line: &str) -> Outcome {
-    Outcome { is_success, lines: vec![Tone::Plain.line(line)], failed_checks: Vec::new() }
+    let status = if is_success { Status::Done } else { Status::Failed };
+    Outcome {
+        status,
+        lines: vec![Tone::Plain.line(line)],
+        failed_checks: [].into(),
+        objects: Vec::new(),
+    }
 }
 
 impl Driver {
@@ -97,7 +103,7 @@ impl Driver {
     /// Presses keys by their names. Any other word is typed letter by letter.
     pub(crate) fn press(&mut self, keys: &str) -> &mut Self {
         for key in keys.split_whitespace().flat_map(key_events) {
-            self.event(Event::Key(key));
+            self.send(Message::Drawn).event(Event::Key(key));
         }
         self
     }

@@ -13,6 +13,7 @@ const CLICK: MouseEventKind = MouseEventKind::Down(MouseButton::Left);
 #[case("!api", [false, true, true])]
 #[case("-f space dcrt", [false, true, false])]
 #[case("-l space team=payments,app", [true, true, false])]
+#[case("-l space team space in space (a, space payments) space cart", [false, true, false])]
 #[case("-l space team!=payments", [false, false, true])]
 #[case("dir:in", [false, false, true])]
 #[case("port:5432 space !cart", [true, false, false])]

@@ -1,9 +1,9 @@
 use netenf_proposals::fixture;
-use netenf_tui::{Action, StoreEvent, screenshot};
-use ratatui::crossterm::event::Event;
+use netenf_tui::{Action, Message, Outcome, Status, StoreEvent, screenshot};
+use ratatui::crossterm::event::{Event, KeyCode};
 use rstest::rstest;
 
-use crate::driver::{Driver, proposal};
+use crate::driver::{Driver, outcome, proposal};
 
 const NOTHING: [&str; 0] = [];
 
@@ -87,6 +87,28 @@ fn nothing_is_confirmed_by_a_paste_or_unseen() {
     let mut review = Driver::new();
     review.press("p m").checked(&[]).event(Event::Paste("y\n".to_owned()));
     assert_eq!(review.event(Event::Resize(20, 5)).press("y").started(), NOTHING);
+}
+
+#[rstest]
+fn a_key_that_was_typed_ahead_confirms_nothing(
+    #[values("enter j space w", "p m", "2 x", "3 u")] keys: &str,
+) {
+    let mut review = Driver::new();
+    if review.press(keys).last_dry_run().is_some() {
+        review.checked(&[]);
+    }
+    review.event(Event::Key(KeyCode::Char('y').into())).shows("press it again");
+    assert_eq!(review.started(), NOTHING);
+    assert_eq!(review.press("y").started().len(), 1);
+}
+
+#[test]
+fn a_stored_promotion_without_an_answer_can_be_undone() {
+    let mut review = Driver::new();
+    let stored = Outcome { status: Status::Stored, ..outcome(false, "no agent is running") };
+    review.press("2 p p").checked(&[]).press("web enter").send(Message::Finished(stored));
+    review.shows("stored, with a problem").shows("no agent is running").hides("failed");
+    review.press("enter z").shows("demote wnp/deployment-web-egress --to=monitor");
 }
 
 #[test]

@@ -58,6 +58,7 @@ fn a_rule_must_reach_the_clusters_dns(#[case] rule: String, #[case] is_allowed: 
         is_recorded: true,
         index: &Index::of(objects),
         cluster_state: &["state.yaml".to_owned()],
+        is_live: false,
         enforcer: Enforcer::Unknown,
         reach: None,
         allowing: &[],

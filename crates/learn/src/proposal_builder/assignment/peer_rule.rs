@@ -2,13 +2,13 @@
 
 use std::net::IpAddr;
 
-use netenf_policy::Protocol;
+use netenf_policy::{Protocol, Selector};
 
 use super::Assigner;
 use super::dns_rule::dns_rule;
 use crate::cluster_dns;
 use crate::cluster_lookup::{ApiServerTarget, ClusterLookup};
-use crate::config::{Backend, ExternalPeers};
+use crate::config::{Backend, ExternalPeers, PeerScope};
 use crate::identity::Identity;
 use crate::observation::{Direction, Network};
 use crate::proposal::{Provenance, Reason, RulePeer};
@@ -110,9 +110,12 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             is_dns_query(direction, port, target.port)
                 && self.dns.has_pods_of(self.learner, &self.groups, peer)
         });
-        match cluster_dns {
-            Some(target) => PeerRules::Dns(vec![dns_rule(target)]),
-            None => observed(pods_rule),
+        match (cluster_dns, self.learner.config.peer_scope, pods_rule) {
+            (Some(target), ..) => PeerRules::Dns(vec![dns_rule(target)]),
+            (None, PeerScope::Namespace, RulePeer::Pods { namespace, .. }) => {
+                observed(RulePeer::Pods { namespace, selector: Selector::default() })
+            }
+            (None, PeerScope::Workload | PeerScope::Namespace, rule) => observed(rule),
         }
     }
 

@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use netenf_policy::{Labels, Operator, Requirement, Selector};
-use netenf_store::Resource;
+
+use crate::lifecycle::Resource;
 
 /// Parses requirements such as `app=web,tier notin (cache,db),!canary`.
-pub(crate) fn parse(text: &str) -> Result<Selector, String> {
+pub fn parse(text: &str) -> Result<Selector, String> {
     let mut is_in_set = false;
     let parts = text.split(|character| {
         is_in_set = character == '(' || (is_in_set && character != ')');
@@ -21,7 +22,7 @@ pub(crate) fn parse(text: &str) -> Result<Selector, String> {
 }
 
 /// The labels of an object, and those by which it selects its pods.
-pub(crate) fn labels(object: &Resource) -> Labels {
+pub fn labels(object: &Resource) -> Labels {
     let mut labels =
         object.selector().and_then(|pods| pods.match_labels.clone()).unwrap_or_default();
     labels.extend(object.metadata().labels.clone().unwrap_or_default());

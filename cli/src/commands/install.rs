@@ -1,0 +1,168 @@
+//! `install`: installs or upgrades the agent from the Helm chart in this program.
+
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+use std::{fs, io};
+
+use include_dir::{Dir, include_dir};
+use netenf_client::Connection;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::args::{DryRun, DryRunArgs, GlobalArgs};
+use crate::error::{CommandError, Exit};
+use crate::output::{escaped, print, report};
+use crate::wiring::helm::{CHART_NAME, Helm, Release};
+
+static CHART: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../charts/network-enforcer");
+
+const DEFAULT_NAMESPACE: &str = "netenf";
+
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Install or upgrade the agent in the cluster
+///
+/// It runs helm with the chart of this version, in the namespace netenf unless you give -n. A new
+/// installation has no OpenTelemetry Collector, and an upgrade keeps the earlier values. Nothing is
+/// blocked until you promote a policy to protect mode.
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Examples:
+  # Install the agent, and learn from Hubble
+  kubectl netenf install --image registry.example.com/netenf-agent --provider cilium
+
+  # Check values of the chart without a change
+  kubectl netenf install -f values.yaml --dry-run=server
+
+  # Upgrade to the version of this plugin, and add a replica
+  kubectl netenf install --set controller.replicas=2")]
+pub(crate) struct Args {
+    /// Image of the agent; its tag is the version of this plugin by default
+    #[arg(long, value_name = "REPOSITORY[:TAG][@DIGEST]")]
+    image: Option<String>,
+    /// Source of the flows
+    #[arg(long, value_name = "NAME", value_parser = ["cilium", "calico", "istio"])]
+    provider: Option<String>,
+    /// File with values of the chart (repeatable)
+    #[arg(short, long, alias = "values", value_name = "FILE")]
+    filename: Vec<PathBuf>,
+    /// Value of the chart, as for helm (repeatable)
+    #[arg(long, value_name = "KEY=VALUE")]
+    set: Vec<String>,
+    #[command(flatten)]
+    dry_run: DryRunArgs,
+}
+
+/// Runs the command.
+pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    let helm = Helm::connect(global)?;
+    let existing = helm.find_release(global.selected_namespace())?;
+    let (verb, defaults) = match existing {
+        Some(_) => ("upgraded", json!({})),
+        None => ("installed", args.first_values()?),
+    };
+    let release = existing.unwrap_or_else(|| Release {
+        name: CHART_NAME.to_owned(),
+        namespace: global.selected_namespace().unwrap_or(DEFAULT_NAMESPACE).to_owned(),
+    });
+    let folder = unpack(&defaults).map_err(|error| {
+        CommandError::failed("cannot unpack the chart")
+            .with_cause(error)
+            .with_hint("set TMPDIR to a writable folder")
+    })?;
+    let answer: Value = helm.query("install the chart", &args.for_helm(&release, folder.path()))?;
+    print(&escaped(&format!("release/{} {verb}{}\n", release.name, args.dry_run.suffix())))?;
+    report_notes(answer["info"]["notes"].as_str().unwrap_or_default());
+    if args.dry_run.mode.is_none() && global.timeout > 0 {
+        await_agent(&helm.cluster, &release, Duration::from_secs(global.timeout.unsigned_abs()))?;
+        report("the agent runs; kubectl netenf learn -A shows what it sees and proposes");
+    }
+    Ok(Exit::Done)
+}
+
+// === impl Args ===
+
+impl Args {
+    /// What a new release has instead of the chart's defaults. The collector would need cert-manager.
+    fn first_values(&self) -> Result<Value, CommandError> {
+        if self.image.is_none() && self.filename.is_empty() && self.set.is_empty() {
+            return Err(CommandError::usage(
+                "no image of the agent is given, and none is published",
+            )
+            .with_hint("build one with make image, push it, and add --image REPOSITORY"));
+        }
+        Ok(json!({"telemetry": {"collectorStrategy": "none"}}))
+    }
+
+    fn for_helm(&self, release: &Release, folder: &Path) -> Vec<String> {
+        let mut arguments = [
+            "upgrade",
+            "--install",
+            "--create-namespace",
+            "--reset-then-reuse-values",
+            "--output=json",
+        ]
+        .map(str::to_owned)
+        .to_vec();
+        arguments.push(format!("--namespace={}", release.namespace));
+        let files = [folder.join("defaults.json")].into_iter().chain(self.filename.clone());
+        arguments.extend(files.map(|path| format!("--values={}", path.display())));
+        let image = self.image.iter().flat_map(|image| image_values(image));
+        arguments.extend(
+            image.map(|(key, value)| format!("--set-literal=controller.image.{key}={value}")),
+        );
+        arguments.extend(
+            self.provider.iter().map(|name| format!("--set=controller.provider.name={name}")),
+        );
+        arguments.extend(self.set.iter().map(|value| format!("--set={value}")));
+        arguments.extend(self.dry_run.mode.map(|mode| match mode {
+            DryRun::Client => "--dry-run=client".to_owned(),
+            DryRun::Server => "--dry-run=server".to_owned(),
+        }));
+        arguments.extend([release.name.clone(), folder.join(CHART_NAME).display().to_string()]);
+        arguments
+    }
+}
+
+fn unpack(defaults: &Value) -> io::Result<TempDir> {
+    let folder = tempfile::tempdir()?;
+    fs::write(folder.path().join("defaults.json"), defaults.to_string())?;
+    fs::create_dir(folder.path().join(CHART_NAME))?;
+    CHART.extract(folder.path().join(CHART_NAME))?;
+    Ok(folder)
+}
+
+/// Missing parts are empty, so that they replace those of an earlier image.
+fn image_values(image: &str) -> [(&'static str, &str); 3] {
+    let (name, digest) = image.split_once('@').unwrap_or((image, ""));
+    let tagged = name.rsplit_once(':').filter(|(_, tag)| !tag.contains('/'));
+    let (repository, tag) = tagged.unwrap_or((name, ""));
+    [("repository", repository), ("tag", tag), ("digest", digest)]
+}
+
+/// Reports the first paragraph and the warnings. The rest is for users without the plugin.
+fn report_notes(notes: &str) {
+    let mut paragraphs = notes.trim().split("\n\n");
+    report(&escaped(paragraphs.next().unwrap_or_default()));
+    for warning in paragraphs.filter_map(|text| text.strip_prefix("WARNING: ")) {
+        report(&escaped(&format!("warning: {warning}")));
+    }
+}
+
+fn await_agent(
+    cluster: &Connection,
+    release: &Release,
+    timeout: Duration,
+) -> Result<(), CommandError> {
+    report(&format!("waiting up to {}s for the agent", timeout.as_secs()));
+    let (start, version) = (Instant::now(), env!("CARGO_PKG_VERSION"));
+    while !cluster.leader().is_ok_and(|leader| leader.version.as_deref() == Some(version)) {
+        if start.elapsed() >= timeout {
+            return Err(CommandError::failed(format!(
+                "the release is stored, but no agent of version {version} leads yet"
+            ))
+            .with_hint(format!("check it with kubectl describe pods -n {}", release.namespace)));
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    }
+    Ok(())
+}

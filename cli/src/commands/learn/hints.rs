@@ -1,0 +1,105 @@
+//! Explains why traffic of a recording got no proposal.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use netenf_learn::classify::SkipReason;
+use netenf_learn::proposal::{LearningResult, Peer, Unassigned};
+use netenf_learn::{Learner, Subjects, Workload};
+use netenf_objects::Index;
+
+use super::{Args, SubjectsName};
+use crate::output::{self, escaped, report};
+use crate::wiring;
+
+// === impl Args ===
+
+impl Args {
+    /// Reports traffic that got no proposal, and hints at the flags that help. `learn_again` is added to
+    /// the suggestion to learn the same recording again.
+    pub(super) fn report_hints(
+        &self,
+        outcome: &LearningResult,
+        learner: &Learner<Arc<Index>>,
+        index: &Index,
+        learn_again: &str,
+    ) {
+        report_unassigned(outcome);
+        let (unknown_pods, missing_owners) =
+            (unknown_pods(outcome, learner), index.missing_owners());
+        let of_other_kinds: BTreeSet<&str> = outcome
+            .unassigned
+            .iter()
+            .filter(|unassigned| pod(unassigned).is_none_or(|pod| !unknown_pods.contains(&pod)))
+            .filter_map(|unassigned| unassigned.subject.kind.as_deref())
+            .filter(|kind| Subjects::All.cover(kind) && !Subjects::Standard.cover(kind))
+            // The workload is probably the missing owner.
+            .filter(|kind| !missing_owners.contains(*kind))
+            .collect();
+        if !of_other_kinds.is_empty() && self.subjects == SubjectsName::Standard {
+            let kinds = of_other_kinds.into_iter().collect::<Vec<_>>().join(", ");
+            report(&format!(
+                "hint: --subjects all also creates proposals for these kinds: {kinds}"
+            ));
+        }
+        let lacks_workload = |unassigned: &Unassigned| {
+            let kind = unassigned.subject.kind.as_deref();
+            kind.is_none_or(|kind| kind == "Pods" || kind == "Pod")
+        };
+        if index.is_empty() && outcome.unassigned.iter().any(lacks_workload) {
+            report(&format!(
+                "hint: the recording lacks the workload or the labels of some pods; export the cluster's objects:\n      \
+                 {} > state.yaml\n      and learn again with --cluster-state state.yaml{learn_again}",
+                wiring::GET_STATE
+            ));
+        } else if let Some(pod) = unknown_pods.first().filter(|_| !index.is_empty()) {
+            report(&escaped(&format!(
+                "hint: --cluster-state lacks {} of this recording, such as {}/pod/{}; \
+                 export the objects while these pods exist",
+                output::pluralize(unknown_pods.len(), "pod"),
+                pod.namespace,
+                pod.name
+            )));
+        } else if outcome.proposal_count == 0
+            && outcome.funnel.skipped.contains_key(SkipReason::ClusterDns.name())
+        {
+            report("hint: the cluster's DNS gets no ingress policy, since every workload needs it");
+        } else if outcome.proposal_count == 0 {
+            report(
+                "hint: no selected workload was seen; check the reasons above, and -n, --subjects and --exclude-workload",
+            );
+        }
+    }
+}
+
+fn report_unassigned(outcome: &LearningResult) {
+    for (what, count) in &outcome.entries_over_limit {
+        report(&format!("warning: too many distinct {what}: {count} are counted but not listed"));
+    }
+    let mut reasons: BTreeMap<&str, usize> = BTreeMap::new();
+    for unassigned in &outcome.unassigned {
+        *reasons.entry(unassigned.uncovered.reason.name()).or_default() += 1;
+    }
+    if !reasons.is_empty() {
+        let reasons: Vec<String> =
+            reasons.iter().map(|(reason, count)| format!("{count} {reason}")).collect();
+        report(&format!("seen, but without a proposal: {}", reasons.join(", ")));
+    }
+}
+
+/// The pod that got no proposal; `None` for other endpoints.
+fn pod(unassigned: &Unassigned) -> Option<Workload> {
+    let Peer { kind, namespace, name, .. } = &unassigned.subject;
+    let kind = kind.clone().filter(|kind| &**kind == "Pod")?;
+    Some(Workload::new(namespace.clone()?, kind, name.clone()?))
+}
+
+/// The pods of the recording of which neither the recording nor the cluster's objects show the
+/// workload. They get no proposal with any flag.
+fn unknown_pods(outcome: &LearningResult, learner: &Learner<Arc<Index>>) -> BTreeSet<Workload> {
+    let mut pods: BTreeSet<Workload> = outcome.unassigned.iter().filter_map(pod).collect();
+    for known in learner.workloads() {
+        pods.remove(known);
+    }
+    pods
+}

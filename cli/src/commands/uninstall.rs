@@ -1,0 +1,78 @@
+//! `uninstall`: removes the agent, and keeps proposals and policies.
+
+use netenf_api::Mode;
+use netenf_client::{ClusterStore, Connection};
+use netenf_proposals::lifecycle::has_time_limit;
+use netenf_store::{Scope, Store as _, StoreError};
+
+use crate::args::{DryRunArgs, GlobalArgs};
+use crate::error::{CommandError, Exit};
+use crate::output::{self, escaped, print, report};
+use crate::wiring::helm::{Helm, Release};
+
+/// Remove the agent from the cluster
+///
+/// It runs helm. Proposals, policies and their definitions stay, and policies in protect mode keep
+/// denying connections. To end that, demote them first.
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Examples:
+  # Remove the agent, after a question
+  kubectl netenf uninstall
+
+  # Show how many policies would keep denying connections
+  kubectl netenf uninstall --dry-run
+
+  # Remove the agent in a script
+  kubectl netenf uninstall --yes")]
+pub(crate) struct Args {
+    /// Do not ask for confirmation
+    #[arg(short, long)]
+    yes: bool,
+    #[command(flatten)]
+    dry_run: DryRunArgs,
+}
+
+/// Runs the command.
+pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    let helm = Helm::connect(global)?;
+    let Some(Release { name, namespace }) = helm.find_release(global.selected_namespace())? else {
+        report("nothing to uninstall: Helm lists no release of the chart");
+        return Ok(Exit::Done);
+    };
+    check_policies(&helm.cluster)?;
+    if args.dry_run.mode.is_none() {
+        if !args.yes {
+            output::confirm(&escaped(&format!(
+                "uninstall {namespace}/{name} from {}",
+                helm.cluster.server()
+            )))?;
+        }
+        helm.run("uninstall the release", &["uninstall", &name, "--namespace", &namespace])?;
+    }
+    print(&escaped(&format!("release/{name} uninstalled{}\n", args.dry_run.suffix())))?;
+    Ok(Exit::Done)
+}
+
+/// Warns about policies that stay enforced. Fails for one that the agent still has to demote.
+fn check_policies(cluster: &Connection) -> Result<(), CommandError> {
+    let mut protecting = match ClusterStore::new(cluster.clone()).list(Scope::All) {
+        Err(StoreError::Cluster { code: Some(404), .. }) => Vec::new(),
+        listing => listing?.objects,
+    };
+    protecting.retain(|stored| stored.object.mode() == Some(Mode::Protect));
+    if let Some(stored) = protecting.iter().find(|stored| has_time_limit(&stored.object)) {
+        let key = stored.object.key();
+        return Err(CommandError::negative(format!("the time limit of the {key} needs the agent"))
+            .with_hint(format!(
+                "demote it first, or run {}",
+                output::commands_for("confirm", &[key]).concat()
+            )));
+    }
+    if !protecting.is_empty() {
+        report(&format!(
+            "warning: policies that keep denying connections: {}; kubectl netenf get -A --state protect lists them",
+            protecting.len()
+        ));
+    }
+    Ok(())
+}

@@ -1,0 +1,93 @@
+//! `kubectl netenf install` and `uninstall`.
+
+use std::path::Path;
+use std::process::Command;
+
+use serde_json::{Value, json};
+
+use crate::background::Background;
+use crate::cluster::Cluster;
+use crate::helm::HELM;
+use crate::sandbox::sandboxed;
+use crate::{read, run, text, write};
+
+const INSTALL: &str =
+    "install --provider cilium --timeout 0s --image registry.example.com:5000/agent";
+
+fn start(cluster: &Cluster, words: &str) -> Background {
+    let mut command = cluster.plane.admin().plugin(words);
+    command.env("PATH", HELM.parent().unwrap()).env("HOME", cluster.plane.folder());
+    command.env("HELM_KUBECONTEXT", "another-cluster");
+    Background::start(command)
+}
+
+#[test]
+fn the_plugin_installs_upgrades_and_uninstalls() {
+    let cluster = Cluster::empty();
+    changes_nothing(&cluster);
+    start(&cluster, &format!("{INSTALL}:1.10 -n agents")).ends(0, &["installed\n", "from cilium"]);
+    let deployments = || cluster.kubectl("get deployments -n=agents -o=wide");
+
+    start(&cluster, "install -n other").ends(1, &["is in the namespace agents"]);
+    start(&cluster, "install --set controller.replicas=2 --timeout 1s")
+        .ends(3, &["upgraded", "describe pods -n agents"]);
+    assert!(deployments().contains("0/2") && deployments().contains(":5000/agent:1.10 "));
+    start(&cluster, INSTALL).ends(0, &["upgraded"]);
+    assert!(deployments().contains(concat!(":5000/agent:", env!("CARGO_PKG_VERSION"))));
+
+    uninstalls(&cluster);
+    assert_eq!(deployments(), "");
+}
+
+fn changes_nothing(cluster: &Cluster) {
+    start(cluster, "install").ends(2, &["add --image"]);
+    Background::start(cluster.plane.admin().plugin("uninstall --dir policies"))
+        .ends(2, &["has no agent"]);
+    for (flag, code, text) in [
+        ("--dry-run=server", 0, "installed (server dry run)"),
+        ("--as jane", 3, "jane"),
+        ("--user client", 2, "cannot pass --user"),
+        ("--set controller.typo=1", 3, "typo"),
+    ] {
+        start(cluster, &format!("{INSTALL} {flag}")).ends(code, &[text]);
+    }
+    start(cluster, "uninstall").ends(0, &["nothing to uninstall"]);
+}
+
+fn uninstalls(cluster: &Cluster) {
+    cluster.plane.admin().await_definitions().unwrap();
+    cluster.apply(&json!({
+        "apiVersion": "networkenforcer.kubewarden.io/v1alpha1", "kind": "WorkloadNetworkPolicy",
+        "metadata": {"name": "db", "annotations": {"networkenforcer.kubewarden.io/revert-after": "1h"}},
+        "spec": {"mode": "protect", "backend": "kubernetes", "kubernetes": {
+            "podSelector": {"matchLabels": {"app": "db"}}, "policyTypes": ["Ingress"], "ingress": [{}],
+        }},
+    }));
+    start(cluster, "uninstall --yes").ends(1, &["time limit of the policy default/db"]);
+    start(cluster, "confirm db --timeout 0s").ends(0, &[]);
+    start(cluster, "uninstall").ends(2, &["keep denying connections: 1", "--yes"]);
+    start(cluster, "uninstall --dry-run").ends(0, &["uninstalled (dry run)"]);
+    start(cluster, "uninstall --yes").ends(0, &["uninstalled\n"]);
+    start(cluster, "get").ends(0, &["protect"]);
+}
+
+#[test]
+fn in_a_pod_the_plugin_uses_the_service_account() {
+    sandboxed(|| {
+        let cluster = Cluster::empty();
+        cluster.kubectl("-n=kube-system create serviceaccount job");
+        let config: Value = cluster.kubectl("config view -o=json").parse().unwrap();
+        let server = &config["clusters"][0]["cluster"];
+        run(Command::new("mount").args(["-t", "tmpfs", "tmpfs", "/var/run"])).unwrap();
+        let folder = Path::new("/var/run/secrets/kubernetes.io/serviceaccount");
+        write(&folder.join("token"), &cluster.kubectl("-n=kube-system create token job"));
+        write(&folder.join("ca.crt"), &read(text(&server["certificate-authority"])));
+        write(&folder.join("namespace"), "kube-system");
+
+        let mut command = cluster.plane.admin().plugin("status");
+        command.env("KUBECONFIG", "missing").env("KUBERNETES_SERVICE_HOST", "127.0.0.1");
+        command.env("KUBERNETES_SERVICE_PORT", text(&server["server"]).rsplit(':').next().unwrap());
+        Background::start(command)
+            .ends(0, &["in-cluster", "kube-system:job", "namespace   kube-system"]);
+    });
+}
