@@ -19,7 +19,7 @@ DIST_BUILD ?= $(CURDIR)/target/dist-build
 # Where the archives will be published. Without it, krew needs --archive.
 DIST_URL ?= file://$(CURDIR)/target/dist
 
-.PHONY: help toolchain peers fuzzers local-cluster deps cluster cluster-down demo-cluster conformance soak test-e2e build static-agent image dist-tools dist demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources bench-plugin bench-review bench-cluster doc clean
+.PHONY: help toolchain peers fuzzers local-cluster deps cluster cluster-down demo-cluster conformance soak test-e2e test-kernel build static-agent image dist-tools dist demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources bench-plugin bench-review bench-cluster bench-node doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -135,6 +135,10 @@ test-e2e: deps ## On a local cluster with kubelets and pods, as root
 	$(CARGO) build --locked $(ALL) --bins --test e2e
 	CI=1 $(CARGO) test --locked $(ALL) --test e2e
 
+test-kernel: deps ## The node agent with real traffic in network namespaces, as root
+	$(CARGO) build --locked $(ALL) --bins --test kernel
+	CI=1 $(CARGO) test --locked $(ALL) --test kernel
+
 test-image: deps image ## The tests of the Helm chart and the local cluster with the image of a release; not part of `make test`
 	$(CARGO) build --locked $(ALL) --bins --test chart
 	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked $(ALL) --test chart --test e2e
@@ -190,6 +194,11 @@ bench-review: toolchain ## The review in tmux with 10,000 proposals and 1,000 fl
 
 bench-cluster: deps image ## Start times of a local cluster and of the agent's pod, as root; about five minutes
 	CI=1 NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked $(ALL) --test e2e -- --ignored --nocapture
+
+bench-node: deps ## What the node agent costs the node and a connection, beside conntrack -E, as root; about six minutes
+	[ -n "$${NETENF_BENCH_AGENT:-}" ] || $(MAKE) static-agent
+	$(CARGO) build --locked $(ALL) --bins --test kernel
+	NETENF_BENCH_AGENT=$${NETENF_BENCH_AGENT:-$$PWD/target/image/netenf-agent} $(CARGO) test --locked $(ALL) --test kernel -- --ignored --nocapture
 
 doc: ## Build the documentation of the crates
 	$(CARGO) doc --locked --workspace --no-deps

@@ -3948,7 +3948,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --provider)
-                    COMPREPLY=($(compgen -W "cilium calico istio" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "auto cilium calico istio node" -- "${cur}"))
                     return 0
                     ;;
                 --filename)

@@ -92,7 +92,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l provider -d 'Provider that wrote the recording; found from its content by default' -r -f -a "cilium\t'Cilium: Hubble'
 calico\t'Calico: Goldmane'
 istio\t'Istio ambient: ztunnel'
-netenf\t'The agent: flows -o json on a cluster'"
+netenf\t'The agent: flows -o json on a cluster, or node --output'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l backend -d 'Backend that enforces the policies; chosen from the recording\'s provider by default' -r -f -a "kubernetes\t'Kubernetes NetworkPolicy'
 istio\t'Istio AuthorizationPolicy'"
@@ -617,7 +617,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l provider -d 'Provider that wrote the recording; found from its content by default' -r -f -a "cilium\t'Cilium: Hubble'
 calico\t'Calico: Goldmane'
 istio\t'Istio ambient: ztunnel'
-netenf\t'The agent: flows -o json on a cluster'"
+netenf\t'The agent: flows -o json on a cluster, or node --output'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l backend -d 'Backend that enforces the policies; chosen from the recording\'s provider by default' -r -f -a "kubernetes\t'Kubernetes NetworkPolicy'
 istio\t'Istio AuthorizationPolicy'"
@@ -769,7 +769,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l provider -d 'Provider that wrote the recording; found from its content by default' -r -f -a "cilium\t'Cilium: Hubble'
 calico\t'Calico: Goldmane'
 istio\t'Istio ambient: ztunnel'
-netenf\t'The agent: flows -o json on a cluster'"
+netenf\t'The agent: flows -o json on a cluster, or node --output'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l cluster-state -d 'The cluster\'s objects, to identify the workloads of pods: a file, a folder or -' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l first -d 'Show only the first N matches' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l last -d 'Show only the last N matches' -r
@@ -1008,9 +1008,11 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l image -d 'Image of the agent; its tag is the version of this plugin by default' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l provider -d 'Source of the flows' -r -f -a "cilium\t''
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l provider -d 'Source of the flows; a new installation takes the first that the cluster has' -r -f -a "auto\t''
+cilium\t''
 calico\t''
-istio\t''"
+istio\t''
+node\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s f -l filename -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l set -d 'Value of the chart, as for helm (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'

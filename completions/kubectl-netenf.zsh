@@ -68,7 +68,7 @@ _arguments "${_arguments_options[@]}" : \
 '--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
 calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
-netenf\:"The agent\: flows -o json on a cluster"))' \
+netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '--backend=[Backend that enforces the policies; chosen from the recording'\''s provider by default]:BACKEND:((kubernetes\:"Kubernetes NetworkPolicy"
 istio\:"Istio AuthorizationPolicy"))' \
@@ -666,7 +666,7 @@ egress\:"Out of the workload"))' \
 '--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
 calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
-netenf\:"The agent\: flows -o json on a cluster"))' \
+netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '--backend=[Backend that enforces the policies; chosen from the recording'\''s provider by default]:BACKEND:((kubernetes\:"Kubernetes NetworkPolicy"
 istio\:"Istio AuthorizationPolicy"))' \
@@ -837,7 +837,7 @@ _arguments "${_arguments_options[@]}" : \
 '--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
 calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
-netenf\:"The agent\: flows -o json on a cluster"))' \
+netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
 '*--cluster-state=[The cluster'\''s objects, to identify the workloads of pods\: a file, a folder or -]:PLACE:_files' \
 '(--last)--first=[Show only the first N matches]:N:_default' \
 '--last=[Show only the last N matches]:N:_default' \
@@ -1109,7 +1109,7 @@ never\:"Never"))' \
 (install)
 _arguments "${_arguments_options[@]}" : \
 '--image=[Image of the agent; its tag is the version of this plugin by default]:REPOSITORY[:TAG][@DIGEST]:_default' \
-'--provider=[Source of the flows]:NAME:(cilium calico istio)' \
+'--provider=[Source of the flows; a new installation takes the first that the cluster has]:NAME:(auto cilium calico istio node)' \
 '*-f+[File with values of the chart (repeatable)]:FILE:_files' \
 '*--filename=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \

@@ -132,7 +132,7 @@ spec:
                 x-kubernetes-list-type: map
               endpoint:
                 default: ""
-                description: The address that the agent connects to, or listens on for istio.
+                description: The address that the agent connects to, or listens on for istio and node.
                 type: string
               futureTimes:
                 default: 0
@@ -152,7 +152,7 @@ spec:
                 type: integer
               provider:
                 default: ""
-                description: "The provider: cilium, calico or istio."
+                description: "The provider: cilium, calico, istio or node."
                 type: string
               received:
                 default: 0

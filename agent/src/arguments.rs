@@ -20,7 +20,10 @@ use provider::ProviderArguments;
 mod export;
 mod learning;
 mod metrics;
+mod node;
 mod provider;
+
+pub(crate) use node::{Destination, NodeArguments};
 
 /// Learns network policies from the traffic of a cluster and manages them.
 #[derive(Debug, Parser)]
@@ -34,6 +37,8 @@ pub(crate) struct Arguments {
 pub(crate) enum Command {
     /// Run the controller
     Controller(Box<ControllerArguments>),
+    /// Observe the connections of this node, for the controller or for a file
+    Node(Box<NodeArguments>),
 }
 
 #[derive(Debug, Args)]

@@ -7,7 +7,7 @@ use axum::Router;
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Json, Response};
-use axum::routing::get;
+use axum::routing::{MethodRouter, get};
 use axum::serve::Listener;
 use tokio::net::TcpListener;
 
@@ -17,16 +17,18 @@ use crate::readiness::Readiness;
 /// Serves `/healthz` and `/readyz` until the process ends.
 pub(crate) async fn serve_health(
     address: ListenAddress,
-    readiness: Readiness,
+    readyz: MethodRouter,
 ) -> anyhow::Result<()> {
-    let router = Router::new()
-        .route("/healthz", get(async || "ok"))
-        .route("/readyz", get(readyz))
-        .with_state(readiness);
+    let router = Router::new().route("/healthz", get(async || "ok")).route("/readyz", readyz);
     if let Some(listener) = listen("health", address).await? {
         serve("health", listener, router);
     }
     Ok(())
+}
+
+/// The controller's answer to `/readyz`.
+pub(crate) fn controller_readyz(readiness: Readiness) -> MethodRouter {
+    get(readyz).with_state(readiness)
 }
 
 /// Listens on the address; `None` if it is disabled. `what` names the service in messages.

@@ -2,7 +2,8 @@
 //! learns from flows, and manages proposals and policies. Its replicas elect a leader, which alone
 //! learns and writes.
 //!
-//! `wiring.rs` starts and connects the parts.
+//! `wiring.rs` starts and connects its parts. `netenf-agent node` (`node_agent.rs`) runs on each node
+//! of a cluster that has no other source of flows.
 //!
 //! Exit codes: 0 after SIGTERM or SIGINT, 2 for invalid arguments, 3 if the agent cannot start or
 //! fails.
@@ -11,7 +12,7 @@ use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::Parser as _;
-use tokio::runtime::Runtime;
+use tokio::runtime::Builder;
 
 mod arguments;
 mod clock;
@@ -29,6 +30,7 @@ mod log;
 mod metrics;
 mod metrics_server;
 mod micro_time;
+mod node_agent;
 mod object_cache;
 mod object_key;
 mod pending_changes;
@@ -38,6 +40,7 @@ mod readiness;
 mod reconciler;
 mod resume;
 mod saved_counts;
+mod signal;
 mod source;
 mod source_report;
 mod status;
@@ -48,7 +51,7 @@ mod unreadable_objects;
 mod violations;
 mod wiring;
 
-use arguments::{Arguments, Command, ControllerArguments};
+use arguments::{Arguments, Command};
 
 /// Each flush allocates thousands of proposals on one thread and frees them on others. The system's
 /// allocator would keep that memory (docs/performance.md).
@@ -56,9 +59,18 @@ use arguments::{Arguments, Command, ControllerArguments};
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    let Arguments { command: Command::Controller(arguments) } = Arguments::parse();
-    log::start(&arguments.log_level);
-    match run(&arguments) {
+    let mut threads = Builder::new_multi_thread();
+    let result = match Arguments::parse().command {
+        Command::Controller(arguments) => {
+            log::start(&arguments.log_level);
+            run(&mut threads, wiring::run(&arguments))
+        }
+        Command::Node(arguments) => {
+            log::start(&arguments.log_level);
+            run(threads.worker_threads(1), node_agent::run(&arguments))
+        }
+    };
+    match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             tracing::error!(error = format!("{error:#}"), "the agent failed");
@@ -67,13 +79,16 @@ fn main() -> ExitCode {
     }
 }
 
-fn run(arguments: &ControllerArguments) -> anyhow::Result<()> {
+fn run(
+    threads: &mut Builder,
+    work: impl Future<Output = anyhow::Result<()>>,
+) -> anyhow::Result<()> {
     // All TLS connections of the process use this provider.
     rustls::crypto::ring::default_provider()
         .install_default()
         .map_err(|_| anyhow::anyhow!("a cryptography provider is already installed"))?;
-    let runtime = Runtime::new().context("cannot start threads")?;
-    let result = runtime.block_on(wiring::run(arguments));
+    let runtime = threads.enable_all().build().context("cannot start threads")?;
+    let result = runtime.block_on(work);
     // Does not wait for a thread that reads from a pipe, since it may never end.
     runtime.shutdown_background();
     result

@@ -120,7 +120,7 @@ impl SharedStatus {
     /// Clears what an earlier term of this replica counted.
     pub(crate) fn start_term(&self) {
         let mut status = self.lock();
-        (status.funnel, status.counts, status.audited) = Default::default();
+        (status.funnel, status.counts, status.audited, status.nodes) = Default::default();
     }
 
     pub(crate) fn set_counts(&self, counts: Counts) {

@@ -19,7 +19,6 @@ use netenf_cluster::lease::{Elector, Leadership};
 use netenf_cluster::queue::Queue;
 use netenf_telemetry::Telemetry;
 use prometheus_client::registry::Registry;
-use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -27,11 +26,12 @@ use tokio::time::timeout;
 use crate::arguments::ControllerArguments;
 use crate::controller::Controller;
 use crate::grpc_server::{self, Service};
-use crate::http_server::serve_health;
+use crate::http_server::{controller_readyz, serve_health};
 use crate::metrics::{self, Election, Metrics};
 use crate::metrics_server::serve_metrics;
 use crate::object_key::ObjectKey;
 use crate::readiness::Readiness;
+use crate::signal::stop_signal;
 use start::start;
 
 mod start;
@@ -65,8 +65,7 @@ struct Parts {
 
 /// Runs the controller until SIGTERM or SIGINT.
 pub(crate) async fn run(arguments: &ControllerArguments) -> anyhow::Result<()> {
-    let mut terminate = signal(SignalKind::terminate()).context("cannot wait for SIGTERM")?;
-    let mut interrupt = signal(SignalKind::interrupt()).context("cannot wait for SIGINT")?;
+    let signal = stop_signal()?;
     let config = Config::infer()
         .await
         .context("cannot find the cluster's address; run in a pod or set KUBECONFIG")?;
@@ -87,15 +86,14 @@ pub(crate) async fn run(arguments: &ControllerArguments) -> anyhow::Result<()> {
         telemetry,
         mut tasks,
     } = start(config, arguments, metrics)?;
-    serve_health(arguments.health_probe_bind_address, readiness).await?;
+    serve_health(arguments.health_probe_bind_address, controller_readyz(readiness)).await?;
     serve_metrics(metrics_address, metrics_security, client, registry).await?;
     grpc_server::serve(arguments.grpc_bind_address, service).await?;
 
     // The controller runs until the last write, since the reconciler needs the changes that the
     // writes cause.
     let shutdown = async {
-        tokio::select! { _ = terminate.recv() => {}, _ = interrupt.recv() => {} }
-        tracing::info!("shutting down");
+        signal.await;
         stop.send_replace(true);
         let last_writes = wait_for_last_writes(learning, &queue, &leadership);
         if timeout(LAST_WRITES_TIMEOUT, last_writes).await.is_err() {

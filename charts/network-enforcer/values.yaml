@@ -22,25 +22,30 @@ controller:
     enabled: true
 
   provider:
-    # Source of the flows: istio, cilium or calico.
+    # Source of the flows: istio, cilium, calico, or node for any other cluster.
+    # auto: the first of Hubble Relay, Goldmane and ztunnel that the cluster has, or else node. Each
+    #   upgrade chooses again. It needs access to the cluster, which `helm template` does not have.
     name: istio
     # istio: the port that receives ztunnel's logs (4317).
+    # node: the port that receives the reports of the node agents (9444).
     # cilium: HOST:PORT of Hubble Relay (hubble-relay.kube-system.svc:80, with TLS :443).
     # calico: HOST:PORT of Goldmane (goldmane.calico-system.svc:7443).
     endpoint: ""
     tls:
       # issuer: certificates from cert-manager's CSI driver.
       # existingSecret: certificates from the Secret below.
+      # generated: certificates that Helm creates, valid for ten years; only for node. `helm template`
+      #   and Argo CD create new ones each time, so use another mode with them.
       # insecure: plain text; not for calico.
       # auto: existingSecret or issuer if one is named below; otherwise issuer for istio,
-      #   existingSecret for calico, and insecure for cilium.
+      #   existingSecret for calico, insecure for cilium, and generated for node.
       mode: auto
-      # Name in the server's certificate, if it is not the host name. For istio, the agent is the server.
+      # Name in the server's certificate, if it is not the host name. For istio and node, the agent is the server.
       serverName: ""
       # istio: require accepts logs only from clients with a certificate, none from all clients.
       clientAuth: require
       issuerRef:
-        # Default for istio: a CA that the chart creates. Everybody with a client certificate of this
+        # Default for istio and node: a CA that the chart creates. Everybody with a client certificate of this
         # issuer can send flows to the agent.
         name: ""
         kind: Issuer
@@ -79,7 +84,7 @@ controller:
     allowPrivilegeEscalation: false
     readOnlyRootFilesystem: true
     capabilities: {drop: [ALL]}
-  # fluentBit and telemetry.defaultCollector take the following keys too.
+  # nodeAgent, fluentBit and telemetry.defaultCollector take the following keys too.
   podLabels: {}
   podAnnotations: {}
   imagePullSecrets: []
@@ -109,6 +114,33 @@ istio:
   ztunnelNamespace: istio-system
   # The mesh's rootNamespace, if it is neither istio-system nor the namespace of istiod.
   rootNamespace: ""
+
+# Observes the connections of each node; only for the provider node. It has the controller's image.
+nodeAgent:
+  # Name outside peers by the DNS answers that pods get. This adds the capability NET_RAW.
+  dnsNames: false
+  # Most distinct edges in five seconds, and while the controller is away. More are counted as lost.
+  maxEdges: 10000
+  # Port of the probes on the node's loopback interface.
+  healthPort: 9446
+  # For the TLS mode existingSecret: a Secret with ca.crt, and the client's tls.crt and tls.key.
+  certificateSecret: ""
+  # More flags of `netenf-agent node`.
+  args: []
+  resources:
+    requests: {cpu: 10m, memory: 32Mi}
+    limits: {memory: 128Mi}
+  podSecurityContext:
+    # Kubernetes gives added capabilities only to root.
+    runAsUser: 0
+    seccompProfile: {type: RuntimeDefault}
+  containerSecurityContext:
+    allowPrivilegeEscalation: false
+    readOnlyRootFilesystem: true
+    capabilities: {drop: [ALL], add: [NET_ADMIN]}
+  nodeSelector: {kubernetes.io/os: linux}
+  # A node without the agent is a gap in the proposals of its pods.
+  tolerations: [{operator: Exists}]
 
 # Sends ztunnel's logs from each node to the agent; only for the provider istio.
 fluentBit:

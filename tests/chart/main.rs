@@ -5,9 +5,6 @@
 //! are tests.
 #![expect(clippy::panic, clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
-#[path = "../cluster/background.rs"]
-#[expect(dead_code, reason = "these commands end by themselves")]
-mod background;
 mod cert_manager;
 mod cluster;
 mod fluent_bit;
@@ -16,6 +13,7 @@ mod lua;
 mod network;
 mod plugin;
 mod pod;
+mod provider_choice;
 mod providers;
 mod release;
 mod render;

@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::process::Command;
 
+use netenf_testkit::background::Background;
 use serde_json::{Value, json};
 
-use crate::background::Background;
 use crate::cluster::Cluster;
 use crate::helm::HELM;
 use crate::sandbox::sandboxed;

@@ -23,11 +23,14 @@ fn each_combination_passes_lint_and_has_only_the_parts_that_it_needs() {
     for values in helm::combinations() {
         run(&mut helm::command(&["lint", "--strict", CHART], &values)).unwrap();
         let objects = helm::objects(&values);
-        let [is_istio, has_collector, has_standby] =
-            ["=istio", "=default", "replicas=2"].map(|it| values.contains(it));
+        let [is_istio, is_node, has_collector, has_standby] =
+            ["=istio", "=node", "=default", "replicas=2"].map(|it| values.contains(it));
         for (kind, name, is_expected) in [
             ("DaemonSet", "istio-fluent-bit", is_istio),
             ("Service", "istio-otlp", is_istio),
+            ("DaemonSet", "node-agent", is_node),
+            ("Service", "node-reports", is_node),
+            ("Secret", "node-agent", is_node),
             ("Deployment", "otel-collector", has_collector),
             ("Certificate", "ca", is_istio || has_collector),
             ("PodDisruptionBudget", "controller-manager", has_standby),
@@ -67,6 +70,9 @@ fn each_combination_passes_lint_and_has_only_the_parts_that_it_needs() {
 #[case::no_secret("@tls.mode=existingSecret", "existingSecret.name is empty")]
 #[case::no_issuer("@name=cilium @tls.mode=issuer", "issuerRef.name is empty")]
 #[case::no_client_secret("@tls.existingSecret.name=a", "fluentBit.certificateSecret")]
+#[case::auto_without_a_cluster("@name=auto", "needs access to the cluster")]
+#[case::generated_for_cilium("@name=cilium @tls.mode=generated", "only for the provider node")]
+#[case::no_node_secret("@name=node @tls.existingSecret.name=a", "nodeAgent.certificateSecret")]
 #[case::no_shipper("fluentBit.enabled=false", "logShippersFrom")]
 #[case::no_collector("telemetry.collectorStrategy=external", "endpoint is empty")]
 #[case::unused_authority(
@@ -108,6 +114,25 @@ fn installs_the_collector_that_the_tests_run() {
     let connectors = |path: &str| documents(&read(path))[0]["connectors"].take();
     let tested = connectors("tests/peers/otelcol/collector.yaml");
     assert_eq!(connectors(&format!("{CHART}/files/collector.yaml")), tested);
+}
+
+#[rstest]
+#[case("", "/spec/containers/0/securityContext/capabilities/add", json!(["NET_ADMIN"]))]
+#[case("nodeAgent.dnsNames=true", "/spec/containers/0/securityContext/capabilities/add", json!(["NET_ADMIN", "NET_RAW"]))]
+#[case("nodeAgent.dnsNames=true", "/spec/containers/0/securityContext/readOnlyRootFilesystem", json!(true))]
+#[case("controller.imagePullSecrets[0].name=a", "/spec/imagePullSecrets/0/name", json!("a"))]
+#[case("@tls.mode=issuer", "/spec/volumes/0/csi/driver", json!("csi.cert-manager.io"))]
+#[case("@tls.mode=insecure", "/spec/containers/0/args/2", json!("--provider-tls-mode=insecure"))]
+#[case("@tls.existingSecret.name=a nodeAgent.certificateSecret=b", "/spec/volumes/0/secret/secretName", json!("b"))]
+fn values_reach_the_node_agent(
+    #[case] values: &str,
+    #[case] pointer: &str,
+    #[case] expected: Value,
+) {
+    let objects =
+        helm::objects(&format!("@name=node {values}").replace('@', "controller.provider."));
+    let pod = &find(&objects, "DaemonSet", "node-agent").unwrap()["spec"]["template"];
+    assert_eq!(pod.pointer(pointer), Some(&expected));
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::os::unix::fs::symlink;
 
+use netenf_testkit::background::Background;
 use netenf_testkit::binary::peer_program;
 use netenf_testkit::tmux::Tmux;
 use rstest::rstest;
@@ -12,7 +13,6 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::admin;
-use crate::background::Background;
 
 const ADMIN: &str = "user        admin";
 const ACCOUNT: &str = "user        system:serviceaccount:default:default";

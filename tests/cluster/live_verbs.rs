@@ -5,13 +5,13 @@ use std::fs;
 use std::io::Read as _;
 use std::process::{Command, Stdio};
 
+use netenf_testkit::background::Background;
 use netenf_testkit::control_plane::Client;
 use netenf_testkit::deadline::wait_for;
 use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use crate::agent::account;
-use crate::background::Background;
 use crate::feed::{Feed, now};
 use crate::kubectl::{Kubectl, TIMEOUT};
 use crate::namespace::{Namespace, POLICY};

@@ -8,7 +8,6 @@
 mod admission;
 mod agent;
 mod agent_process;
-mod background;
 mod compatibility;
 mod concurrent_edits;
 mod control_plane;

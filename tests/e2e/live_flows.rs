@@ -1,9 +1,9 @@
 //! The plugin's port-forward to the leading agent.
 
+use netenf_testkit::background::Background;
 use netenf_testkit::cluster::Cluster;
 use rustix::process::Signal;
 
-use crate::background::Background;
 use crate::namespace::{Namespace, pod};
 use crate::release::{Agent, Release, await_settled};
 use crate::{kubectl, try_kubectl, wait};

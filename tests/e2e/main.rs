@@ -3,8 +3,6 @@
 //! `release`, `namespace` and `summary` are helpers; the other modules are tests.
 #![expect(clippy::panic, clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
-#[path = "../cluster/background.rs"]
-mod background;
 mod benchmark;
 mod chart;
 mod command_line;
@@ -12,6 +10,7 @@ mod failure;
 mod learning;
 mod live_flows;
 mod namespace;
+mod node_agent;
 mod protection;
 mod release;
 mod review;

@@ -110,8 +110,12 @@ impl Drop for Release {
 // === impl Agent ===
 
 impl Agent {
+    pub(crate) fn of(pod: &Value) -> Self {
+        Self(pod.clone())
+    }
+
     pub(crate) fn all() -> Vec<Self> {
-        items(&get(&format!("pods {AGENTS}"))["items"]).cloned().map(Self).collect()
+        items(&get(&format!("pods {AGENTS}"))["items"]).map(Self::of).collect()
     }
 
     /// Waits until an existing pod holds the Lease.

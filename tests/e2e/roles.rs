@@ -1,8 +1,8 @@
 //! `kubectl netenf` as a viewer, a reviewer and a promoter of one namespace.
 
+use netenf_testkit::background::Background;
 use netenf_testkit::cluster::Cluster;
 
-use crate::background::Background;
 use crate::namespace::{Namespace, POLICY};
 use crate::release::Release;
 use crate::{await_equal, kubectl, wait};

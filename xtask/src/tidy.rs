@@ -9,7 +9,7 @@ use anyhow::Context as _;
 mod import_cycle;
 
 /// The crates of this repository that each of them may depend on, tests aside. ARCHITECTURE.md explains them.
-pub const ALLOWED: [(&str, &[&str]); 22] = [
+pub const ALLOWED: [(&str, &[&str]); 23] = [
     ("netenf-policy", &[]),
     ("netenf-learn", &["netenf-policy"]),
     ("netenf-api", &[]),
@@ -33,6 +33,7 @@ pub const ALLOWED: [(&str, &[&str]); 22] = [
     ("netenf-proto", &[]),
     ("netenf-input", &[]),
     ("netenf-flows", &["netenf-input", "netenf-learn", "netenf-proto"]),
+    ("netenf-node", &["netenf-flows", "netenf-learn", "netenf-proto"]),
     ("netenf-store", &["netenf-api", "netenf-input", "netenf-proposals"]),
     ("netenf-cluster", &["netenf-api", "netenf-objects"]),
     ("netenf-client", &["netenf-api", "netenf-proposals", "netenf-proto", "netenf-store"]),
@@ -46,6 +47,7 @@ pub const ALLOWED: [(&str, &[&str]); 22] = [
             "netenf-cluster",
             "netenf-flows",
             "netenf-learn",
+            "netenf-node",
             "netenf-objects",
             "netenf-policy",
             "netenf-proposals",

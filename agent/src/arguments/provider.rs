@@ -86,7 +86,7 @@ enum ProviderName {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 #[value(rename_all = "camelCase")]
-enum TlsMode {
+pub(super) enum TlsMode {
     /// Certificates signed by an issuer in the cluster
     Issuer,
     /// Certificates from a Secret that you manage

@@ -8,7 +8,9 @@ use crate::source::CertificateOrigin;
 
 fn try_parse(flags: &str) -> Result<ControllerArguments, clap::Error> {
     let words = ["netenf-agent", "controller"].into_iter().chain(flags.split_whitespace());
-    let Command::Controller(arguments) = Arguments::try_parse_from(words)?.command;
+    let Command::Controller(arguments) = Arguments::try_parse_from(words)?.command else {
+        unreachable!("the words start with controller")
+    };
     Ok(*arguments)
 }
 

@@ -6,23 +6,15 @@ use std::sync::Arc;
 use netenf_analysis::flow::{EvaluatedFlow, FlowOutcome};
 use netenf_analysis::query;
 use netenf_api::Mode;
+use netenf_flows::protobuf_timestamp;
 use netenf_learn::proposal::Peer;
 use netenf_learn::{
-    Direction, Endpoint, Icmp, LostEvents, NodeState, Observation, PodName, Timestamp, Transport,
-    Verdict,
+    Direction, Endpoint, Icmp, LostEvents, NodeState, Observation, PodName, Transport, Verdict,
 };
 use netenf_policy::{DecisionReason, ExplainedDecision, PolicyObject, RuleId, Tier};
 use netenf_proto::netenf::v1;
 
 use super::MonitoredPolicies;
-
-pub(super) fn time(time: Timestamp) -> prost_types::Timestamp {
-    const SECOND: i64 = 1_000_000_000;
-    prost_types::Timestamp {
-        seconds: time.0.div_euclid(SECOND),
-        nanos: i32::try_from(time.0.rem_euclid(SECOND)).unwrap_or_default(),
-    }
-}
 
 pub(super) fn direction(direction: Direction) -> v1::Direction {
     match direction {
@@ -100,8 +92,8 @@ pub(super) fn loss(lost: &LostEvents, provider: v1::Provider) -> v1::Loss {
         node: lost.node.as_deref().unwrap_or_default().to_owned(),
         reason: lost.origin.to_string(),
         count: lost.count,
-        first: lost.time.map(time),
-        last: lost.time.map(time),
+        first: lost.time.map(protobuf_timestamp),
+        last: lost.time.map(protobuf_timestamp),
     }
 }
 
@@ -125,7 +117,7 @@ pub(super) fn observation(
         | FlowOutcome::Undecided => String::new(),
     };
     v1::Observation {
-        time: observation.time.map(time),
+        time: observation.time.map(protobuf_timestamp),
         provider: provider(observation.provider).into(),
         node: observation.node.as_deref().unwrap_or_default().to_owned(),
         edge: Some(v1::Edge {

@@ -1,5 +1,6 @@
 //! Answers `Status`: the state of the agent and its source.
 
+use netenf_flows::protobuf_timestamp;
 use netenf_learn::proposal::Funnel;
 use netenf_objects::Enforcer;
 use netenf_proto::netenf::v1;
@@ -15,7 +16,7 @@ pub(super) fn response(service: &Service) -> v1::StatusResponse {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         pod: service.pod.clone(),
         role: role.into(),
-        started: Some(convert::time(service.started)),
+        started: Some(protobuf_timestamp(service.started)),
         enforcer: match service.enforcement.enforcer() {
             Enforcer::Present { name } => name.to_owned(),
             Enforcer::Absent { .. } | Enforcer::Unknown => String::new(),
@@ -38,8 +39,8 @@ fn source_status(status: &AgentStatus) -> Option<v1::SourceStatus> {
         endpoint,
         state: status.state.into(),
         message: status.message.clone(),
-        since: status.since.map(convert::time),
-        last_observation: status.last_observation.map(convert::time),
+        since: status.since.map(protobuf_timestamp),
+        last_observation: status.last_observation.map(protobuf_timestamp),
         rate: status.rate(now()),
         funnel: Some(funnel(&status.funnel)),
         nodes: nodes.collect(),

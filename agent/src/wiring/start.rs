@@ -231,8 +231,7 @@ fn start_learning(
     namespace: String,
     tasks: &mut JoinSet<()>,
 ) -> oneshot::Receiver<()> {
-    // These sources work without the CRD of `FlowSource` and the rights for it.
-    let is_reported = !matches!(learning.source.provider(), Provider::Replay | Provider::Node);
+    let is_reported = learning.source.provider() != Provider::Replay;
     let reporter = is_reported.then(|| SourceReporter {
         source: Arc::clone(&learning.source),
         state: learning.source_states.subscribe(),

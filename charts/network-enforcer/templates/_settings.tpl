@@ -2,23 +2,33 @@
 {{- define "netenf.settings" -}}
 {{- $provider := .Values.controller.provider }}
 {{- $secret := $provider.tls.existingSecret }}
-{{- $isIstio := eq $provider.name "istio" }}
-{{- $isCalico := eq $provider.name "calico" }}
+{{- $name := (include "netenf.provider" . | fromYaml).name }}
+{{- $isIstio := eq $name "istio" }}
+{{- $isCalico := eq $name "calico" }}
+{{- $isNode := eq $name "node" }}
 {{- $hasCollector := eq .Values.telemetry.collectorStrategy "default" }}
 {{- $mode := $provider.tls.mode }}
 {{- if eq $mode "auto" }}
-  {{- $mode = get (dict "istio" "issuer" "calico" "existingSecret" "cilium" "insecure") $provider.name }}
+  {{- $mode = get (dict "istio" "issuer" "calico" "existingSecret" "cilium" "insecure" "node" "generated") $name }}
   {{- if $provider.tls.issuerRef.name }}{{ $mode = "issuer" }}{{ end }}
   {{- if $secret.name }}{{ $mode = "existingSecret" }}{{ end }}
 {{- end }}
 {{- $namespace := $secret.namespace | default .Release.Namespace }}
 {{- $isMountable := and (eq $namespace .Release.Namespace) (not $secret.caBundleConfigMap) (eq $secret.caBundleKey "ca.crt") -}}
+provider: {{ $name }}
 isIstio: {{ $isIstio }}
+isNode: {{ $isNode }}
+{{- if or $isIstio $isNode }}
+# The port on which the controller receives flows, and the Service in front of it.
+receiver:
+  name: {{ $isIstio | ternary "otlp" "reports" }}
+  service: {{ $isIstio | ternary "istio-otlp" "node-reports" }}
+  port: {{ $provider.endpoint | default ($isIstio | ternary 4317 9444) | int }}
+{{- end }}
 hasFluentBit: {{ and $isIstio .Values.fluentBit.enabled }}
 hasCollector: {{ $hasCollector }}
 hasAuthority: {{ or $hasCollector (and (eq $mode "issuer") (not $provider.tls.issuerRef.name)) }}
 needsCertManager: {{ or $hasCollector (eq $mode "issuer") }}
-otlpPort: {{ $provider.endpoint | default 4317 | int }}
 tlsMode: {{ $mode | quote }}
 tlsFolder: {{ $isCalico | ternary "/etc/goldmane/certs" "/etc/network-enforcer/provider" }}
 secretName: {{ $secret.name | default ($isCalico | ternary "net-enf-goldmane-client-certs" "") | quote }}

@@ -17,8 +17,11 @@ spec:
     {{- with .Values.networkPolicy.metricsFrom }}
     from: {{- toYaml . | nindent 4 }}
     {{- end }}
-  {{- if $settings.isIstio }}
-  - ports: [{protocol: TCP, port: {{ $settings.otlpPort }}}]
+  {{- if $settings.isNode }}
+  # No selector matches the node agents, which are in the network of their nodes.
+  - ports: [{protocol: TCP, port: {{ $settings.receiver.port }}}]
+  {{- else if $settings.isIstio }}
+  - ports: [{protocol: TCP, port: {{ $settings.receiver.port }}}]
     from:
     - podSelector:
         matchLabels: {{- include "netenf.selector" $fluentBit | nindent 10 }}
@@ -61,7 +64,7 @@ spec:
     - {protocol: TCP, port: 53}
     - {protocol: UDP, port: 5353}
     - {protocol: TCP, port: 5353}
-  - ports: [{protocol: TCP, port: {{ $settings.otlpPort }}}]
+  - ports: [{protocol: TCP, port: {{ $settings.receiver.port }}}]
     to:
     - podSelector:
         matchLabels: {{- include "netenf.selector" $controller | nindent 10 }}

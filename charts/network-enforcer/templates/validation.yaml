@@ -13,16 +13,16 @@
 
 {{- with toString $provider.endpoint }}
   {{- $isInRange := le (regexFind "[0-9]+$" . | int) 65535 }}
-  {{- if $settings.isIstio }}
+  {{- if $settings.receiver }}
     {{- if or (not (and $isInRange (regexMatch "^[1-9][0-9]{0,4}$" .))) (has . (list "8081" "8443" "9443")) }}
-      {{- fail (printf "controller.provider.endpoint is %q: for istio, set a port other than 8081, 8443 and 9443" .) }}
+      {{- fail (printf "controller.provider.endpoint is %q: for %s, set a port other than 8081, 8443 and 9443" . $settings.provider) }}
     {{- end }}
   {{- else if not (and $isInRange (regexMatch "^[^/\\s]+:[1-9][0-9]{0,4}$" .)) }}
-    {{- fail (printf "controller.provider.endpoint is %q: for %s, set HOST:PORT" . $provider.name) }}
+    {{- fail (printf "controller.provider.endpoint is %q: for %s, set HOST:PORT" . $settings.provider) }}
   {{- end }}
 {{- end }}
 
-{{- if and (eq $mode "insecure") (eq $provider.name "calico") }}
+{{- if and (eq $mode "insecure") (eq $settings.provider "calico") }}
   {{- fail "Goldmane needs mutual TLS: set controller.provider.tls.mode to existingSecret or issuer" }}
 {{- end }}
 {{- if and (eq $mode "insecure") $tls.serverName }}
@@ -37,14 +37,20 @@
 {{- if and (eq $mode "existingSecret") (not $settings.secretName) }}
   {{- fail "controller.provider.tls.existingSecret.name is empty: name the Secret with the certificates" }}
 {{- end }}
-{{- if and (eq $mode "issuer") (not $settings.isIstio) (not $tls.issuerRef.name) }}
-  {{- fail (printf "controller.provider.tls.issuerRef.name is empty: name the issuer of the certificates of %s" $provider.name) }}
+{{- if and (eq $mode "issuer") (not $settings.receiver) (not $tls.issuerRef.name) }}
+  {{- fail (printf "controller.provider.tls.issuerRef.name is empty: name the issuer of the certificates of %s" $settings.provider) }}
 {{- end }}
 {{- if and (eq $tls.clientAuth "none") (not $settings.isIstio) }}
   {{- fail "controller.provider.tls.clientAuth is only for istio: remove it" }}
 {{- end }}
 {{- if and (eq $mode "existingSecret") $settings.hasFluentBit (not .Values.fluentBit.certificateSecret) }}
   {{- fail "fluentBit.certificateSecret is empty: name the Secret with the certificates for Fluent Bit" }}
+{{- end }}
+{{- if and (eq $mode "generated") (not $settings.isNode) }}
+  {{- fail "the TLS mode generated is only for the provider node: remove controller.provider.tls.mode" }}
+{{- end }}
+{{- if and $settings.isNode (ne (eq $mode "existingSecret") (ne .Values.nodeAgent.certificateSecret "")) }}
+  {{- fail "set both nodeAgent.certificateSecret and controller.provider.tls.existingSecret.name, or neither" }}
 {{- end }}
 {{- if and $settings.isIstio (not $settings.hasFluentBit) .Values.networkPolicy.enabled (not .Values.networkPolicy.logShippersFrom) }}
   {{- fail "no pod may send logs to the agent: select your log shipper in networkPolicy.logShippersFrom" }}

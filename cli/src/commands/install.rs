@@ -27,8 +27,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// blocked until you promote a policy to protect mode.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
-  # Install the agent, and learn from Hubble
-  kubectl netenf install --image registry.example.com/netenf-agent --provider cilium
+  # Install the agent, with the source of flows that the cluster has
+  kubectl netenf install --image registry.example.com/netenf-agent
 
   # Check values of the chart without a change
   kubectl netenf install -f values.yaml --dry-run=server
@@ -39,8 +39,8 @@ pub(crate) struct Args {
     /// Image of the agent; its tag is the version of this plugin by default
     #[arg(long, value_name = "REPOSITORY[:TAG][@DIGEST]")]
     image: Option<String>,
-    /// Source of the flows
-    #[arg(long, value_name = "NAME", value_parser = ["cilium", "calico", "istio"])]
+    /// Source of the flows; a new installation takes the first that the cluster has
+    #[arg(long, value_name = "NAME", value_parser = ["auto", "cilium", "calico", "istio", "node"])]
     provider: Option<String>,
     /// File with values of the chart (repeatable)
     #[arg(short, long, alias = "values", value_name = "FILE")]
@@ -90,7 +90,10 @@ impl Args {
             )
             .with_hint("build one with make image, push it, and add --image REPOSITORY"));
         }
-        Ok(json!({"telemetry": {"collectorStrategy": "none"}}))
+        Ok(json!({
+        "controller": {"provider": {"name": "auto"}},
+        "telemetry": {"collectorStrategy": "none"},
+        }))
     }
 
     fn for_helm(&self, release: &Release, folder: &Path) -> Vec<String> {

@@ -39,6 +39,9 @@ pub(crate) struct Flows {
     #[serde(flatten)]
     pub(crate) outcomes: Option<Outcomes>,
     nodes: BTreeMap<String, &'static str>,
+    /// Why the flows of nodes are missing, if the agent says so.
+    #[serde(rename = "nodeMessages", skip_serializing_if = "BTreeMap::is_empty")]
+    node_messages: BTreeMap<String, String>,
 }
 
 #[derive(Serialize)]
@@ -141,9 +144,11 @@ impl Flows {
             Some(_) => lines.push(format!("nodes       {}/{all} report", all - missing)),
             None => lines.push(format!("nodes       {missing} missing")),
         }
-        lines.extend(
-            self.missing_nodes().take(SHOWN).map(|(node, state)| format!("  {node:<21} {state}")),
-        );
+        lines.extend(self.missing_nodes().take(SHOWN).map(|(node, state)| {
+            let cause =
+                self.node_messages.get(node).map(|it| format!(": {it}")).unwrap_or_default();
+            format!("  {node:<21} {state}{cause}")
+        }));
         lines
     }
 }
@@ -178,7 +183,9 @@ impl From<v1::SourceStatus> for Flows {
             skipped: skipped.into_iter().collect(),
         });
         let nodes = status.nodes.iter().map(|node| (node.name.clone(), state(node))).collect();
-        Self { source, received, errors, lost, outcomes, nodes }
+        let with_message = status.nodes.into_iter().filter(|node| !node.message.is_empty());
+        let node_messages = with_message.map(|node| (node.name, node.message)).collect();
+        Self { source, received, errors, lost, outcomes, nodes, node_messages }
     }
 }
 
@@ -198,6 +205,7 @@ impl From<FlowSourceStatus> for Flows {
             errors: status.unreadable.unsigned_abs(),
             lost: status.lost.unsigned_abs(),
             outcomes: None,
+            node_messages: BTreeMap::new(),
             nodes: status.unavailable_nodes.into_iter().map(|node| (node, "Unavailable")).collect(),
         }
     }

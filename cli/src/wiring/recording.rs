@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use clap::ValueEnum;
 use netenf_analysis::preflight::RecordedTime;
-use netenf_flows::{Location, Record, Replay, Summary};
+use netenf_flows::{Item, Location, Record, Replay, Summary};
 use netenf_learn::{Backend, ClusterLookup as _, Compat, Config, Learner, Provider, Workload};
 use netenf_objects::Index;
 use netenf_proposals::render;
 
 use super::session::Session;
-use super::{FlowInput, progress, read_cluster_state, recording_report};
+use super::{FlowInput, GET_STATE, progress, read_cluster_state, recording_report};
 use crate::error::CommandError;
 
 /// Recorded flows, and how to interpret them.
@@ -183,6 +183,9 @@ fn feed(
             learner = Some((provider, backend, current));
         }
         let Some((_, _, learner)) = &mut learner else { continue };
+        if provider == Provider::Node {
+            require_objects(&item, index)?;
+        }
         observe(learner, &item.record);
         if let Record::Flow(observation) = &item.record
             && let Some(time) = observation.time
@@ -206,7 +209,20 @@ fn feed(
     Ok(ReadRecording { learner, summary, recorded })
 }
 
-/// The provider of a record. Only Hubble reports losses and nodes.
+/// Fails for a flow with nothing but addresses if no objects say whose they are. Skipping it would
+/// look like traffic without violations.
+fn require_objects(item: &Item, index: &Index) -> Result<(), CommandError> {
+    if !(index.is_empty()
+        && matches!(&item.record, Record::Flow(flow) if flow.has_only_addresses()))
+    {
+        return Ok(());
+    }
+    Err(CommandError::usage(format!("{}: the recording of a node names no pods", item.location))
+        .with_hint(format!("run {GET_STATE} > state.yaml, and add --cluster-state state.yaml")))
+}
+
+/// The provider of a record. Losses and states of nodes count as Hubble's, which has the same
+/// backend as the node agents.
 fn provider(record: &Record) -> Provider {
     match record {
         Record::Flow(observation) => observation.provider,

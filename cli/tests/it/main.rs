@@ -34,6 +34,7 @@ mod history;
 mod installation;
 mod learn;
 mod manual_edits;
+mod node_recording;
 mod output_formats;
 mod peer_scope;
 mod progress;

@@ -1,4 +1,4 @@
-//! The state of the agent's connection to Hubble, Goldmane or the logs of ztunnel.
+//! The state of the agent's connection to Hubble, Goldmane, the logs of ztunnel or the node agents.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use kube::CustomResource;
@@ -52,9 +52,9 @@ pub struct FlowSourceSpec {}
 #[serde(default, rename_all = "camelCase")]
 #[schemars(transform = without_null)]
 pub struct FlowSourceStatus {
-    /// The provider: cilium, calico or istio.
+    /// The provider: cilium, calico, istio or node.
     pub provider: String,
-    /// The address that the agent connects to, or listens on for istio.
+    /// The address that the agent connects to, or listens on for istio and node.
     pub endpoint: String,
     /// Ready: flows can arrive. Otherwise the message names the cause and the fix.
     /// Receiving: the newest flow is less than five minutes old.

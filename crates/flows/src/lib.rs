@@ -1,5 +1,5 @@
 //! Flow sources: decoders for Hubble, Goldmane and ztunnel, and replay of recordings. The feature
-//! `live` adds their streams, and the server that netenf's node agents report to.
+//! `live` adds their streams, and both ends of the protocol of netenf's node agents.
 //!
 //! ```text
 //! file or stdin -> gzip, zstd -> lines or documents -> log line of another tool -> decoder -> Record
@@ -43,4 +43,4 @@ pub use replay::{
     Input, InputSummary, Item, Location, Options, Progress, Replay, ReplayError, Summary,
 };
 #[cfg(feature = "live")]
-pub use time::timestamp;
+pub use time::{protobuf_timestamp, timestamp};

@@ -11,8 +11,8 @@
 //!   content, never by their time, so a wrong clock cannot hide a new flow.
 //! - Without an overlap, the missing time is delivered as an interruption.
 
-mod client;
-mod connection;
+pub(crate) mod client;
+pub(crate) mod connection;
 pub mod goldmane;
 pub mod hubble;
 mod intake;

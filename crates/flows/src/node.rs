@@ -1,4 +1,5 @@
-//! The server that netenf's node agents report flows to (gRPC service `netenf.v1.NodeFlows`).
+//! The server that netenf's node agents report flows to (gRPC service `netenf.v1.NodeFlows`), its
+//! client, and the recording that an agent writes without a server.
 //!
 //! ```text
 //! node agent ── ReportEdges ──► tls ──► service ──► report_sequence ──► Delivery ──► receiver
@@ -24,12 +25,16 @@ use service::Service;
 
 mod connected_nodes;
 mod convert;
+mod recording;
 mod report_sequence;
 #[cfg(test)]
 mod sample;
+mod sender;
 mod service;
 
 pub use convert::{MAX_EDGES, MAX_LOSSES};
+pub use recording::recording_lines;
+pub use sender::{ReportQueue, send};
 
 /// The capacity that the channel of deliveries needs: the records of one report, the loss of the
 /// reports missing before it, and its receipt.

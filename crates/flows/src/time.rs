@@ -82,5 +82,15 @@ pub fn timestamp(time: &prost_types::Timestamp) -> Option<Timestamp> {
     time.seconds.checked_mul(1_000_000_000)?.checked_add(i64::from(nanos)).map(Timestamp)
 }
 
+/// Converts a time to that of protobuf.
+#[cfg(feature = "live")]
+pub fn protobuf_timestamp(time: Timestamp) -> prost_types::Timestamp {
+    const SECOND: i64 = 1_000_000_000;
+    prost_types::Timestamp {
+        seconds: time.0.div_euclid(SECOND),
+        nanos: i32::try_from(time.0.rem_euclid(SECOND)).unwrap_or_default(),
+    }
+}
+
 #[cfg(test)]
 mod tests;

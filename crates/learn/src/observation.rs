@@ -4,7 +4,7 @@
 //! [`classify`](crate::classify) and the learner draw the conclusions.
 
 use std::fmt;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use crate::time::Timestamp;
@@ -67,6 +67,11 @@ pub struct Observation {
     pub denied_by: Option<Arc<PolicyRef>>,
     /// The service that the client addressed, if the source reports it.
     pub service: Option<Arc<ServiceRef>>,
+    /// What the client called, if the destination is from after the translation of that address.
+    pub service_address: Option<SocketAddr>,
+    /// The last packet of connections that were found open and idle. Their addresses may have other
+    /// owners by [`Self::time`].
+    pub idle_since: Option<Timestamp>,
     /// The DNS answer that this flow carried; it maps addresses to names.
     pub dns: Option<Arc<DnsAnswer>>,
     /// How many connections this stands for: 1 for events of packets, more for aggregates.
@@ -311,11 +316,24 @@ impl Observation {
             reporter: None,
             denied_by: None,
             service: None,
+            service_address: None,
+            idle_since: None,
             dns: None,
             connections: 1,
             connection_key: None,
             error: None,
         }
+    }
+
+    /// Whether a node agent reports it without saying what its endpoints are.
+    pub fn has_only_addresses(&self) -> bool {
+        let is_unnamed = |endpoint: &Endpoint| *endpoint.identity == ReportedIdentity::default();
+        self.provider == Provider::Node && is_unnamed(&self.source) && is_unnamed(&self.destination)
+    }
+
+    /// The time at which the addresses belonged to the endpoints.
+    pub(crate) fn address_time(&self) -> Option<Timestamp> {
+        self.idle_since.or(self.time)
     }
 
     /// The same observation with source and destination swapped.

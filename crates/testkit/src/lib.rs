@@ -3,6 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
+pub mod background;
 pub mod binary;
 pub mod cluster;
 pub mod collector;

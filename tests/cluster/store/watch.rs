@@ -4,12 +4,12 @@ use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 
+use netenf_testkit::background::Background;
 use netenf_testkit::deadline::wait_for;
 use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use super::user::User;
-use crate::background::Background;
 use crate::kubectl::{Kubectl, TIMEOUT};
 use crate::namespace::{NAME, POLICY};
 use crate::objects::{policy, violation};

@@ -27,11 +27,13 @@ learning-max-proposals: {{ int64 .maxProposals | quote }}
 istio-root-namespace: {{ quote . }}
 {{- end }}
 
-provider-name: {{ quote $provider.name }}
-provider-tls-mode: {{ quote $settings.tlsMode }}
+provider-name: {{ quote $settings.provider }}
+provider-tls-mode: {{ $settings.tlsMode | replace "generated" "existingSecret" | quote }}
 {{- if $settings.isIstio }}
-provider-endpoint: ":{{ $settings.otlpPort }}"
 ztunnel-namespace: {{ quote .Values.istio.ztunnelNamespace }}
+{{- end }}
+{{- if $settings.receiver }}
+provider-endpoint: ":{{ $settings.receiver.port }}"
 {{- if and (eq $provider.tls.clientAuth "none") (ne $settings.tlsMode "insecure") }}
 provider-tls-client-auth: none
 {{- end }}
@@ -93,10 +95,14 @@ provider-tls:
   mountPath: {{ quote $settings.tlsFolder }}
   # Without the Secret, the agent starts and reports it in the FlowSource.
   secret: {secretName: {{ quote $settings.secretName }}, optional: true}
+{{- else if eq $settings.tlsMode "generated" }}
+provider-tls:
+  mountPath: {{ quote $settings.tlsFolder }}
+  secret: {secretName: {{ include "netenf.name" (list . "node-reports") | quote }}}
 {{- else if eq $settings.tlsMode "issuer" }}
-{{- $server := dict "component" (list . "istio-otlp") "usage" "server auth" "alias" $tls.serverName }}
+{{- $server := dict "component" (list . ($settings.receiver).service) "usage" "server auth" "alias" $tls.serverName }}
 {{- $client := dict "component" (list . "controller-manager") "usage" "client auth" }}
-{{- $certificate := merge (ternary $server $client $settings.isIstio) (dict "values" .Values.controller "issuer" $tls.issuerRef) }}
+{{- $certificate := merge (ternary $client $server (not $settings.receiver)) (dict "values" .Values.controller "issuer" $tls.issuerRef) }}
 provider-tls:
   mountPath: {{ quote $settings.tlsFolder }}
   {{- include "netenf.certificateVolume" $certificate | nindent 2 }}

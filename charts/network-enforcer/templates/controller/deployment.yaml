@@ -52,8 +52,8 @@ spec:
         ports:
         - {name: health, containerPort: 8081}
         - {name: metrics, containerPort: 8443}
-        {{- if $settings.isIstio }}
-        - {name: otlp, containerPort: {{ $settings.otlpPort }}}
+        {{- with $settings.receiver }}
+        - {name: {{ .name }}, containerPort: {{ .port }}}
         {{- end }}
         livenessProbe:
           httpGet: {path: /healthz, port: health}

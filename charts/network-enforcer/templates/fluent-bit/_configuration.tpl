@@ -37,7 +37,7 @@ pipeline:
   - name: opentelemetry
     match: ztunnel
     host: {{ include "netenf.host" (list . "istio-otlp") | quote }}
-    port: {{ $settings.otlpPort }}
+    port: {{ $settings.receiver.port }}
     grpc: "on"
     # The line becomes the body, and the other keys become attributes.
     logs_body_key: $log

@@ -1,5 +1,5 @@
-//! The JSON that `kubectl netenf flows` prints for a cluster. The agent does not keep the records of
-//! its source, so this is their decoded form.
+//! The JSON that `kubectl netenf flows` prints for a cluster, and that `netenf-agent node` records:
+//! the decoded form of a source's records.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ pub static FORMAT: Format = Format {
     name: "netenf",
     provider: "netenf",
     provider_alias: "agent",
-    provider_help: "The agent: flows -o json on a cluster",
+    provider_help: "The agent: flows -o json on a cluster, or node --output",
     is_message: |keys| keys.has_any(&["observation", "lostObservations"]),
     is_flow: |_| false,
     text_output: |_| None,
@@ -31,6 +31,8 @@ pub static FORMAT: Format = Format {
 #[serde(rename_all = "camelCase")]
 struct Line {
     time: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    idle_since: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     observation: Option<Flow>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -49,19 +51,24 @@ struct Decoder;
 
 /// A flow as one line of JSON.
 pub fn encode_flow(flow: Observation) -> String {
-    encode(flow.time, Line { observation: Some(flow.into()), ..Line::default() })
+    let (time, idle_since) = (time_text(flow.time), time_text(flow.idle_since));
+    encode(&Line { time, idle_since, observation: Some(flow.into()), ..Line::default() })
 }
 
 /// A loss as one line of JSON.
 pub fn encode_loss(lost: LostEvents) -> String {
     let LostEvents { count, origin, node, time } = lost;
-    encode(time, Line { lost_observations: Some(Loss { count, origin, node }), ..Line::default() })
+    let lost_observations = Some(Loss { count, origin, node });
+    encode(&Line { time: time_text(time), lost_observations, ..Line::default() })
 }
 
-fn encode(time: Option<Timestamp>, line: Line) -> String {
-    let time = time.and_then(|time| jiff::Timestamp::from_nanosecond(time.0.into()).ok());
+fn encode(line: &Line) -> String {
     // All keys are strings, so serializing cannot fail.
-    serde_json::to_string(&Line { time: time.map(|it| it.to_string()), ..line }).unwrap_or_default()
+    serde_json::to_string(line).unwrap_or_default()
+}
+
+fn time_text(time: Option<Timestamp>) -> Option<String> {
+    Some(jiff::Timestamp::from_nanosecond(time?.0.into()).ok()?.to_string())
 }
 
 // === impl Decoder ===
@@ -71,11 +78,17 @@ impl Decode for Decoder {
         if !FORMAT.has_object(line)? {
             return Ok(None);
         }
-        let Line { time, observation, lost_observations } = error::parse(error::text(line)?)?;
+        let Line { time, idle_since, observation, lost_observations } =
+            error::parse(error::text(line)?)?;
         let invalid = || DecodeError::Parse { reason: "time: not RFC 3339".to_owned(), column: 1 };
-        let time = time.map(|text| parse_rfc3339(&text).ok_or_else(invalid)).transpose()?;
+        let parse = |text: Option<String>| {
+            text.map(|it| parse_rfc3339(&it).ok_or_else(invalid)).transpose()
+        };
+        let (time, idle_since) = (parse(time)?, parse(idle_since)?);
         match (observation, lost_observations) {
-            (Some(flow), _) => Ok(Some(Record::Flow(Observation { time, ..flow.into() }))),
+            (Some(flow), _) => {
+                Ok(Some(Record::Flow(Observation { time, idle_since, ..flow.into() })))
+            }
             (None, Some(Loss { count, origin, node })) => {
                 Ok(Some(Record::Lost(LostEvents { count, origin, node, time })))
             }

@@ -30,7 +30,9 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 const MAX_MESSAGE: usize = 400;
 
 /// The part of a client that depends on the server's API.
-pub(super) trait StreamReader {
+pub(crate) trait StreamReader {
+    /// What the client does with the server; it follows "cannot" in messages.
+    const ACTION: &str = "read flows from";
     /// The name of the server in messages.
     const SERVER: &str;
     /// The fix if the server does not have the API.
@@ -51,30 +53,36 @@ struct Dialer {
 }
 
 /// Reads from `target` until the receiver of `output` is closed.
-pub(super) async fn run<R: StreamReader>(mut reader: R, target: Target, output: &Output) {
+pub(super) async fn run<R: StreamReader>(reader: R, target: Target, output: &Output) {
+    output.set_state(State::Connecting);
+    let on_failure = |failure| output.set_state(State::Failed(failure));
+    tokio::select! {
+        _ = keep_connected(reader, target, on_failure) => {}
+        () = output.deliveries.closed() => {}
+    }
+}
+
+/// Runs `reader` on one connection after the other.
+pub(crate) async fn keep_connected<R: StreamReader>(
+    mut reader: R,
+    target: Target,
+    on_failure: impl Fn(Failure),
+) -> Infallible {
     let backoff = ExponentialBuilder::new()
         .with_min_delay(FIRST_PAUSE)
         .with_max_delay(LONGEST_PAUSE)
         .with_jitter()
         .without_max_times();
-    let server = format!("{} at {}", R::SERVER, target.address);
+    let task = format!("{} {} at {}", R::ACTION, R::SERVER, target.address);
     let (mut dialer, mut pauses) = (Dialer { target, tls: None }, backoff.build());
-    output.set_state(State::Connecting);
-    let attempts = async {
-        loop {
-            let started = Instant::now();
-            let Err(Failure { kind, message }) = dialer.attempt(&mut reader).await;
-            let message = format!("cannot read flows from {server}: {message}");
-            output.set_state(State::Failed(Failure { kind, message }));
-            if started.elapsed() >= STABLE_TIME {
-                pauses = backoff.build();
-            }
-            sleep(pauses.next().unwrap_or(LONGEST_PAUSE)).await;
+    loop {
+        let started = Instant::now();
+        let Err(Failure { kind, message }) = dialer.attempt(&mut reader).await;
+        on_failure(Failure { kind, message: format!("cannot {task}: {message}") });
+        if started.elapsed() >= STABLE_TIME {
+            pauses = backoff.build();
         }
-    };
-    tokio::select! {
-        () = attempts => {}
-        () = output.deliveries.closed() => {}
+        sleep(pauses.next().unwrap_or(LONGEST_PAUSE)).await;
     }
 }
 

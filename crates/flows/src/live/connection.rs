@@ -19,6 +19,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
+use tokio_stream::Stream;
 use tonic::body::Body;
 use tonic::client::Grpc;
 use tonic::{Request, Response, Status, Streaming};
@@ -49,7 +50,7 @@ const CHECK_CLIENT_CERTIFICATE: &str =
     "give the agent an unexpired client certificate of a CA that the server trusts";
 
 /// An HTTP/2 connection. It is closed on drop.
-pub(super) struct Connection {
+pub(crate) struct Connection {
     sender: SendRequest<Body>,
     origin: Uri,
     tls: Option<Arc<ClientConfig>>,
@@ -146,13 +147,20 @@ impl Connection {
         method: &'static str,
         request: &impl Message,
     ) -> Result<Streaming<Bytes>, Status> {
+        self.exchange(method, tokio_stream::once(request.encode_to_vec())).await
+    }
+
+    /// Calls a method that streams in both directions. The messages are encoded.
+    pub(crate) async fn exchange(
+        &self,
+        method: &'static str,
+        requests: impl Stream<Item = Vec<u8>> + Send + 'static,
+    ) -> Result<Streaming<Bytes>, Status> {
         let mut sender = self.sender.clone();
         let service = tower::service_fn(move |request| sender.send_request(request));
-        let (request, path) =
-            (Request::new(request.encode_to_vec()), PathAndQuery::from_static(method));
         Grpc::with_origin(service, self.origin.clone())
             .max_decoding_message_size(MAX_MESSAGE)
-            .server_streaming(request, path, RawCodec)
+            .streaming(Request::new(requests), PathAndQuery::from_static(method), RawCodec)
             .await
             .map(Response::into_inner)
     }

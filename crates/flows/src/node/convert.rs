@@ -2,12 +2,10 @@
 //! counts as lost, a report that is too long is refused, and times in the future are replaced by
 //! the present.
 
-use std::hash::{BuildHasher as _, Hash as _, Hasher as _};
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use foldhash::quality::FixedState;
 use netenf_learn::{
     Direction, DropReason, Endpoint, Entities, Event, Icmp, LostEvents, Network, Observation,
     PodName, PolicyRef, Provider, ReportedIdentity, Reporter, ServiceRef, TcpFlags, Timestamp,
@@ -20,6 +18,7 @@ use crate::cache::{Cache, Interner};
 use crate::time::timestamp;
 
 mod merge;
+mod outcome;
 
 use merge::MergedFlows;
 
@@ -29,9 +28,9 @@ pub const MAX_EDGES: usize = 1_000;
 /// The most losses of a report.
 pub const MAX_LOSSES: usize = 64;
 
-/// The most records that a report becomes: two for each edge, its answered and its unanswered
-/// connections, one for each loss, and one for all unreadable edges.
-pub(super) const MAX_RECORDS: usize = 2 * MAX_EDGES + MAX_LOSSES + 1;
+/// The most records that a report becomes: three for each edge (its answered, unanswered and
+/// refused connections), one for each loss, and one for all unreadable edges.
+pub(super) const MAX_RECORDS: usize = 3 * MAX_EDGES + MAX_LOSSES + 1;
 
 /// The longest text of an edge, in bytes. Names of objects and domains have up to 253 characters,
 /// and an identity contains several names.
@@ -41,7 +40,7 @@ const MAX_TEXT: usize = 1_024;
 const MAX_NAMES: usize = 16;
 
 /// The longest reason of a loss, in characters. The rest is dropped.
-const MAX_REASON: usize = 128;
+const MAX_REASON: usize = 253;
 
 /// The longest time window of a report. The start of a longer one is moved.
 const MAX_WINDOW: Duration = Duration::from_hours(24);
@@ -96,8 +95,8 @@ impl Converter {
         let mut flows = MergedFlows::default();
         let (mut unreadable, mut last_reason) = (0, "");
         for edge in &report.edges {
-            match self.edge(edge, &context) {
-                Ok(observations) => observations.for_each(|flow| flows.add(flow)),
+            match self.observation(edge, &context) {
+                Ok(all) => outcome::split(&all, edge, start).for_each(|flow| flows.add(flow)),
                 Err(reason) => (unreadable, last_reason) = (unreadable + 1, reason),
             }
         }
@@ -134,32 +133,7 @@ impl Converter {
         }
     }
 
-    /// The observations of an edge. Answered and unanswered connections are separate if the agent
-    /// distinguishes them.
-    fn edge(
-        &mut self,
-        report: &v1::EdgeReport,
-        context: &ReportContext,
-    ) -> Result<impl Iterator<Item = Observation> + use<>, Unreadable> {
-        let all = self.observation(report, context)?;
-        let was_forwarded = all.verdict != Verdict::Dropped;
-        let answered =
-            report.answered.filter(|_| was_forwarded).map(|count| count.min(report.count));
-        let part = |count: u64, answered: Option<bool>| {
-            let key = connection_key(&all, context.start, answered);
-            let (connections, connection_key) = (count, Some(key));
-            let part = Observation { answered, connections, connection_key, ..all.clone() };
-            (count > 0).then_some(part)
-        };
-        let parts = match answered {
-            None => [part(report.count, None), None],
-            Some(answered) => {
-                [part(answered, Some(true)), part(report.count - answered, Some(false))]
-            }
-        };
-        Ok(parts.into_iter().flatten())
-    }
-
+    /// All connections of an edge as one observation.
     fn observation(
         &mut self,
         report: &v1::EdgeReport,
@@ -172,22 +146,16 @@ impl Converter {
         if report.count == 0 {
             return Err("the count is 0");
         }
-        let port = u16::try_from(edge.port).map_err(|_| "the port is not valid")?;
-        let direction = direction(edge.direction())?;
+        let to_port = |port| u16::try_from(port).map_err(|_| "the port is not valid");
+        let (port, source_port) =
+            (to_port(edge.port)?, report.source_port.map(to_port).transpose()?);
         let transport = transport(edge.protocol());
         let has_port = !matches!(transport, Transport::Icmp(_) | Transport::Other(_));
         let (source, destination) = (self.endpoint(from)?, self.endpoint(to)?);
         let (verdict, drop_reason, denied_by) = self.verdict(report)?;
-        let (reporter, subject) = match direction {
-            Direction::Egress => (Reporter::Source, &source),
-            Direction::Ingress => (Reporter::Destination, &destination),
-        };
-        if subject.identity.pod.is_none()
-            && subject.identity.workload.is_none()
-            && subject.address.is_none()
-        {
-            return Err("the reporting endpoint has no name and no address");
-        }
+        let (direction, reporter) = reporting_side(edge, verdict, [&source, &destination])?.unzip();
+        let service_address = Some(&report.service_address).filter(|text| !text.is_empty());
+        let service_address = service_address.map(|text| text.parse()).transpose();
         Ok(Observation {
             time: Some(last_seen(report, context)),
             node: Some(context.node.clone()),
@@ -195,8 +163,12 @@ impl Converter {
             destination_port: has_port.then_some(port),
             verdict,
             drop_reason,
-            direction: Some(direction),
-            reporter: Some(reporter),
+            direction,
+            reporter,
+            source_port,
+            service_address: service_address
+                .map_err(|_| "the service's address is not ADDRESS:PORT")?,
+            idle_since: report.idle_since.as_ref().and_then(plausible_timestamp),
             denied_by,
             service: self.service(&to.service)?,
             ..Observation::new(Provider::Node, Event::Connection, source, destination)
@@ -332,12 +304,26 @@ fn cache_key(texts: &[&str]) -> Result<String, Unreadable> {
     Ok(texts.join("\0"))
 }
 
-fn direction(direction: v1::Direction) -> Result<Direction, Unreadable> {
-    match direction {
-        v1::Direction::Ingress => Ok(Direction::Ingress),
-        v1::Direction::Egress => Ok(Direction::Egress),
-        v1::Direction::Unspecified => Err("the direction is missing"),
+/// The side whose policies the node decided by; `None` if the node only observes addresses.
+fn reporting_side(
+    edge: &v1::Edge,
+    verdict: Verdict,
+    [source, destination]: [&Endpoint; 2],
+) -> Result<Option<(Direction, Reporter)>, Unreadable> {
+    let has_addresses = source.address.is_some() && destination.address.is_some();
+    let (side, subject) = match v1::Direction::try_from(edge.direction) {
+        Ok(v1::Direction::Egress) => ((Direction::Egress, Reporter::Source), source),
+        Ok(v1::Direction::Ingress) => ((Direction::Ingress, Reporter::Destination), destination),
+        Ok(v1::Direction::Unspecified) if has_addresses && verdict == Verdict::Forwarded => {
+            return Ok(None);
+        }
+        Ok(v1::Direction::Unspecified) | Err(_) => return Err("the direction is missing"),
+    };
+    let ReportedIdentity { pod, workload, .. } = &*subject.identity;
+    if pod.is_none() && workload.is_none() && subject.address.is_none() {
+        return Err("the reporting endpoint has no name and no address");
     }
+    Ok(Some(side))
 }
 
 fn transport(protocol: v1::Protocol) -> Transport {
@@ -362,24 +348,6 @@ fn last_seen(report: &v1::EdgeReport, context: &ReportContext) -> Timestamp {
 /// Converts the time of a node; `None` also for times before 1970.
 fn plausible_timestamp(time: &prost_types::Timestamp) -> Option<Timestamp> {
     timestamp(time).filter(|time| time.0 >= 0)
-}
-
-/// A hash that identifies the connections of an edge in one time window. The nodes of both
-/// endpoints report them. If their windows begin at the same time, both have the same key, and only
-/// the larger count is used.
-fn connection_key(observation: &Observation, start: Timestamp, answered: Option<bool>) -> u64 {
-    let mut hasher = FixedState::default().build_hasher();
-    for endpoint in [&observation.source, &observation.destination] {
-        match endpoint.address {
-            Some(address) => address.hash(&mut hasher),
-            None => endpoint.identity.hash(&mut hasher),
-        }
-    }
-    let is_denied = observation.verdict == Verdict::Dropped;
-    let is_unanswered = answered == Some(false);
-    (observation.destination_port, &observation.transport, start).hash(&mut hasher);
-    (is_denied, is_unanswered, observation.direction.filter(|_| is_denied)).hash(&mut hasher);
-    hasher.finish()
 }
 
 #[cfg(test)]

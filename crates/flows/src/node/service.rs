@@ -51,6 +51,8 @@ struct Stream {
     answers: mpsc::Sender<Acknowledgement>,
     /// The node that the client certificate names, if it names one.
     certified_node: Option<String>,
+    /// The problem that the node reported last.
+    problem: String,
     converter: Converter,
     _permit: OwnedSemaphorePermit,
 }
@@ -109,12 +111,12 @@ impl Service {
         }
     }
 
-    /// Records that a stream of the node began, and reports the node as connected.
-    async fn connect(&self, node: &str, version: &str) -> Result<(), Status> {
+    /// Records that a stream of the node began, and reports the node's state.
+    async fn connect(&self, first: &ReportEdgesRequest) -> Result<(), Status> {
         let permit = self.deliveries.reserve().await.map_err(|_| not_accepting())?;
         let mut nodes = self.lock_nodes();
-        nodes.connect(node);
-        permit.send(node_status((node, now()), NodeState::Connected, ("", version)));
+        nodes.connect(&first.node);
+        permit.send(reported_status(first));
         Ok(())
     }
 
@@ -151,6 +153,7 @@ impl NodeFlows for Service {
             reports: request.into_inner(),
             answers,
             certified_node,
+            problem: String::new(),
             converter: Converter::default(),
             _permit: permit,
         };
@@ -173,7 +176,8 @@ impl Stream {
         let Some(first) = self.first_report().await? else { return Ok(()) };
         let agent = self.agent(&first)?;
         let mut confirmed = self.service.lock_sequences().subscribe(&agent.node, &agent.run);
-        self.service.connect(&agent.node, &first.version).await?;
+        self.service.connect(&first).await?;
+        self.problem.clone_from(&first.problem);
         let version = first.version.clone();
         let result = self.receive(first, &agent, &mut confirmed).await;
         let reason = result.as_ref().err().map_or("the stream ended", Status::message).to_owned();
@@ -251,6 +255,14 @@ impl Stream {
             return Err(Status::invalid_argument("sequence must be at least 1"));
         }
         let records = self.converter.report(report, now()).map_err(Status::invalid_argument)?;
+        if report.problem != self.problem {
+            self.problem.clone_from(&report.problem);
+            self.service
+                .deliveries
+                .send(reported_status(report))
+                .await
+                .map_err(|_| not_accepting())?;
+        }
         if self.deliver(report, records, confirmed).await? {
             return Ok(Some(report.sequence));
         }
@@ -335,6 +347,13 @@ impl Stream {
 
 fn latest(confirmed: &mut watch::Receiver<u64>) -> u64 {
     *confirmed.borrow_and_update()
+}
+
+/// The state of a node that reports. One with a problem counts as not reporting, since some of its
+/// connections are missing.
+fn reported_status(report: &ReportEdgesRequest) -> Delivery {
+    let state = if report.problem.is_empty() { NodeState::Connected } else { NodeState::Error };
+    node_status((&report.node, now()), state, (&report.problem, &report.version))
 }
 
 /// The state of a node since `time`, with an error message and the version of its agent.

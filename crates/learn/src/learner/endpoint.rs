@@ -9,7 +9,7 @@ use foldhash::fast::FixedState;
 
 use super::{Learner, ReportingNode};
 use crate::classify::SkipReason;
-use crate::cluster_lookup::ClusterLookup;
+use crate::cluster_lookup::{AddressOwner, ClusterLookup};
 use crate::config::Backend;
 use crate::gap::MAX_NODES;
 use crate::identity::Identity;
@@ -65,11 +65,26 @@ impl<D: ClusterLookup> Learner<D> {
         &mut self,
         observation: &Observation,
     ) -> Result<ResolvedEndpoints, SkipReason> {
+        if self.is_outside_pods(observation) {
+            return Err(SkipReason::NotSubject);
+        }
         let node = self.reporting_node(observation);
         let source = self.resolve_cached(observation, &observation.source, true, node)?;
         let destination =
             self.resolve_cached(observation, &observation.destination, false, node)?;
         Ok(ResolvedEndpoints { source, destination, node, before_translation: false })
+    }
+
+    /// Whether a node reports traffic in which no pod takes part. On a public address that is mostly
+    /// scans, whose addresses must not use up the limit of identities.
+    fn is_outside_pods(&self, observation: &Observation) -> bool {
+        let is_pod = |endpoint: &Endpoint| {
+            let owner = |address| self.cluster.address_owner(address, observation.address_time());
+            matches!(endpoint.address.and_then(owner), Some(AddressOwner::Pod(_)))
+        };
+        observation.has_only_addresses()
+            && !is_pod(&observation.source)
+            && !is_pod(&observation.destination)
     }
 
     fn resolve_cached(
@@ -86,8 +101,8 @@ impl<D: ClusterLookup> Learner<D> {
             is_source,
             is_remote: is_remote(observation.node.as_deref(), &endpoint.identity),
         };
-        // The key does not include DNS names.
-        let is_cacheable = !has_only_dns_name(endpoint);
+        // The key does not include DNS names, and an unknown address may be given to a pod later.
+        let is_cacheable = !has_only_dns_name(endpoint) && !observation.has_only_addresses();
         let cached = self.identity_cache.get(&key).filter(|_| is_cacheable);
         let result = match cached.map(|cached| cached.result) {
             Some(result) => result,
@@ -128,7 +143,7 @@ impl<D: ClusterLookup> Learner<D> {
         let account = || self.mesh_account(observation, endpoint).filter(|_| is_source);
         let resolved = match remote.or_else(account) {
             Some(identity) => ResolvedIdentity::new(identity),
-            None => resolve(&self.cluster, endpoint, observation.time)?,
+            None => resolve(&self.cluster, endpoint, observation.address_time())?,
         };
         self.record_identity(resolved, endpoint, observation)
     }

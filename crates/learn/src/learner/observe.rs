@@ -75,6 +75,10 @@ impl<D: ClusterLookup> Learner<D> {
             self.reporting_nodes[node as usize].answers.insert(protocol);
         }
         let port = observation.destination_port.unwrap_or_default();
+        // Whichever pod the service chose this time, the next connection may go to another.
+        if self.open_translated(observation, endpoints, protocol, port)? {
+            return Ok(());
+        }
         let allowed = match probe_skip_reason(observation) {
             Some(skip) => {
                 self.add_probe(observation, endpoints.destination, port, protocol);

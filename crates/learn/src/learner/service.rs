@@ -47,6 +47,30 @@ impl<D: ClusterLookup> Learner<D> {
         }
     }
 
+    /// Adds a connection whose destination the node has translated. Returns `false`, and adds
+    /// nothing, unless the client called a known service.
+    pub(super) fn open_translated(
+        &mut self,
+        observation: &Observation,
+        endpoints: ResolvedEndpoints,
+        protocol: Protocol,
+        port: u16,
+    ) -> Result<bool, SkipReason> {
+        let Some(called) = observation.service_address else { return Ok(false) };
+        let Some(target) = self.cluster.service_at(called.ip(), called.port(), protocol) else {
+            return Ok(false);
+        };
+        if target.node_port {
+            self.open_node_port(observation, endpoints, protocol, called.port(), target)?;
+        } else if &*target.service == API_SERVICE {
+            self.open_api_server(observation, endpoints, protocol, port)?;
+        } else {
+            let service = service_ref(&target.service, Some(called.port()));
+            self.open(observation, endpoints, protocol, port, service.as_ref())?;
+        }
+        Ok(true)
+    }
+
     fn service_target(
         &self,
         observation: &Observation,

@@ -1378,11 +1378,15 @@ pub struct ReportEdgesRequest {
     /// The agent's version.
     #[prost(string, tag = "8")]
     pub version: ::prost::alloc::string::String,
+    /// Why the node does not see some or all connections, and the fix. Empty if it sees all.
+    #[prost(string, tag = "9")]
+    pub problem: ::prost::alloc::string::String,
 }
 /// The connections of an edge within a window that were decided alike.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct EdgeReport {
-    /// The edge. The subject is a pod of the reporting node.
+    /// The edge. The subject is a pod of the reporting node. An agent that knows only addresses leaves
+    /// out the direction, except for a denial.
     #[prost(message, optional, tag = "1")]
     pub edge: ::core::option::Option<Edge>,
     /// Connections.
@@ -1404,6 +1408,19 @@ pub struct EdgeReport {
     /// `verdict`.
     #[prost(message, optional, tag = "7")]
     pub decision: ::core::option::Option<Decision>,
+    /// Those that the destination refused. They are not among the answered ones.
+    #[prost(uint64, tag = "8")]
+    pub refused: u64,
+    /// What the source called before the node translated it, as `ADDRESS:PORT`. Empty otherwise.
+    #[prost(string, tag = "9")]
+    pub service_address: ::prost::alloc::string::String,
+    /// The source's port. Set only if the opener is unknown: the ends may be the other way round.
+    #[prost(uint32, optional, tag = "10")]
+    pub source_port: ::core::option::Option<u32>,
+    /// The last packet, for connections that were found open and idle. The addresses belong to the pods
+    /// of that time.
+    #[prost(message, optional, tag = "11")]
+    pub idle_since: ::core::option::Option<::prost_types::Timestamp>,
 }
 /// Says how far the controller has come.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -73,6 +73,8 @@ fn decodes_all_fields_of_a_flow() {
             name: "db".into(),
             port: Some(15_432),
         })),
+        service_address: None,
+        idle_since: None,
         dns: None,
         connections: 3,
         connection_key: observation.connection_key,

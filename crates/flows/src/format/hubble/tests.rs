@@ -90,6 +90,8 @@ fn decodes_all_fields_of_a_flow() {
             name: "wall".into(),
         })),
         service: None,
+        service_address: None,
+        idle_since: None,
         dns: None,
         connections: 1,
         connection_key: None,

@@ -1,6 +1,6 @@
-//! A flow in the agent's JSON, without its time.
+//! A flow in the agent's JSON, without its times.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use netenf_learn::{
@@ -31,6 +31,8 @@ pub(super) struct Flow {
     reporter: Option<Word<Reporter>>,
     denied_by: Option<Policy>,
     service: Option<Service>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    service_address: Option<SocketAddr>,
     dns: Option<Dns>,
     connections: u64,
     connection_key: Option<u64>,
@@ -93,6 +95,7 @@ impl From<Observation> for Flow {
             reporter: flow.reporter.map(Word),
             denied_by: flow.denied_by.map(Arc::unwrap_or_clone).map(policy),
             service: flow.service.map(Arc::unwrap_or_clone).map(service),
+            service_address: flow.service_address,
             dns: flow.dns.map(Arc::unwrap_or_clone).map(dns),
             connections: flow.connections,
             connection_key: flow.connection_key,
@@ -127,6 +130,8 @@ impl From<Flow> for Observation {
             reporter: flow.reporter.map(|word| word.0),
             denied_by: flow.denied_by.map(policy),
             service: flow.service.map(service),
+            service_address: flow.service_address,
+            idle_since: None,
             dns: flow.dns.map(|Dns { query, addresses }| DnsAnswer { query, addresses }.into()),
             connections: flow.connections,
             connection_key: flow.connection_key,

@@ -22,6 +22,9 @@ pub(super) struct MergedFlows {
 impl MergedFlows {
     /// Adds a flow: to a mergeable one if there is one, otherwise as a new one.
     pub(super) fn add(&mut self, flow: Observation) {
+        if flow.connection_key.is_none() {
+            return self.flows.push(flow);
+        }
         let positions = self.positions.entry((flow.connection_key, flow.direction)).or_default();
         match positions.iter().find(|position| can_merge(&self.flows[**position], &flow)) {
             Some(position) => merge(&mut self.flows[*position], flow),
@@ -45,7 +48,7 @@ fn can_merge(one: &Observation, other: &Observation) -> bool {
     (one.verdict == other.verdict || (is_forwarded(one) && is_forwarded(other)))
         && one.source.identity == other.source.identity
         && one.destination.identity == other.destination.identity
-        && one.service == other.service
+        && (&one.service, one.service_address) == (&other.service, other.service_address)
         && one.denied_by == other.denied_by
 }
 
@@ -54,6 +57,7 @@ fn can_merge(one: &Observation, other: &Observation) -> bool {
 fn merge(known: &mut Observation, flow: Observation) {
     known.connections = known.connections.saturating_add(flow.connections);
     known.time = known.time.max(flow.time);
+    known.idle_since = known.idle_since.zip(flow.idle_since).map(|(one, other)| one.max(other));
     known.answered = known.answered.max(flow.answered);
     if flow.verdict == Verdict::Audit {
         known.verdict = Verdict::Audit;

@@ -110,7 +110,7 @@ fn ignores_answers_to_denied_connections() {
 #[case::no_source(with_edge(|it| it.source = None), "an endpoint is missing")]
 #[case::no_destination(with_edge(|it| it.destination = None), "an endpoint is missing")]
 #[case::no_connection(with(|it| it.count = 0), "the count is 0")]
-#[case::no_direction(with_edge(|it| it.direction = 0), "the direction is missing")]
+#[case::no_direction(with_edge(|it| (it.direction, it.source) = (0, Some(v1::Peer::default()))), "the direction is missing")]
 #[case::no_such_direction(with_edge(|it| it.direction = 99), "the direction is missing")]
 #[case::no_address(with_source(|it| it.address = "10.0.0.999".into()), "the address is not an IP address")]
 #[case::unknown_source(with_edge(|it| it.source = Some(v1::Peer::default())), "the reporting endpoint has no name and no address")]
@@ -284,7 +284,7 @@ prop_compose! {
         destination in peer(),
         numbers in (prop_oneof![0_i32..4, any::<i32>()], prop_oneof![0_i32..8, any::<i32>()]),
         port in prop_oneof![0_u32..70_000, any::<u32>()],
-        counts in (prop_oneof![0_u64..4, any::<u64>()], prop::option::of(any::<u64>())),
+        counts in (prop_oneof![0_u64..4, any::<u64>()], prop::option::of(any::<u64>()), any::<u64>()),
         times in (time(), time()),
         verdict in -1_i32..4,
     ) -> v1::EdgeReport {
@@ -297,6 +297,9 @@ prop_compose! {
             last_seen: times.1,
             verdict,
             decision: decision(v1::Verdict::Deny),
+            refused: counts.2,
+            idle_since: times.0,
+            ..v1::EdgeReport::default()
         }
     }
 }

@@ -1,0 +1,129 @@
+//! The flags of `netenf-agent node`. Those of its connection have the names that the controller has
+//! for the other end.
+
+use std::fs;
+use std::net::IpAddr;
+use std::num::NonZeroUsize;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use clap::{ArgGroup, Args};
+use netenf_flows::live::{HostPort, Target};
+use netenf_flows::tls::CertificateStore;
+use netenf_node::{Config, configured_resolvers};
+
+use super::provider::TlsMode;
+use crate::duration;
+use crate::listen_address::ListenAddress;
+use crate::log::Level;
+
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new("destination").required(true))]
+pub(crate) struct NodeArguments {
+    /// Add the connections to this recording until Ctrl-C; - is standard output
+    #[arg(long, short, value_name = "FILE", env = "NETENF_OUTPUT", group = "destination")]
+    output: Option<PathBuf>,
+
+    /// Report to the controller at this address
+    #[arg(long, value_name = "HOST:PORT", env = "NETENF_PROVIDER_ENDPOINT", group = "destination")]
+    provider_endpoint: Option<HostPort>,
+
+    /// Origin of the TLS certificates
+    #[arg(long, env = "NETENF_PROVIDER_TLS_MODE")]
+    provider_tls_mode: Option<TlsMode>,
+
+    /// Folder with tls.crt, tls.key and ca.crt
+    #[arg(long, env = "NETENF_PROVIDER_TLS_CERT_DIR")]
+    provider_tls_cert_dir: Option<PathBuf>,
+
+    /// Host name in the controller's certificate [default: that of --provider-endpoint]
+    #[arg(long, env = "NETENF_PROVIDER_TLS_SERVER_NAME")]
+    provider_tls_server_name: Option<String>,
+
+    /// Name of this node in the cluster [default: the host name]
+    #[arg(long, env = "NODE_NAME")]
+    node_name: Option<String>,
+
+    /// Name outside peers by the DNS answers to pods; needs the capability `NET_RAW`
+    #[arg(long, env = "NETENF_DNS_NAMES")]
+    dns_names: bool,
+
+    /// Addresses of the DNS servers that pods ask; turns on --dns-names [default: those of
+    /// /etc/resolv.conf]
+    #[arg(long, value_name = "ADDRESS", env = "NETENF_DNS_SERVERS", value_delimiter = ',')]
+    dns_servers: Vec<IpAddr>,
+
+    /// Time between two reports; must be the same on all nodes
+    #[arg(long, env = "NETENF_REPORT_INTERVAL", default_value = "5s", value_parser = duration::parse)]
+    report_interval: Duration,
+
+    /// How long a report waits, so that the controller knows the addresses of new pods
+    #[arg(long, env = "NETENF_REPORT_DELAY", default_value = "10s", value_parser = duration::parse)]
+    report_delay: Duration,
+
+    /// Most distinct edges in an interval, and while the controller is away
+    #[arg(long, env = "NETENF_MAX_EDGES", default_value = "10000")]
+    pub(crate) max_edges: NonZeroUsize,
+
+    /// Address that serves /healthz and /readyz; 0 turns it off
+    #[arg(long, env = "NETENF_HEALTH_PROBE_BIND_ADDRESS", default_value = "0")]
+    pub(crate) health_probe_bind_address: ListenAddress,
+
+    /// Log level, or levels by module such as `info,netenf_node=debug`
+    #[arg(long, env = "NETENF_LOG_LEVEL", default_value = "info")]
+    pub(crate) log_level: Level,
+}
+
+/// Where reports go.
+pub(crate) enum Destination {
+    Controller(Target),
+    Recording(PathBuf),
+}
+
+// === impl NodeArguments ===
+
+impl NodeArguments {
+    pub(crate) fn destination(&self) -> anyhow::Result<Destination> {
+        let Some(address) = self.provider_endpoint.clone() else {
+            return Ok(Destination::Recording(self.output.clone().unwrap_or_default()));
+        };
+        let certificates = self.provider_tls_cert_dir.clone().map(CertificateStore::Folder);
+        anyhow::ensure!(
+            certificates.is_some() != (self.provider_tls_mode == Some(TlsMode::Insecure)),
+            "set either --provider-tls-cert-dir, or --provider-tls-mode insecure for a trial"
+        );
+        let server_name = self.provider_tls_server_name.clone().map(TryInto::try_into).transpose();
+        let server_name = server_name
+            .context("set --provider-tls-server-name to a host name, without port or wildcard")?;
+        Ok(Destination::Controller(Target { address, server_name, certificates }))
+    }
+
+    /// Like the kubelet, it takes the host name in lower case.
+    pub(crate) fn node_name(&self) -> anyhow::Result<String> {
+        let name = self
+            .node_name
+            .clone()
+            .map_or_else(|| fs::read_to_string("/proc/sys/kernel/hostname"), Ok);
+        Ok(name.context("cannot read the host name; set --node-name")?.trim().to_lowercase())
+    }
+
+    pub(crate) fn observer_config(&self) -> anyhow::Result<Config> {
+        let mut resolvers = self.dns_servers.clone();
+        if self.dns_names && resolvers.is_empty() {
+            resolvers =
+                configured_resolvers(&fs::read_to_string("/etc/resolv.conf").unwrap_or_default());
+            anyhow::ensure!(
+                !resolvers.is_empty(),
+                "/etc/resolv.conf names no server; set --dns-servers"
+            );
+        }
+        let delay = if self.output.is_some() { Duration::ZERO } else { self.report_delay };
+        Ok(Config {
+            interval: self.report_interval,
+            delay,
+            max_edges: self.max_edges.get(),
+            resolvers,
+        })
+    }
+}

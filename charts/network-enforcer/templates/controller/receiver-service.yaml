@@ -1,0 +1,17 @@
+{{- $settings := include "netenf.settings" . | fromYaml }}
+{{- with $settings.receiver }}
+# Only the leader listens. The other replicas refuse connections, and the client tries again.
+apiVersion: v1
+kind: Service
+{{ include "netenf.metadata" (list $ .service) }}
+spec:
+  {{- if $settings.isNode }}
+  # A node agent tries all addresses in turn, and so finds the leader at once.
+  clusterIP: None
+  {{- end }}
+  # The agent is not ready while handshakes fail, and needs a connection to become ready again.
+  publishNotReadyAddresses: true
+  selector: {{- include "netenf.selector" (list $ "controller-manager") | nindent 4 }}
+  ports:
+  - {name: {{ .name }}, port: {{ .port }}, targetPort: {{ .name }}}
+{{- end }}

@@ -1,0 +1,75 @@
+{{- $settings := include "netenf.settings" . | fromYaml }}
+{{- if $settings.isNode }}
+{{- $agent := list . "node-agent" }}
+{{- $tls := .Values.controller.provider.tls }}
+{{- $values := merge (deepCopy .Values.nodeAgent) (pick .Values.controller "image" "imagePullSecrets") }}
+{{- if $values.dnsNames }}
+  {{- $added := append (dig "containerSecurityContext" "capabilities" "add" list $values) "NET_RAW" }}
+  {{- $values = mergeOverwrite $values (dict "containerSecurityContext" (dict "capabilities" (dict "add" $added))) }}
+{{- end }}
+apiVersion: v1
+kind: ServiceAccount
+{{ include "netenf.metadata" $agent }}
+automountServiceAccountToken: false
+---
+apiVersion: apps/v1
+kind: DaemonSet
+{{ include "netenf.metadata" $agent }}
+spec:
+  selector:
+    matchLabels: {{- include "netenf.selector" $agent | nindent 6 }}
+  # No traffic depends on the agents.
+  updateStrategy:
+    rollingUpdate: {maxUnavailable: 25%}
+  template:
+    {{- include "netenf.pod" (dict "component" $agent "values" $values) | nindent 4 }}
+      hostNetwork: true
+      # The agent finds the controller, and the DNS servers of pods, in its resolv.conf.
+      dnsPolicy: ClusterFirstWithHostNet
+      terminationGracePeriodSeconds: 15
+      containers:
+      - name: agent
+        {{- include "netenf.container" (list . $values) | nindent 8 }}
+        args:
+        - node
+        - --provider-endpoint={{ include "netenf.host" (list . $settings.receiver.service) }}:{{ $settings.receiver.port }}
+        {{- if eq $settings.tlsMode "insecure" }}
+        - --provider-tls-mode=insecure
+        {{- else }}
+        - --provider-tls-cert-dir={{ $settings.tlsFolder }}
+        {{- end }}
+        {{- with $tls.serverName }}
+        - --provider-tls-server-name={{ . }}
+        {{- end }}
+        {{- if $values.dnsNames }}
+        - --dns-names
+        {{- end }}
+        - --max-edges={{ int64 $values.maxEdges }}
+        - --health-probe-bind-address=127.0.0.1:{{ int $values.healthPort }}
+        {{- range $values.args }}
+        - {{ quote . }}
+        {{- end }}
+        env:
+        - name: NODE_NAME
+          valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+        - {name: NETENF_LOG_LEVEL, value: {{ quote .Values.controller.logLevel }}}
+        livenessProbe:
+          httpGet: {host: 127.0.0.1, path: /healthz, port: {{ int $values.healthPort }}}
+          periodSeconds: 20
+          timeoutSeconds: 5
+        readinessProbe:
+          httpGet: {host: 127.0.0.1, path: /readyz, port: {{ int $values.healthPort }}}
+          periodSeconds: 5
+          timeoutSeconds: 5
+      {{- if ne $settings.tlsMode "insecure" }}
+        volumeMounts:
+        - {name: tls, mountPath: {{ quote $settings.tlsFolder }}, readOnly: true}
+      volumes:
+      - name: tls
+        {{- if eq $settings.tlsMode "issuer" }}
+        {{- include "netenf.certificateVolume" (dict "component" $agent "values" $values "usage" "client auth" "issuer" $tls.issuerRef) | nindent 8 }}
+        {{- else }}
+        secret: {secretName: {{ $values.certificateSecret | default (include "netenf.name" $agent) | quote }}}
+        {{- end }}
+      {{- end }}
+{{- end }}

@@ -1,0 +1,89 @@
+//! The client of a node agent: sends reports until they are acknowledged.
+
+use std::convert::Infallible;
+
+use netenf_proto::netenf::v1::{ReportEdgesRequest, ReportEdgesResponse};
+use prost::Message as _;
+use tokio::sync::{mpsc, watch};
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::Status;
+
+use crate::live::client::{StreamReader, keep_connected};
+use crate::live::connection::Connection;
+use crate::live::{State, Target};
+
+const METHOD: &str = "/netenf.v1.NodeFlows/ReportEdges";
+
+/// The reports of a run that are not acknowledged.
+pub trait ReportQueue: Sync {
+    /// Waits for the first such report with a number above `sequence`. May be cancelled.
+    fn next_after(&self, sequence: u64) -> impl Future<Output = ReportEdgesRequest> + Send;
+
+    /// Drops the reports up to `sequence`.
+    fn acknowledge(&self, sequence: u64);
+}
+
+struct Sender<'a, Q> {
+    queue: &'a Q,
+    state: &'a watch::Sender<State>,
+}
+
+/// Sends reports to the controller at `target`, and connects again after each failure. The state is
+/// [`State::Streaming`] from the first acknowledgement of a stream on.
+pub async fn send(
+    queue: &impl ReportQueue,
+    target: Target,
+    state: &watch::Sender<State>,
+) -> Infallible {
+    state.send_replace(State::Connecting);
+    let on_failure = |failure| set_state(state, State::Failed(failure));
+    keep_connected(Sender { queue, state }, target, on_failure).await
+}
+
+// === impl Sender ===
+
+impl<Q: ReportQueue> StreamReader for Sender<'_, Q> {
+    const ACTION: &'static str = "report to";
+    const SERVER: &'static str = "the controller";
+    const WRONG_SERVER: &'static str =
+        "check that it has the provider node, and that the certificate is that of this node";
+
+    async fn read(&mut self, connection: &Connection) -> Result<Infallible, Status> {
+        let (requests, stream) = mpsc::channel(1);
+        let sending = async {
+            let mut sequence = 0;
+            // If the stream breaks, the answers end with the cause.
+            while let Ok(permit) = requests.reserve().await {
+                let report = self.queue.next_after(sequence).await;
+                sequence = report.sequence;
+                permit.send(report.encode_to_vec());
+            }
+            std::future::pending().await
+        };
+        let receiving = async {
+            let mut answers = connection.exchange(METHOD, ReceiverStream::new(stream)).await?;
+            while let Some(answer) = answers.message().await? {
+                let answer = ReportEdgesResponse::decode(answer);
+                let answer = answer.map_err(|error| Status::data_loss(error.to_string()))?;
+                self.queue.acknowledge(answer.acknowledged_sequence);
+                set_state(self.state, State::Streaming);
+            }
+            Err(Status::unavailable("the stream ended"))
+        };
+        tokio::select! {
+            result = sending => result,
+            result = receiving => result,
+        }
+    }
+}
+
+/// Sets the state, and logs each change.
+fn set_state(state: &watch::Sender<State>, new: State) {
+    if *state.borrow() != new {
+        match new.problem() {
+            Some(problem) => tracing::warn!("{problem}"),
+            None => tracing::info!("the controller accepts the reports"),
+        }
+        state.send_replace(new);
+    }
+}

@@ -1,0 +1,69 @@
+//! Remembers under which names each client looked up an address.
+//!
+//! Names are kept by client: many names share the addresses of a CDN, and a pod must not name the
+//! peers of another.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use simple_dns::rdata::RData;
+use simple_dns::{Packet, PacketFlag, RCODE};
+
+use crate::generations::Generations;
+
+/// At most twice as many pairs of a client and an address are kept. TTLs are not used, since
+/// programs keep addresses for longer.
+const MAX_PAIRS: usize = 3_500;
+
+/// The most names of one pair; the latest are kept.
+const MAX_NAMES: usize = 4;
+
+/// The most addresses that are read from one answer.
+const MAX_ADDRESSES: usize = 64;
+
+pub(crate) struct Names(Generations<(IpAddr, IpAddr), Vec<Arc<str>>>);
+
+// === impl Names ===
+
+impl Names {
+    pub(crate) fn new() -> Self {
+        Self(Generations::new(MAX_PAIRS))
+    }
+
+    /// Adds a DNS message to `client`. Anything but an answer about an outside name is left out.
+    pub(crate) fn add(&mut self, client: IpAddr, message: &[u8]) {
+        let Ok(answer) = Packet::parse(message) else { return };
+        let Some(name) = outside_name(&answer) else { return };
+        let addresses = answer.answers.iter().filter_map(|record| match &record.rdata {
+            RData::A(ipv4) => Some(IpAddr::V4(ipv4.address.into())),
+            RData::AAAA(ipv6) => Some(IpAddr::V6(ipv6.address.into())),
+            _ => None,
+        });
+        for address in addresses.take(MAX_ADDRESSES) {
+            let mut names = self.0.remove(&(client, address)).unwrap_or_default();
+            names.retain(|known| *known != name);
+            names.truncate(MAX_NAMES - 1);
+            names.insert(0, Arc::clone(&name));
+            self.0.insert((client, address), names, drop);
+        }
+    }
+
+    /// The names of `address` for `client`, sorted.
+    pub(crate) fn get(&self, client: IpAddr, address: IpAddr) -> Box<[Arc<str>]> {
+        let mut names = self.0.get(&(client, address)).cloned().unwrap_or_default();
+        names.sort();
+        names.into()
+    }
+}
+
+/// The name that was asked for, not its aliases. Names of Services would only crowd out others.
+fn outside_name(answer: &Packet<'_>) -> Option<Arc<str>> {
+    let is_answer = answer.has_flags(PacketFlag::RESPONSE) && answer.rcode() == RCODE::NoError;
+    let question = answer.questions.first().filter(|_| is_answer && !answer.answers.is_empty())?;
+    let name = question.qname.to_string().to_ascii_lowercase();
+    let is_valid = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
+    (is_valid && !name.is_empty() && !name.ends_with(".svc.cluster.local")).then(|| name.into())
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,100 @@
+//! Connections that differ only in the client's port, and their counts.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use netenf_learn::Timestamp;
+use netenf_learn::classify::FIRST_CLIENT_PORT;
+
+use crate::conntrack::entry::{Endpoint, Entry, TCP, UDP};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) struct Edge {
+    pub(crate) client: IpAddr,
+    pub(crate) server: Endpoint,
+    pub(crate) protocol: u8,
+    /// What the client called, if the node translated it.
+    pub(crate) service: Option<Endpoint>,
+    /// Set only if the server may have opened the connection.
+    pub(crate) client_port: Option<u16>,
+    pub(crate) zone: u16,
+}
+
+/// What became of an attempt to connect.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Outcome {
+    Answered,
+    Unanswered,
+    Refused,
+}
+
+/// What is known about the connections of an edge.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Totals {
+    /// Connections by [`Outcome`].
+    pub(crate) counts: [u32; 3],
+    pub(crate) first: Timestamp,
+    pub(crate) last: Timestamp,
+    /// The last packet. It is before `first` for idle connections that were found in the table.
+    pub(crate) active: Timestamp,
+    /// The names under which the client looked up the server.
+    pub(crate) names: Box<[Arc<str>]>,
+}
+
+// === impl Edge ===
+
+impl Edge {
+    /// The edge of a connection; `None` on the loopback interface, where no pod is involved.
+    pub(crate) fn of(entry: &Entry) -> Option<Self> {
+        let Entry { key, server, .. } = *entry;
+        let service = (key.called != server).then_some(key.called);
+        // The kernel takes any packet that it has no entry for as the first one. That may be the
+        // middle of a TCP connection, or a late answer to a client's UDP port.
+        let may_be_reversed = match key.protocol {
+            TCP => !entry.has_handshake,
+            UDP => key.client.1 < FIRST_CLIENT_PORT && server.1 >= FIRST_CLIENT_PORT,
+            _ => false,
+        };
+        (!(key.client.0.is_loopback() && server.0.is_loopback())).then_some(Self {
+            client: key.client.0,
+            server,
+            protocol: key.protocol,
+            service,
+            client_port: (may_be_reversed && service.is_none()).then_some(key.client.1),
+            zone: key.zone,
+        })
+    }
+}
+
+// === impl Totals ===
+
+impl Totals {
+    /// One connection at `time`.
+    pub(crate) fn one(outcome: Outcome, time: Timestamp) -> Self {
+        let mut counts = [0; 3];
+        counts[outcome as usize] = 1;
+        Self { counts, first: time, last: time, active: time, names: Box::default() }
+    }
+
+    pub(crate) fn count(&self, outcome: Outcome) -> u64 {
+        self.counts[outcome as usize].into()
+    }
+
+    pub(crate) fn connections(&self) -> u64 {
+        self.counts.into_iter().map(u64::from).sum()
+    }
+
+    /// Adds `other`. `combine` joins two counts: a sum for other connections, and the maximum for
+    /// another view of the same ones.
+    pub(crate) fn merge(&mut self, other: &Self, combine: fn(u32, u32) -> u32) {
+        for (own, other) in self.counts.iter_mut().zip(other.counts) {
+            *own = combine(*own, other);
+        }
+        self.first = self.first.min(other.first);
+        self.last = self.last.max(other.last);
+        self.active = self.active.max(other.active);
+        if !other.names.is_empty() {
+            self.names.clone_from(&other.names);
+        }
+    }
+}

@@ -1,0 +1,26 @@
+use rstest::rstest;
+
+use super::*;
+use crate::conntrack::entry::TCP;
+use crate::conntrack::entry::tests::entry;
+
+#[rstest]
+#[case::active(TcpState::Established, 86_399, 0)]
+#[case::idle(TcpState::Established, 82_798, 3_600)]
+#[case::data_on_its_way(TcpState::Established, 299, 0)]
+#[case::from_before_the_setting_was_lowered(TcpState::Established, 400_000, 0)]
+#[case::closed(TcpState::TimeWait, 18, 100)]
+fn the_remaining_time_shows_the_last_packet(
+    #[case] state: TcpState,
+    #[case] remaining: u32,
+    #[case] idle: u64,
+) {
+    let timeouts =
+        Timeouts { established: 86_400, unacknowledged: 300, time_wait: 120, udp_stream: 120 };
+    let entry = Entry {
+        tcp_state: Some(state),
+        timeout: Some(remaining),
+        ..entry(TCP, "10.0.0.1:9 10.0.0.2:80")
+    };
+    assert_eq!(timeouts.idle_time(&entry).as_secs(), idle);
+}

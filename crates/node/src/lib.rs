@@ -1,0 +1,29 @@
+//! Observes the connections of a Linux node. It reads what the kernel's connection tracking
+//! announces, and changes no rule and no setting.
+//!
+//! ```text
+//! conntrack events and table ──► tracker ──► Window of edges ──► Outbox ──► controller or file
+//! DNS answers ──────────────────► names ───────┘
+//! ```
+//!
+//! It knows addresses only; the learner finds their pods and Services. Each table has a limit, and
+//! what exceeds it is reported as lost.
+
+mod conntrack;
+mod dns;
+mod edge;
+mod generations;
+mod host;
+mod netlink;
+mod observer;
+mod outbox;
+mod problem;
+mod report;
+mod socket_filter;
+mod tracker;
+mod window;
+
+pub use dns::configured_resolvers;
+pub use observer::{Config, Observer};
+pub use outbox::Outbox;
+pub use problem::Problem;

@@ -1,0 +1,191 @@
+//! The loop that reads from the kernel and closes windows.
+//!
+//! It reads at fixed times instead of waiting on its sockets, so that no packet has to wake it.
+
+use std::collections::VecDeque;
+use std::net::IpAddr;
+use std::sync::mpsc::{Receiver, RecvTimeoutError};
+use std::time::{Duration, Instant, SystemTime};
+
+use netenf_learn::Timestamp;
+use tokio::sync::watch;
+
+use crate::dns::{Capture, Names};
+use crate::host;
+use crate::outbox::Outbox;
+use crate::problem::Problem;
+use crate::tracker::Tracker;
+use crate::window::{Loss, Window};
+use subscription::Subscription;
+
+mod subscription;
+
+/// The time between two reads.
+const TICK: Duration = Duration::from_millis(100);
+
+/// How often the node's settings are checked. A connection counts as unanswered at the second
+/// check after its start.
+const CHECK_INTERVAL: Duration = Duration::from_secs(3);
+
+/// The settings of an [`Observer`].
+#[derive(Debug, Clone)]
+pub struct Config {
+    /// The length of a window.
+    pub interval: Duration,
+    /// How long a window is held back, so that the API server knows the addresses of new pods.
+    pub delay: Duration,
+    /// The most edges of a window.
+    pub max_edges: usize,
+    /// The servers whose DNS answers name outside peers; none turns that off.
+    pub resolvers: Vec<IpAddr>,
+}
+
+/// Turns the connections of this network namespace into reports.
+pub struct Observer {
+    config: Config,
+    outbox: Outbox,
+    subscription: Option<Subscription>,
+    capture: Option<Capture>,
+    names: Names,
+    tracker: Tracker,
+    window_start: Timestamp,
+    /// Closed windows, each with the time when it may be sent.
+    delayed: VecDeque<(Instant, Window)>,
+    next_check: Instant,
+    problem: watch::Sender<Option<Problem>>,
+}
+
+// === impl Observer ===
+
+impl Observer {
+    /// Starts to observe, and queues an empty report that announces the node. After a problem,
+    /// [`Self::run`] tries again.
+    pub fn start(config: Config, outbox: Outbox) -> Self {
+        let mut observer = Self {
+            outbox,
+            subscription: None,
+            capture: open_capture(&config.resolvers),
+            names: Names::new(),
+            tracker: Tracker::new(config.max_edges),
+            window_start: round_down(now(), config.interval),
+            delayed: VecDeque::new(),
+            next_check: Instant::now(),
+            problem: watch::Sender::default(),
+            config,
+        };
+        observer.check(now());
+        observer.outbox.push(Window::empty(observer.window_start, observer.problem_text()));
+        observer
+    }
+
+    /// Why connections are not seen, and each change of that.
+    pub fn problem(&self) -> watch::Receiver<Option<Problem>> {
+        self.problem.subscribe()
+    }
+
+    /// Observes until the sender of `stop` is dropped, and then queues all that it has seen.
+    pub fn run(mut self, stop: &Receiver<()>) {
+        // All nodes read at the same moments, and so put a connection into the same window.
+        let until_tick = |now| TICK.saturating_sub(round_down(now, TICK).distance(now));
+        while stop.recv_timeout(until_tick(now())) == Err(RecvTimeoutError::Timeout) {
+            self.step(now());
+        }
+        let now = now();
+        self.step(now);
+        self.tracker.expire(now);
+        self.tracker.expire(now);
+        self.close_window(now);
+        self.delayed.drain(..).for_each(|(_, window)| self.outbox.push(window));
+    }
+
+    fn step(&mut self, now: Timestamp) {
+        let start = round_down(now, self.config.interval);
+        if start != self.window_start {
+            self.close_window(start);
+        }
+        self.read(now);
+        if self.next_check <= Instant::now() {
+            self.tracker.expire(now);
+            self.check(now);
+        }
+        while let Some((_, window)) = self.delayed.pop_front_if(|(due, _)| *due <= Instant::now()) {
+            self.outbox.push(window);
+        }
+    }
+
+    fn read(&mut self, now: Timestamp) {
+        if let Some(Err(problem)) =
+            self.subscription.as_mut().map(|it| it.read(&mut self.tracker, now))
+        {
+            self.subscription = None;
+            self.set_problem(Some(problem));
+        }
+        match self.capture.as_mut().map_or(Ok(0), |capture| capture.read(&mut self.names)) {
+            Ok(lost) => self.tracker.table.add_loss(Loss::DnsAnswers, lost),
+            Err(error) => {
+                tracing::warn!(%error, "outside peers get no more names; restart the agent");
+                self.capture = None;
+            }
+        }
+    }
+
+    /// Subscribes unless that is done, and checks that the kernel still reports everything.
+    fn check(&mut self, now: Timestamp) {
+        self.next_check = Instant::now() + CHECK_INTERVAL;
+        let subscribed = match self.subscription.take() {
+            Some(subscription) => host::check_events().map(|()| subscription),
+            None => Subscription::start(&mut self.tracker, now)
+                .inspect(|_| tracing::info!("observing connections")),
+        };
+        let problem = subscribed.and_then(|subscription| {
+            self.subscription = Some(subscription);
+            host::find_untracked_bridge().map_err(|error| Problem::Kernel(error.to_string()))
+        });
+        self.set_problem(problem.unwrap_or_else(Some));
+    }
+
+    fn set_problem(&self, problem: Option<Problem>) {
+        if *self.problem.borrow() != problem {
+            problem.iter().for_each(|problem| tracing::error!("{problem}"));
+            self.problem.send_replace(problem);
+        }
+    }
+
+    fn problem_text(&self) -> String {
+        self.problem.borrow().as_ref().map(ToString::to_string).unwrap_or_default()
+    }
+
+    fn close_window(&mut self, end: Timestamp) {
+        let start = std::mem::replace(&mut self.window_start, end);
+        // The clock may have been set back.
+        let (end, problem) = (end.max(start), self.problem_text());
+        let mut window = self.tracker.table.close(start, end, problem);
+        for (edge, totals) in window.edges.iter_mut().filter(|(edge, _)| edge.service.is_none()) {
+            totals.names = self.names.get(edge.client, edge.server.0);
+        }
+        for (loss, count) in &window.losses {
+            tracing::warn!(count, "lost {loss}");
+        }
+        self.delayed.push_back((Instant::now() + self.config.delay, window));
+    }
+}
+
+fn open_capture(resolvers: &[IpAddr]) -> Option<Capture> {
+    if resolvers.is_empty() {
+        return None;
+    }
+    let fix = "reading DNS answers needs the capability NET_RAW";
+    Capture::open(resolvers)
+        .inspect(|_| tracing::info!(?resolvers, "reading DNS answers"))
+        .inspect_err(|error| tracing::warn!(%error, "outside peers get no names; {fix}"))
+        .ok()
+}
+
+/// The last multiple of `step` since 1970.
+fn round_down(time: Timestamp, step: Duration) -> Timestamp {
+    Timestamp(time.0 - time.0 % i64::try_from(step.as_nanos()).unwrap_or(i64::MAX).max(1))
+}
+
+fn now() -> Timestamp {
+    SystemTime::now().into()
+}

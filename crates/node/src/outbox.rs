@@ -1,0 +1,120 @@
+//! Keeps reports until they are acknowledged.
+//!
+//! A report that was sent never changes, since the controller recognizes it by its number. Windows
+//! that wait behind those are joined when they get too many, so memory grows with distinct edges
+//! and not with the time that the controller is away.
+
+use std::collections::VecDeque;
+use std::hash::{BuildHasher as _, RandomState};
+use std::sync::Arc;
+
+use netenf_flows::node::{MAX_EDGES, ReportQueue};
+use netenf_proto::netenf::v1::ReportEdgesRequest;
+use tokio::sync::watch;
+
+use crate::report::report;
+use crate::window::Window;
+
+/// The most windows that are sent and not acknowledged, and the most that wait separately.
+const MAX_WINDOWS: usize = 64;
+
+/// The reports of one run of the agent. Clones share them.
+#[derive(Clone)]
+pub struct Outbox {
+    queue: watch::Sender<Queue>,
+    node: Arc<str>,
+    run: u64,
+}
+
+#[derive(Default)]
+struct Queue {
+    /// The number of the last acknowledged report. Those of `sent` follow it.
+    acknowledged: u64,
+    sent: VecDeque<Window>,
+    waiting: VecDeque<Window>,
+    max_edges: usize,
+}
+
+// === impl Outbox ===
+
+impl Outbox {
+    /// Creates an outbox that keeps `max_edges` distinct edges besides those that were sent.
+    pub fn new(node: &str, max_edges: usize) -> Self {
+        let queue = watch::Sender::new(Queue { max_edges, ..Queue::default() });
+        Self { queue, node: node.into(), run: RandomState::new().hash_one(node) }
+    }
+
+    /// Waits until all reports are acknowledged.
+    pub async fn wait_until_empty(&self) {
+        let is_empty = |queue: &Queue| queue.sent.is_empty() && queue.waiting.is_empty();
+        drop(self.queue.subscribe().wait_for(is_empty).await);
+    }
+
+    pub(crate) fn push(&self, window: Window) {
+        self.queue.send_modify(|queue| queue.push(window));
+    }
+}
+
+impl ReportQueue for Outbox {
+    async fn next_after(&self, sequence: u64) -> ReportEdgesRequest {
+        let mut changes = self.queue.subscribe();
+        loop {
+            let mut next = None;
+            self.queue.send_if_modified(|queue| {
+                next = queue.next_after(sequence).map(|(number, window)| report(number, window));
+                false
+            });
+            if let Some(report) = next {
+                let (node, run) = (self.node.to_string(), format!("{:016x}", self.run));
+                let version = env!("CARGO_PKG_VERSION").to_owned();
+                return ReportEdgesRequest { node, run, version, ..report };
+            }
+            // This cannot fail, since `self` has a sender.
+            let _ = changes.changed().await;
+        }
+    }
+
+    fn acknowledge(&self, sequence: u64) {
+        self.queue.send_modify(|queue| queue.acknowledge(sequence));
+    }
+}
+
+// === impl Queue ===
+
+impl Queue {
+    fn push(&mut self, window: Window) {
+        self.waiting.push_back(window);
+        if self.waiting.len() > MAX_WINDOWS || count_edges(&self.waiting) > self.max_edges {
+            self.waiting =
+                Window::join(self.waiting.drain(..), self.max_edges).into_iter().collect();
+        }
+    }
+
+    /// The first report after `sequence` that is not acknowledged, if one may be sent.
+    fn next_after(&mut self, sequence: u64) -> Option<(u64, &Window)> {
+        let sequence = sequence.max(self.acknowledged);
+        let position = usize::try_from(sequence - self.acknowledged).ok()?;
+        let has_room = position < MAX_WINDOWS && count_edges(&self.sent) < self.max_edges;
+        if position == self.sent.len() && has_room {
+            let next = match self.waiting.front_mut()? {
+                large if large.edges.len() > MAX_EDGES => large.split_off(MAX_EDGES),
+                _ => self.waiting.pop_front()?,
+            };
+            self.sent.push_back(next);
+        }
+        Some((sequence + 1, self.sent.get(position)?))
+    }
+
+    fn acknowledge(&mut self, sequence: u64) {
+        while self.acknowledged < sequence && self.sent.pop_front().is_some() {
+            self.acknowledged += 1;
+        }
+    }
+}
+
+fn count_edges(windows: &VecDeque<Window>) -> usize {
+    windows.iter().map(|window| window.edges.len()).sum()
+}
+
+#[cfg(test)]
+mod tests;

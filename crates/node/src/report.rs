@@ -1,0 +1,79 @@
+//! Converts a window to a message of `netenf.v1.NodeFlows`.
+
+use std::net::SocketAddr;
+
+use netenf_flows::protobuf_timestamp;
+use netenf_proto::netenf::v1;
+
+use crate::conntrack::entry::{TCP, UDP};
+use crate::edge::{Edge, Outcome, Totals};
+use crate::window::{Loss, Window};
+
+const ICMP: u8 = 1;
+const ICMPV6: u8 = 58;
+const SCTP: u8 = 132;
+
+/// The report of a window, without the fields that name the agent.
+pub(crate) fn report(sequence: u64, window: &Window) -> v1::ReportEdgesRequest {
+    let [start, end] = [window.start, window.end].map(|time| Some(protobuf_timestamp(time)));
+    let loss = |(loss, count): (&Loss, &u64)| v1::Loss {
+        provider: v1::Provider::Node.into(),
+        node: String::new(),
+        reason: loss.to_string(),
+        count: *count,
+        first: start,
+        last: end,
+    };
+    v1::ReportEdgesRequest {
+        sequence,
+        window_start: start,
+        window_end: end,
+        edges: window.edges.iter().map(|(edge, totals)| edge_report(edge, totals)).collect(),
+        losses: window.losses.iter().map(loss).collect(),
+        problem: window.problem.clone(),
+        ..v1::ReportEdgesRequest::default()
+    }
+}
+
+fn edge_report(edge: &Edge, totals: &Totals) -> v1::EdgeReport {
+    let source = v1::Peer { address: edge.client.to_string(), ..v1::Peer::default() };
+    let destination = v1::Peer {
+        address: edge.server.0.to_string(),
+        names: totals.names.iter().map(ToString::to_string).collect(),
+        ..v1::Peer::default()
+    };
+    v1::EdgeReport {
+        edge: Some(v1::Edge {
+            source: Some(source),
+            destination: Some(destination),
+            direction: v1::Direction::Unspecified.into(),
+            protocol: protocol(edge.protocol).into(),
+            port: edge.server.1.into(),
+        }),
+        count: totals.connections(),
+        answered: Some(totals.count(Outcome::Answered)),
+        refused: totals.count(Outcome::Refused),
+        first_seen: Some(protobuf_timestamp(totals.first)),
+        last_seen: Some(protobuf_timestamp(totals.last)),
+        idle_since: (totals.active < totals.first).then(|| protobuf_timestamp(totals.active)),
+        // The kernel creates an entry only after the node's rules have passed the packet.
+        verdict: v1::Verdict::Allow.into(),
+        decision: None,
+        service_address: edge
+            .service
+            .map(|it| SocketAddr::from(it).to_string())
+            .unwrap_or_default(),
+        source_port: edge.client_port.map(u32::from),
+    }
+}
+
+fn protocol(number: u8) -> v1::Protocol {
+    match number {
+        TCP => v1::Protocol::Tcp,
+        UDP => v1::Protocol::Udp,
+        SCTP => v1::Protocol::Sctp,
+        ICMP => v1::Protocol::Icmp,
+        ICMPV6 => v1::Protocol::Icmpv6,
+        _ => v1::Protocol::Other,
+    }
+}

@@ -1,0 +1,112 @@
+//! What observing costs the node and a connection, beside `conntrack -E` and no observer.
+#![expect(clippy::print_stdout, reason = "prints the figures")]
+
+use std::fs;
+use std::net::{TcpListener, TcpStream};
+use std::path::Path;
+use std::process::Command;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+use netenf_testkit::background::Background;
+
+use crate::agent;
+use crate::controller::Controller;
+use crate::node::{Node, SERVICE};
+
+const RATES: [u32; 3] = [100, 1_000, 20_000];
+const OBSERVERS: [&str; 4] = ["none", "agent", "agent, DNS names", "conntrack -E"];
+const RUNS: usize = 5;
+const SECONDS: u32 = 5;
+
+#[test]
+#[ignore = "a benchmark"]
+fn figures() {
+    let node = Node::create().expect("run make bench-node as root");
+    let (controller, server) = (Controller::start(&node.host), node.db.listen(8080));
+    println!(
+        "| connections/s | observer | reached | connect p50 µs | p99 µs | traffic's CPU µs | observer's % of a core | MB |"
+    );
+    for rate in RATES {
+        let runs: Vec<_> = (0..RUNS)
+            .map(|_| {
+                OBSERVERS.map(|name| {
+                    measure(&node, &server, rate, start(&node, &controller, name).as_ref())
+                })
+            })
+            .collect();
+        for (index, name) in OBSERVERS.iter().enumerate() {
+            let [reached, p50, p99, traffic, cpu, memory] = std::array::from_fn(|column| {
+                let mut values: Vec<f64> = runs.iter().map(|run| run[index][column]).collect();
+                values.sort_by(f64::total_cmp);
+                values[RUNS / 2]
+            });
+            println!(
+                "| {rate} | {name} | {reached:.0} | {p50:.1} | {p99:.0} | {traffic:.1} | {cpu:.2} | {memory:.1} |"
+            );
+        }
+    }
+}
+
+fn start(node: &Node, controller: &Controller, observer: &str) -> Option<Background> {
+    node.host.shell("conntrack -F");
+    let (capabilities, flags) = match observer {
+        "none" => return None,
+        "agent" => ("+net_admin", ""),
+        "agent, DNS names" => ("+net_admin,+net_raw", "--dns-servers=10.96.0.10"),
+        _ => {
+            let mut command = Command::new("sh");
+            command.args(["-c", "exec /usr/sbin/conntrack -E --buffer-size 16777216 >/dev/null"]);
+            let conntrack = node.host.enter(|| Background::start(command));
+            conntrack.expect("buffer size");
+            return Some(conntrack);
+        }
+    };
+    let flags = format!("{} --report-delay=1s {flags}", controller.agent_flags());
+    let agent = agent::start(&node.host, capabilities, &flags);
+    agent.expect("the controller accepts");
+    Some(agent)
+}
+
+/// The columns of one run.
+fn measure(
+    node: &Node,
+    server: &TcpListener,
+    rate: u32,
+    observer: Option<&Background>,
+) -> [f64; 6] {
+    let observer_cpu = || {
+        let threads = observer.and_then(|it| fs::read_dir(format!("/proc/{}/task", it.id())).ok());
+        threads.into_iter().flatten().map(|thread| cpu(&thread.unwrap().path())).sum::<Duration>()
+    };
+    let (count, start, before) = (rate * SECONDS, Instant::now(), observer_cpu());
+    let (mut times, traffic) = node.web.enter(|| {
+        let connect = |number| {
+            sleep((Duration::from_secs(1) * number / rate).saturating_sub(start.elapsed()));
+            let started = Instant::now();
+            let (_client, time) = (TcpStream::connect(SERVICE).unwrap(), started.elapsed());
+            drop(server.accept().unwrap());
+            time
+        };
+        ((1..=count).map(connect).collect::<Vec<_>>(), cpu(Path::new("/proc/thread-self")))
+    });
+    let (elapsed, used) = (start.elapsed(), observer_cpu().saturating_sub(before));
+    assert!(observer.is_none_or(|it| !it.text().contains("lost ")), "events were lost");
+    times.sort();
+    let micros = |time: Duration| time.as_secs_f64() * 1e6;
+    let kibibytes = observer.map_or(0, |it| u32::try_from(it.peak_memory() >> 10).unwrap());
+    [
+        f64::from(count) / elapsed.as_secs_f64(),
+        micros(times[times.len() / 2]),
+        micros(times[times.len() * 99 / 100]),
+        micros(traffic / count),
+        100.0 * used.div_duration_f64(elapsed),
+        f64::from(kibibytes) * 1024e-6,
+    ]
+}
+
+/// The CPU time of the thread with this folder in `/proc`.
+fn cpu(thread: &Path) -> Duration {
+    let text = fs::read_to_string(thread.join("schedstat")).unwrap();
+    Duration::from_nanos(text.split(' ').next().unwrap().parse().unwrap())
+}

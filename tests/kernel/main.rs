@@ -1,0 +1,27 @@
+//! Tests of the node agent with real traffic. Each builds a node and its pods from network
+//! namespaces.
+//!
+//! `agent`, `controller`, `namespace` and `node` are helpers; the other modules are tests.
+#![expect(clippy::panic, clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
+
+mod agent;
+mod benchmark;
+mod controller;
+mod dns;
+mod load;
+mod namespace;
+mod node;
+mod problems;
+mod reporting;
+mod traffic;
+
+use std::time::Duration;
+
+use netenf_testkit::deadline::wait_for;
+
+const TIMEOUT: Duration = Duration::from_mins(2);
+
+#[track_caller]
+fn wait(what: &str, mut holds: impl FnMut() -> bool) {
+    wait_for(TIMEOUT, what, || Ok(holds().then_some(()))).unwrap();
+}
