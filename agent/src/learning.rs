@@ -41,6 +41,7 @@ pub(crate) use metrics::Metrics;
 
 mod flush_task;
 mod metrics;
+mod missing_agents;
 mod overlap;
 mod term;
 

@@ -1,9 +1,5 @@
 //! Runs `netenf-agent node`: the observer on a thread of its own, and what takes its reports.
 
-use std::convert::Infallible;
-use std::fs::File;
-use std::io::{self, Write};
-use std::path::Path;
 use std::sync::mpsc;
 use std::time::Duration;
 
@@ -11,16 +7,18 @@ use anyhow::Context as _;
 use axum::http::StatusCode;
 use axum::routing::get;
 use netenf_flows::live::State;
-use netenf_flows::node::{self, ReportQueue as _};
+use netenf_flows::node;
 use netenf_node::{Observer, Outbox, Problem};
 use tokio::sync::watch;
 use tokio::task::{block_in_place, spawn_blocking};
 use tokio::time::timeout;
 
 use crate::arguments::{Destination, NodeArguments};
-use crate::clock::now;
 use crate::http_server::serve_health;
 use crate::signal::stop_signal;
+use recording::record;
+
+mod recording;
 
 /// Time for the last reports after SIGTERM or SIGINT. The controller acknowledges them after its
 /// next flush.
@@ -31,12 +29,13 @@ pub(crate) async fn run(arguments: &NodeArguments) -> anyhow::Result<()> {
     let signal = stop_signal()?;
     let (destination, config) = (arguments.destination()?, arguments.observer_config()?);
     let outbox = Outbox::new(&arguments.node_name()?, arguments.max_edges.get());
-    let observer = block_in_place(|| Observer::start(config, outbox.clone()));
+    let observer = block_in_place(|| Observer::start(config, outbox.clone()))
+        .context("cannot read DNS answers for --dns-names or --dns-servers")?;
     let (problem, connection) = (observer.problem(), watch::Sender::default());
     // A pod keeps trying, and the controller shows its problem. A person should see it at once.
-    let is_blind = problem.borrow().as_ref().is_some_and(Problem::is_total);
+    let sees_nothing = problem.borrow().as_ref().is_some_and(Problem::is_total);
     anyhow::ensure!(
-        !(is_blind && matches!(destination, Destination::Recording(_))),
+        !(sees_nothing && matches!(destination, Destination::Recording(_))),
         "nothing can be recorded"
     );
     let states = (problem, connection.subscribe());
@@ -77,26 +76,10 @@ async fn observe_until(
     Ok(())
 }
 
-/// Adds each report to a file.
-async fn record(outbox: &Outbox, path: &Path) -> anyhow::Result<Infallible> {
-    let mut file: Box<dyn Write + Send> = match path.to_str() {
-        Some("-") => Box::new(io::stdout()),
-        Some(_) | None => Box::new(File::options().create(true).append(true).open(path)?),
-    };
-    loop {
-        let report = outbox.next_after(0).await;
-        let sequence = report.sequence;
-        let lines = node::recording_lines(report, now()).map_err(anyhow::Error::msg)?;
-        // A full pipe must not delay the reaction to a signal.
-        file = spawn_blocking(move || file.write_all(lines.as_bytes()).map(|()| file)).await??;
-        outbox.acknowledge(sequence);
-    }
-}
-
-/// The answer of `/readyz`. An agent that misses one bridge is ready: the controller shows that.
+/// The answer of `/readyz`. An agent that misses some pods is ready: the controller shows that.
 fn readiness(problem: Option<&Problem>, connection: &State) -> (StatusCode, String) {
-    let blind = problem.filter(|it| it.is_total()).map(ToString::to_string);
-    match blind.or_else(|| connection.problem().map(str::to_owned)) {
+    let total = problem.filter(|it| it.is_total()).map(ToString::to_string);
+    match total.or_else(|| connection.problem().map(str::to_owned)) {
         Some(fault) => (StatusCode::SERVICE_UNAVAILABLE, fault),
         None => (StatusCode::OK, "ok".to_owned()),
     }

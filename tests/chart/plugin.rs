@@ -30,7 +30,7 @@ fn the_plugin_installs_upgrades_and_uninstalls() {
 
     start(&cluster, "install -n other").ends(1, &["is in the namespace agents"]);
     start(&cluster, "install --set controller.replicas=2 --timeout 1s")
-        .ends(3, &["upgraded", "describe pods -n agents"]);
+        .ends(3, &["upgraded", "controller-manager is not ready"]);
     assert!(deployments().contains("0/2") && deployments().contains(":5000/agent:1.10 "));
     start(&cluster, INSTALL).ends(0, &["upgraded"]);
     assert!(deployments().contains(concat!(":5000/agent:", env!("CARGO_PKG_VERSION"))));
@@ -51,6 +51,7 @@ fn changes_nothing(cluster: &Cluster) {
     ] {
         start(cluster, &format!("{INSTALL} {flag}")).ends(code, &[text]);
     }
+    start(cluster, "install --image agent --dry-run").ends(0, &["(dry run)", "from node, because"]);
     start(cluster, "uninstall").ends(0, &["nothing to uninstall"]);
 }
 

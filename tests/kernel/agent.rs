@@ -101,7 +101,7 @@ fn describe(flow: &Value) -> String {
         (Some("Failed"), _) => "refused",
         (_, Some(true)) => "answered",
         (_, Some(false)) => "unanswered",
-        (_, None) => "either way",
+        (_, None) => "unknown",
     };
     format!("{client} > {server} {port}{protocol}{service}{names} {outcome}")
 }

@@ -55,9 +55,8 @@ fn answers_over_ipv6_name_ipv6_peers() {
 }
 
 #[test]
-fn without_the_capability_only_names_are_missing() {
+fn names_need_one_more_capability() {
     let Some(Node { host, .. }) = Node::create() else { return };
     let agent = agent::start(&host, "+net_admin", "-o - --dns-servers=10.96.0.10");
-    agent.expect("needs the capability NET_RAW");
-    agent.expect("observing connections");
+    agent.ends(3, &["needs the capability NET_RAW"]);
 }

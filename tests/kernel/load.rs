@@ -33,7 +33,7 @@ fn scan(client: &Namespace, count: u32) {
 }
 
 #[test]
-fn a_second_of_20_000_connections_is_counted_exactly() {
+fn connections_at_full_speed_are_counted_exactly() {
     let Some(Node { host, web, db, .. }) = Node::create() else { return };
     let agent = Recorder::start(&host, "");
     connect(&web, &db.listen(8080), 20_000);
@@ -54,8 +54,8 @@ fn lost_events_are_counted_and_their_edges_are_found_in_the_table() {
     wait("the table is read", || agent.read().counts().contains_key(found));
     let recording = agent.stop();
     let (counted, lost) = (recording.counts()[EDGE], recording.lost("conntrack events").unwrap());
-    // Each connection has two events, and a pass over the table adds one to each window.
-    assert!(counted < COUNT && (counted + lost / 2).abs_diff(COUNT) < 600, "{counted} + {lost}");
+    // A pass over the table adds one to each window.
+    assert!(counted < COUNT && (counted + lost).abs_diff(COUNT) < 600, "{counted} + {lost}");
 }
 
 #[test]

@@ -31,11 +31,15 @@ fn a_recording_ends_at_once_with_the_fix(
 #[case::tracked("true", None)]
 #[case::ipv4("sysctl net.bridge.bridge-nf-call-iptables=0", Some("call-iptables=1"))]
 #[case::ipv6("sysctl net.bridge.bridge-nf-call-ip6tables=0", Some("call-ip6tables=1"))]
+#[case::ebpf(
+    "ip link add cilium_host type veth; sysctl net.bridge.bridge-nf-call-iptables=0",
+    Some("Cilium forwards")
+)]
 #[case::own_setting(
     "sysctl net.bridge.bridge-nf-call-iptables=0; ip link set cni0 type bridge nf_call_iptables 1",
     None
 )]
-fn a_bridge_is_a_gap_exactly_if_its_connections_are_missing(
+fn there_is_a_gap_exactly_if_connections_are_missing(
     #[case] script: &str,
     #[case] fix: Option<&str>,
 ) {

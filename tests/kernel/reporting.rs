@@ -10,7 +10,7 @@ use crate::{agent, wait};
 const FAST: &str = "--report-interval=200ms --report-delay=1ms";
 
 fn kubectl(controller: &Controller, words: &str) -> String {
-    controller.plane.admin().kubectl(&words.split(' ').collect::<Vec<_>>()).unwrap_or_default()
+    controller.plane.admin().kubectl(&words.split(' ').collect::<Vec<_>>()).unwrap()
 }
 
 /// Creates a pod with an address, and waits until the controller knows that.
@@ -25,7 +25,7 @@ fn add_pod(controller: &Controller, name: &str, address: &str) {
 
 /// `PEER:PORT xCOUNT` for the rules of `db`.
 fn rules(controller: &Controller) -> Vec<String> {
-    let proposal = kubectl(controller, "get wnpp/pod-db-ingress -o=json");
+    let proposal = kubectl(controller, "get wnpp/pod-db-ingress -o=json --ignore-not-found");
     let proposal: Value = proposal.parse().unwrap_or_default();
     let rules = proposal["status"]["rules"].as_array().into_iter().flatten();
     rules
@@ -86,6 +86,14 @@ fn an_address_that_was_unknown_belongs_to_the_pod_that_gets_it() {
     add_pod(&controller, "web", "10.244.0.2");
     web.connect(SERVICE).unwrap();
     await_rules(&controller, &agent, &["web:8080 x1"]);
+
+    drop(agent);
+    let _next = agent::start(
+        &host,
+        "+net_admin",
+        &format!("{} --report-interval=1ms", controller.agent_flags()),
+    );
+    wait("the restart is a gap", || controller.plugin("status").contains("Interrupted"));
 }
 
 #[test]

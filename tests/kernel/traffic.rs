@@ -89,7 +89,7 @@ fn udp_follows_the_first_packet_unless_that_may_be_a_late_answer() {
         [
             "10.244.0.2 > 10.244.0.3 7000/UDP answered x1",
             "10.244.0.2 > 10.244.0.3 8125/UDP unanswered x1",
-            "10.244.0.3 > 10.244.0.2 40000/UDP either way x1",
+            "10.244.0.3 > 10.244.0.2 40000/UDP unknown x1",
             "10.244.0.3 > 10.244.0.2 7001/UDP answered x1",
         ]
     );
@@ -107,7 +107,7 @@ fn a_forgotten_tcp_connection_is_not_taken_for_a_new_one() {
     client.read_exact(&mut [0]).unwrap();
     assert_eq!(
         agent.stop().edges(),
-        [format!("10.244.0.3 > 10.244.0.2 {}/TCP either way x1", from.port())]
+        [format!("10.244.0.3 > 10.244.0.2 {}/TCP unknown x1", from.port())]
     );
 }
 
@@ -136,8 +136,8 @@ fn icmp_and_sctp_are_recorded() {
         agent.stop().edges(),
         [
             "10.244.0.2 > 10.244.0.3 3868/SCTP answered x1",
-            "10.244.0.2 > 10.244.0.3 ICMP answered x1",
-            "fd00:244::2 > fd00:244::3 ICMPV6 answered x1",
+            "10.244.0.2 > 10.244.0.3 ICMP unknown x1",
+            "fd00:244::2 > fd00:244::3 ICMPV6 unknown x1",
         ]
     );
 }
@@ -170,4 +170,16 @@ fn each_start_finds_the_connections_that_are_open() {
     host.shell("sysctl net.netfilter.nf_conntrack_tcp_timeout_established=900000");
     let later = Recorder::start(&host, "").stop();
     assert!(later.has_idle_connection() && later.edges() == expected);
+}
+
+#[test]
+fn only_open_connections_are_reported_again() {
+    let Some(Node { host, web, db, .. }) = Node::create() else { return };
+    let (_pool_server, server) = (db.listen(8080), db.listen(8081));
+    let _pool = web.connect(SERVICE).unwrap();
+    drop((web.connect("10.244.0.3:8081").unwrap(), server.accept().unwrap()));
+    let agent = Recorder::start(&host, "--report-interval=200ms --open-connections-interval=200ms");
+    let counts = || agent.read().counts().into_values().collect::<Vec<_>>();
+    wait("the pool is reported again", || counts().first() >= Some(&3));
+    assert_eq!(counts()[1], 1);
 }

@@ -54,6 +54,14 @@ pub(crate) struct NodeArguments {
     #[arg(long, value_name = "ADDRESS", env = "NETENF_DNS_SERVERS", value_delimiter = ',')]
     dns_servers: Vec<IpAddr>,
 
+    /// DNS domain of the cluster
+    #[arg(long, env = "NETENF_CLUSTER_DOMAIN", default_value = "cluster.local")]
+    cluster_domain: String,
+
+    /// How often connections that stay open are reported again
+    #[arg(long, env = "NETENF_OPEN_CONNECTIONS_INTERVAL", default_value = "4m", value_parser = duration::parse)]
+    open_connections_interval: Duration,
+
     /// Time between two reports; must be the same on all nodes
     #[arg(long, env = "NETENF_REPORT_INTERVAL", default_value = "5s", value_parser = duration::parse)]
     report_interval: Duration,
@@ -124,6 +132,8 @@ impl NodeArguments {
             delay,
             max_edges: self.max_edges.get(),
             resolvers,
+            open_interval: self.open_connections_interval,
+            cluster_domain: self.cluster_domain.clone(),
         })
     }
 }

@@ -3,17 +3,18 @@
 
 use std::collections::VecDeque;
 use std::mem;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, RwLock};
 use std::time::{Duration, Instant};
 
 use netenf_api::{Violation, WorkloadNetworkPolicy};
 use netenf_flows::{Delivery, Receipt, Record};
-use netenf_learn::{Learner, NodeState, NodeStatus, Observation, Timestamp, Verdict};
+use netenf_learn::{Learner, Observation, Timestamp, Verdict};
 use netenf_objects::Index;
 use netenf_proto::netenf::v1::Provider;
 
 use super::Learning;
 use super::flush_task::{FinishedFlush, FlushTask, evaluate, key_of};
+use super::missing_agents::{MissingAgents, nodes_without_report};
 use super::overlap::Overlap;
 use crate::clock::now;
 use crate::pending_changes::Flush;
@@ -24,9 +25,6 @@ use crate::violations::ViolationTracker;
 
 /// How often old connections of a live source are closed.
 const CLOSE_INTERVAL: Duration = Duration::from_secs(30);
-
-/// How often nodes without an agent are looked for. Agents find a new leader within this time.
-const NODE_INTERVAL: Duration = Duration::from_secs(30);
 
 /// What was learned in this term.
 pub(super) struct Term {
@@ -47,8 +45,7 @@ pub(super) struct Term {
     violations_released: Instant,
     /// When old connections were last closed.
     connections_closed: Instant,
-    /// When nodes without an agent were last looked for.
-    nodes_checked: Instant,
+    missing_agents: MissingAgents,
     /// Number of unreadable lines that are counted.
     unreadable: u64,
     /// When the counts that wait were last collected.
@@ -78,7 +75,7 @@ impl Term {
             flushed: VecDeque::new(),
             violations_released: Instant::now(),
             connections_closed: Instant::now(),
-            nodes_checked: Instant::now(),
+            missing_agents: MissingAgents::default(),
             unreadable: 0,
             counts_collected: Instant::now(),
             has_new_counts: false,
@@ -189,7 +186,7 @@ impl Term {
         }
         self.learner.keep_deleted_workloads();
         self.close_old_connections();
-        self.find_silent_nodes();
+        self.mark_nodes_without_agent();
         let mut has_news = mem::take(&mut self.has_news);
         if has_ended || (!has_news && self.overlap.is_none()) {
             while let Some(checkpoint) = self.resume.next_remaining() {
@@ -224,28 +221,15 @@ impl Term {
 
     /// Marks the nodes whose agents have never reported as unavailable, which gives their workloads
     /// a gap.
-    fn find_silent_nodes(&mut self) {
-        if self.learning.source.provider() != Provider::Node
-            || self.nodes_checked.elapsed() < NODE_INTERVAL
-        {
+    fn mark_nodes_without_agent(&mut self) {
+        if self.learning.source.provider() != Provider::Node {
             return;
         }
-        self.nodes_checked = Instant::now();
-        let known = self.learning.status.snapshot().nodes;
-        let index = self.learning.index.read().unwrap_or_else(PoisonError::into_inner);
-        let names = index.nodes().map(|node| Arc::clone(&node.name));
-        let nodes: Vec<_> = names.filter(|name| !known.contains_key(name)).collect();
-        drop(index);
-        if !nodes.is_empty() {
-            let message = Some("no node agent has reported; check its pod on this node".into());
-            let (state, time) = (NodeState::Unavailable, Some(now()));
-            self.add_record(Record::NodeStatus(NodeStatus {
-                state,
-                nodes,
-                message,
-                version: None,
-                time,
-            }));
+        let Learning { index, status, .. } = &*self.learning;
+        if let Some(missing) =
+            self.missing_agents.check(now(), || nodes_without_report(index, status))
+        {
+            self.add_record(Record::NodeStatus(missing));
         }
     }
 

@@ -9,7 +9,7 @@ use netenf_client::Connection;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::args::{DryRun, DryRunArgs, GlobalArgs};
+use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{escaped, print, report};
 use crate::wiring::helm::{CHART_NAME, Helm, Release};
@@ -91,8 +91,8 @@ impl Args {
             .with_hint("build one with make image, push it, and add --image REPOSITORY"));
         }
         Ok(json!({
-        "controller": {"provider": {"name": "auto"}},
-        "telemetry": {"collectorStrategy": "none"},
+            "controller": {"provider": {"name": "auto"}},
+            "telemetry": {"collectorStrategy": "none"},
         }))
     }
 
@@ -117,10 +117,8 @@ impl Args {
             self.provider.iter().map(|name| format!("--set=controller.provider.name={name}")),
         );
         arguments.extend(self.set.iter().map(|value| format!("--set={value}")));
-        arguments.extend(self.dry_run.mode.map(|mode| match mode {
-            DryRun::Client => "--dry-run=client".to_owned(),
-            DryRun::Server => "--dry-run=server".to_owned(),
-        }));
+        // The provider auto has to look into the cluster, also for a dry run of the client.
+        arguments.extend(self.dry_run.mode.map(|_| "--dry-run=server".to_owned()));
         arguments.extend([release.name.clone(), folder.join(CHART_NAME).display().to_string()]);
         arguments
     }
@@ -157,15 +155,22 @@ fn await_agent(
     timeout: Duration,
 ) -> Result<(), CommandError> {
     report(&format!("waiting up to {}s for the agent", timeout.as_secs()));
-    let (start, version) = (Instant::now(), env!("CARGO_PKG_VERSION"));
-    while !cluster.leader().is_ok_and(|leader| leader.version.as_deref() == Some(version)) {
+    let start = Instant::now();
+    loop {
+        let pending = cluster.pending_rollouts(&release.namespace, &release.name)?;
+        if pending.is_empty() && cluster.leader().is_ok() {
+            return Ok(());
+        }
         if start.elapsed() >= timeout {
-            return Err(CommandError::failed(format!(
-                "the release is stored, but no agent of version {version} leads yet"
-            ))
-            .with_hint(format!("check it with kubectl describe pods -n {}", release.namespace)));
+            let missing = pending
+                .first()
+                .map_or("no agent leads".to_owned(), |it| format!("{it} is not ready"));
+            return Err(CommandError::failed(format!("the release is stored, but {missing} yet"))
+                .with_hint(format!(
+                    "check it with kubectl describe pods,daemonsets -n {}",
+                    release.namespace
+                )));
         }
         std::thread::sleep(POLL_INTERVAL);
     }
-    Ok(())
 }

@@ -32,16 +32,16 @@ mod sample;
 mod sender;
 mod service;
 
-pub use convert::{MAX_EDGES, MAX_LOSSES};
+pub use convert::{MAX_LOSSES, MAX_REPORT_EDGES};
 pub use recording::recording_lines;
 pub use sender::{ReportQueue, send};
 
 /// The capacity that the channel of deliveries needs: the records of one report, the loss of the
-/// reports missing before it, and its receipt.
+/// reports missing before it, an interruption, and its receipt.
 pub const CHANNEL_CAPACITY: usize = 4_096;
 
 const _: () =
-    assert!(convert::MAX_RECORDS + 2 <= CHANNEL_CAPACITY, "a report fits into the channel");
+    assert!(convert::MAX_RECORDS + 3 <= CHANNEL_CAPACITY, "a report fits into the channel");
 
 /// The longest report, in bytes.
 pub const MAX_REPORT_BYTES: usize = 2 << 20;

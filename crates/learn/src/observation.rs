@@ -69,7 +69,7 @@ pub struct Observation {
     pub service: Option<Arc<ServiceRef>>,
     /// What the client called, if the destination is from after the translation of that address.
     pub service_address: Option<SocketAddr>,
-    /// The last packet of connections that were found open and idle. Their addresses may have other
+    /// The last known packet of connections that were counted later. Their addresses may have other
     /// owners by [`Self::time`].
     pub idle_since: Option<Timestamp>,
     /// The DNS answer that this flow carried; it maps addresses to names.

@@ -4,7 +4,7 @@
 
 use std::os::fd::AsRawFd as _;
 use std::os::unix::fs::MetadataExt as _;
-use std::{fs, io};
+use std::{fs, io, mem};
 
 use nix::errno::Errno;
 use nix::sys::socket::{SockProtocol, setsockopt, sockopt};
@@ -15,22 +15,22 @@ use crate::socket_filter::{FIND_ATTRIBUTE, Instruction, Operation, Target, Test,
 
 pub(crate) mod entry;
 
-use entry::{ASSURED, ATTRIBUTES, Entry, SEEN_REPLY, STATUS};
+use entry::{ATTRIBUTES, Entry, Key, SEEN_REPLY, STATUS};
 
-/// The multicast groups of new, updated and destroyed entries.
-const GROUPS: u32 = 0b111;
+/// The multicast groups of new and of destroyed entries. The kernel builds each event while the
+/// packet waits, and a TCP connection has five updates, so those are left out.
+const GROUPS: u32 = 0b101;
 
+// The types of messages.
+const ENTRY: u16 = 0x100;
 const GET: u16 = 0x101;
 const DELETE: u16 = 0x102;
-
-/// The flag of the message about a new entry.
-const CREATE: u16 = 0x400;
 
 /// The kernel doubles this, and needs about 1 KiB for each waiting event.
 const BUFFER_SIZE: usize = 16 << 20;
 
-/// The most events that one call reads, so that a flood does not stop other work.
-const MAX_EVENTS: usize = 50_000;
+/// The most events that one call reads.
+const MAX_EVENTS: usize = 1_000;
 
 /// The most datagrams of the table that one call reads: about 10,000 entries.
 const MAX_DATAGRAMS: usize = 64;
@@ -39,16 +39,20 @@ const MAX_DATAGRAMS: usize = 64;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Change {
     New,
-    Updated,
     Destroyed,
 }
 
-/// A subscription to the start, the first answer and the early end of connections.
+/// A subscription to the start of connections, and to the end of unanswered ones.
 pub(crate) struct Events {
     netlink: Netlink,
     /// The kernel's count of dropped events when it was last read.
     drops: u32,
+    has_overflowed: bool,
+    unreadable: u64,
 }
+
+/// Looks up single entries.
+pub(crate) struct Lookup(Netlink);
 
 /// One pass over the kernel's table.
 pub(crate) struct Dump(Netlink);
@@ -64,34 +68,42 @@ impl Events {
             netlink.socket.set_recv_buffer_size(BUFFER_SIZE)?;
         }
         netlink.subscribe(GROUPS)?;
-        Ok(Self { netlink, drops: 0 })
+        Ok(Self { netlink, drops: 0, has_overflowed: false, unreadable: 0 })
     }
 
-    /// Passes the waiting events to `handle`, and returns the number of lost ones.
-    pub(crate) fn read(&mut self, mut handle: impl FnMut(Change, &Entry)) -> io::Result<u64> {
-        let (mut has_overflowed, mut unreadable) = (false, 0);
+    /// Passes some of the waiting events to `handle`.
+    pub(crate) fn read(&mut self, mut handle: impl FnMut(Change, &Entry)) -> io::Result<Progress> {
         for _ in 0..MAX_EVENTS {
             match self.netlink.receive() {
-                Ok(None) => break,
+                Ok(None) => return Ok(Progress::Done),
                 Ok(Some(datagram)) => netlink::messages(datagram).for_each(|message| {
+                    let change =
+                        if message.kind == DELETE { Change::Destroyed } else { Change::New };
                     match Entry::parse(message.payload) {
-                        Some(entry) => handle(change(&message), &entry),
-                        None => unreadable += 1,
+                        Some(entry) => handle(change, &entry),
+                        None => self.unreadable += 1,
                     }
                 }),
                 Err(error) if error.raw_os_error() == Some(Errno::ENOBUFS as i32) => {
-                    has_overflowed = true;
+                    self.has_overflowed = true;
                 }
                 Err(error) => return Err(error),
             }
         }
-        Ok(unreadable + if has_overflowed { self.take_drops().max(1) } else { 0 })
+        Ok(Progress::Continues)
+    }
+
+    /// The number of events that were dropped or unreadable since the last call.
+    pub(crate) fn take_lost(&mut self) -> u64 {
+        let dropped =
+            if mem::take(&mut self.has_overflowed) { self.take_drops().max(1) } else { 0 };
+        dropped + mem::take(&mut self.unreadable)
     }
 
     /// The events that the kernel dropped since the last call.
     fn take_drops(&mut self) -> u64 {
         let total = self.total_drops().unwrap_or(self.drops);
-        total.wrapping_sub(std::mem::replace(&mut self.drops, total)).into()
+        total.wrapping_sub(mem::replace(&mut self.drops, total)).into()
     }
 
     /// The last two columns of the kernel's list of sockets are the drops and the inode.
@@ -105,18 +117,35 @@ impl Events {
     }
 }
 
+// === impl Lookup ===
+
+impl Lookup {
+    pub(crate) fn open() -> io::Result<Self> {
+        Netlink::open(SockProtocol::NetlinkNetFilter).map(Self)
+    }
+
+    /// Whether the table has the connection, and it was answered. The kernel replies at once, and
+    /// an error is no entry.
+    pub(crate) fn is_answered(&mut self, key: &Key) -> bool {
+        let reply = self.0.request(GET, &key.to_request()).and_then(|()| self.0.receive());
+        let message = reply.ok().flatten().and_then(|datagram| netlink::messages(datagram).next());
+        let entry = message.filter(|it| it.kind == ENTRY).and_then(|it| Entry::parse(it.payload));
+        entry.is_some_and(|entry| entry.is_answered)
+    }
+}
+
 // === impl Dump ===
 
 impl Dump {
     pub(crate) fn start() -> io::Result<Self> {
-        Netlink::start_dump(SockProtocol::NetlinkNetFilter, GET, 4).map(Self)
+        Netlink::start_dump(SockProtocol::NetlinkNetFilter, GET, &[0; ATTRIBUTES]).map(Self)
     }
 
-    /// Passes the next entries to `handle`.
-    pub(crate) fn read(&mut self, mut handle: impl FnMut(&Entry)) -> io::Result<Progress> {
+    /// Passes the next entries to `handle`; `None` is one that cannot be read.
+    pub(crate) fn read(&mut self, mut handle: impl FnMut(Option<Entry>)) -> io::Result<Progress> {
         for _ in 0..MAX_DATAGRAMS {
             let progress = self.0.continue_dump(|message| {
-                Entry::parse(message.payload).iter().for_each(&mut handle);
+                handle(Entry::parse(message.payload));
             })?;
             if progress == Progress::Done {
                 return Ok(progress);
@@ -126,17 +155,7 @@ impl Dump {
     }
 }
 
-fn change(message: &netlink::Message<'_>) -> Change {
-    if message.kind == DELETE {
-        Change::Destroyed
-    } else if message.flags & CREATE == 0 {
-        Change::Updated
-    } else {
-        Change::New
-    }
-}
-
-/// Drops the events after the first answer, which are five of the seven of a TCP connection.
+/// Drops the end of answered connections.
 fn filter() -> Vec<SockFilter> {
     use Instruction::{Jump, Run};
     use Target::{Accept, Drop, Next};
@@ -148,7 +167,6 @@ fn filter() -> Vec<SockFilter> {
         Jump(Test::Equals, 0, Accept, Next),
         Run(Operation::CopyAToX, 0),
         Run(Operation::LoadWordAfterX, 4),
-        Jump(Test::HasAnyBit, ASSURED, Drop, Next),
         Jump(Test::HasAnyBit, SEEN_REPLY, Next, Accept),
         // The type of the message, which is in the byte order of the machine.
         Run(Operation::LoadHalfWord, 4),

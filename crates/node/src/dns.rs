@@ -2,7 +2,7 @@
 //!
 //! By then the node has restored the address that the pod asked, so it is that of the Service.
 
-use std::io::{self, IoSliceMut};
+use std::io::{self, IoSliceMut, Read as _};
 use std::net::IpAddr;
 use std::os::fd::AsRawFd as _;
 
@@ -54,20 +54,27 @@ pub fn configured_resolvers(text: &str) -> Vec<IpAddr> {
 // === impl Capture ===
 
 impl Capture {
-    /// Needs the capability `NET_RAW`.
     pub(crate) fn open(resolvers: &[IpAddr]) -> io::Result<Self> {
         if resolvers.len() > MAX_RESOLVERS {
             return Err(io::Error::other(format!("there are more than {MAX_RESOLVERS} resolvers")));
         }
+        let without_privilege = |error| match error {
+            Errno::EPERM => io::Error::other("it needs the capability NET_RAW"),
+            other => other.into(),
+        };
         let flags = SockFlag::SOCK_CLOEXEC | SockFlag::SOCK_NONBLOCK;
         let socket: Socket =
-            socket::socket(AddressFamily::Packet, SockType::Datagram, flags, SockProtocol::EthAll)?
+            socket::socket(AddressFamily::Packet, SockType::Datagram, flags, SockProtocol::EthAll)
+                .map_err(without_privilege)?
                 .into();
         socket.attach_filter(&filter(resolvers))?;
         socket::setsockopt(&socket, sockopt::RxqOvfl, &1)?;
         if socket::setsockopt(&socket, sockopt::RcvBufForce, &BUFFER_SIZE).is_err() {
             socket.set_recv_buffer_size(BUFFER_SIZE)?;
         }
+        // Drops what arrived before the filter.
+        let mut arrived = &socket;
+        (0..MAX_PACKETS).find(|_| arrived.read(&mut [0]).is_err());
         let messages = Messages::new(resolvers.to_vec());
         Ok(Self { socket, buffer: vec![0; 1 << 16], messages, drops: 0 })
     }
@@ -101,7 +108,8 @@ impl Capture {
 fn filter(resolvers: &[IpAddr]) -> Vec<SockFilter> {
     use Instruction::{Jump, Run};
     use Target::{Drop, Next, Skip};
-    let from_port = |protocol_offset, header_length| {
+    const PORT_STEPS: u8 = 6;
+    let from_port = |protocol_offset, header_length| -> [Instruction; PORT_STEPS as usize] {
         [
             Run(Operation::LoadByte, protocol_offset),
             Jump(Test::Equals, UDP.into(), Skip(1), Next),
@@ -134,9 +142,9 @@ fn filter(resolvers: &[IpAddr]) -> Vec<SockFilter> {
         };
         program.extend([
             Run(Operation::LoadWord, PROTOCOL),
-            Jump(Test::Equals, ethertype, Next, Skip(8)),
+            Jump(Test::Equals, ethertype, Next, Skip(PORT_STEPS + 2)),
             Run(Operation::LoadWord, offset),
-            Jump(Test::Equals, bits, Next, Skip(6)),
+            Jump(Test::Equals, bits, Next, Skip(PORT_STEPS)),
         ]);
         program.extend(transport);
     }

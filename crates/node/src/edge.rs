@@ -28,6 +28,15 @@ pub(crate) enum Outcome {
     Refused,
 }
 
+/// How two counts of an edge are joined.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Merge {
+    /// They are of different connections.
+    Sum,
+    /// They may be of the same connections.
+    Largest,
+}
+
 /// What is known about the connections of an edge.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Totals {
@@ -35,7 +44,7 @@ pub(crate) struct Totals {
     pub(crate) counts: [u32; 3],
     pub(crate) first: Timestamp,
     pub(crate) last: Timestamp,
-    /// The last packet. It is before `first` for idle connections that were found in the table.
+    /// The last known packet. It is before `first` if the connections were counted later.
     pub(crate) active: Timestamp,
     /// The names under which the client looked up the server.
     pub(crate) names: Box<[Arc<str>]>,
@@ -84,11 +93,12 @@ impl Totals {
         self.counts.into_iter().map(u64::from).sum()
     }
 
-    /// Adds `other`. `combine` joins two counts: a sum for other connections, and the maximum for
-    /// another view of the same ones.
-    pub(crate) fn merge(&mut self, other: &Self, combine: fn(u32, u32) -> u32) {
+    pub(crate) fn merge(&mut self, other: &Self, merge: Merge) {
         for (own, other) in self.counts.iter_mut().zip(other.counts) {
-            *own = combine(*own, other);
+            *own = match merge {
+                Merge::Sum => own.saturating_add(other),
+                Merge::Largest => other.max(*own),
+            };
         }
         self.first = self.first.min(other.first);
         self.last = self.last.max(other.last);

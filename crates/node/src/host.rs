@@ -2,26 +2,32 @@
 
 use std::fs;
 use std::net::{Ipv4Addr, UdpSocket};
+use std::path::Path;
 use std::time::Duration;
 
-use crate::conntrack::entry::{Entry, TcpState, UDP};
+use crate::conntrack::entry::{Entry, SCTP, TcpState, UDP};
 use crate::problem::Problem;
 
 mod bridge;
 
-pub(crate) use bridge::find_untracked_bridge;
+/// Network plugins that may forward packets with eBPF, by an interface that they create.
+const EBPF_PLUGINS: [(&str, &str); 2] = [("cilium_host", "Cilium"), ("bpfin.cali", "Calico")];
 
 /// The kernel reports whole seconds, and so does the API server for the start of a pod.
 const ROUNDING: u32 = 2;
 
 /// For how many seconds the kernel keeps an entry after its last packet.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Timeouts {
     established: u32,
     /// For an established connection with data on its way.
     unacknowledged: u32,
+    fin_wait: u32,
+    close_wait: u32,
     time_wait: u32,
+    udp: u32,
     udp_stream: u32,
+    sctp: u32,
 }
 
 /// Fails if the kernel is set to send no events.
@@ -30,6 +36,15 @@ pub(crate) fn check_events() -> Result<(), Problem> {
         Some(0) => Err(Problem::EventsOff),
         Some(_) => Ok(()),
         None => Err(Problem::Module),
+    }
+}
+
+/// Finds a way on which pods connect without connection tracking.
+pub(crate) fn find_bypass() -> Result<Option<Problem>, Problem> {
+    let exists = |interface: &str| Path::new("/proc/sys/net/ipv4/conf").join(interface).exists();
+    match EBPF_PLUGINS.into_iter().find(|(interface, _)| exists(interface)) {
+        Some((_, plugin)) => Ok(Some(Problem::Ebpf(plugin))),
+        None => bridge::find_untracked().map_err(|error| Problem::Kernel(error.to_string())),
     }
 }
 
@@ -49,19 +64,31 @@ impl Timeouts {
             established: timeout("tcp_timeout_established"),
             unacknowledged: timeout("tcp_timeout_unacknowledged")
                 .max(timeout("tcp_timeout_max_retrans")),
+            fin_wait: timeout("tcp_timeout_fin_wait"),
+            close_wait: timeout("tcp_timeout_close_wait"),
+            udp: timeout("udp_timeout"),
+            sctp: timeout("sctp_timeout_established"),
             time_wait: timeout("tcp_timeout_time_wait"),
             udp_stream: timeout("udp_timeout_stream"),
         }
     }
 
-    /// For how long an entry has certainly had no packet. Other states last a minute or two.
+    /// For how long an entry has had no packet; 0 for states that last only seconds.
     pub(crate) fn idle_time(&self, entry: &Entry) -> Duration {
         let remaining = entry.timeout.unwrap_or(u32::MAX);
         let full = match entry.tcp_state {
             Some(TcpState::Established) if remaining > self.unacknowledged => self.established,
+            Some(TcpState::Established) => self.unacknowledged,
+            Some(TcpState::FinWait) => self.fin_wait,
+            Some(TcpState::CloseWait) => self.close_wait,
             Some(TcpState::TimeWait) => self.time_wait,
-            None if entry.key.protocol == UDP && entry.is_assured => self.udp_stream,
-            Some(TcpState::Established | TcpState::Closed | TcpState::Other) | None => 0,
+            Some(TcpState::Closed | TcpState::Other) => 0,
+            None => match (entry.key.protocol, entry.is_assured) {
+                (UDP, true) => self.udp_stream,
+                (UDP, false) => self.udp,
+                (SCTP, true) => self.sctp,
+                _ => 0,
+            },
         };
         Duration::from_secs(full.saturating_sub(remaining).saturating_sub(ROUNDING).into())
     }

@@ -12,12 +12,19 @@ pub(crate) const HEADER: usize = 16;
 /// The kernel puts at most 32 KiB into a datagram.
 const MAX_DATAGRAM: usize = 32 << 10;
 
+// The types of messages.
 const ERROR: u16 = 2;
 const DONE: u16 = 3;
-const REQUEST_DUMP: u16 = 0x301;
+
+// The flags of a message.
+const REQUEST: u16 = 0x1;
+const DUMP: u16 = 0x300;
 
 /// The bits of an attribute's type that are not flags.
 const TYPE_BITS: u16 = 0x3fff;
+
+/// Marks the type of an attribute that contains others.
+pub(crate) const NESTED: u16 = 0x8000;
 
 /// A socket that never blocks.
 pub(crate) struct Netlink {
@@ -27,11 +34,10 @@ pub(crate) struct Netlink {
 
 pub(crate) struct Message<'a> {
     pub(crate) kind: u16,
-    pub(crate) flags: u16,
     pub(crate) payload: &'a [u8],
 }
 
-/// Whether a dump has more messages.
+/// Whether there are more messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Progress {
     Continues,
@@ -42,10 +48,10 @@ pub(crate) enum Progress {
 pub(crate) fn messages(mut bytes: &[u8]) -> impl Iterator<Item = Message<'_>> {
     std::iter::from_fn(move || {
         let length = usize::try_from(u32::from_ne_bytes(array(bytes, 0)?)).ok()?;
-        let [kind, flags] = [array(bytes, 4)?, array(bytes, 6)?].map(u16::from_ne_bytes);
+        let kind = u16::from_ne_bytes(array(bytes, 4)?);
         let payload = bytes.get(HEADER..length)?;
         bytes = bytes.get(length.next_multiple_of(4)..).unwrap_or_default();
-        Some(Message { kind, flags, payload })
+        Some(Message { kind, payload })
     })
 }
 
@@ -66,6 +72,12 @@ pub(crate) fn fixed<const N: usize>(bytes: &[u8], wanted: u16) -> Option<[u8; N]
     attribute(bytes, wanted)?.try_into().ok()
 }
 
+/// An attribute with its padding.
+pub(crate) fn encode(kind: u16, value: &[u8]) -> Vec<u8> {
+    let length = u16::try_from(value.len() + 4).unwrap_or_default().to_ne_bytes();
+    [&length[..], &kind.to_ne_bytes(), value, &[0; 3][..value.len().wrapping_neg() % 4]].concat()
+}
+
 pub(crate) fn array<const N: usize>(bytes: &[u8], offset: usize) -> Option<[u8; N]> {
     bytes.get(offset..)?.first_chunk().copied()
 }
@@ -84,17 +96,22 @@ impl Netlink {
         Ok(socket::bind(self.socket.as_raw_fd(), &NetlinkAddr::new(0, groups))?)
     }
 
-    /// Asks for all objects of a kind. The request's own header has `length` bytes; as they are 0,
-    /// it selects all address families.
-    pub(crate) fn start_dump(protocol: SockProtocol, kind: u16, length: u8) -> io::Result<Self> {
-        let mut request = vec![0; HEADER + usize::from(length)];
-        let total = u32::try_from(request.len()).unwrap_or_default();
-        request[..4].copy_from_slice(&total.to_ne_bytes());
-        request[4..6].copy_from_slice(&kind.to_ne_bytes());
-        request[6..8].copy_from_slice(&REQUEST_DUMP.to_ne_bytes());
+    /// Asks for all objects of a kind. A `header` of zeros selects all address families.
+    pub(crate) fn start_dump(protocol: SockProtocol, kind: u16, header: &[u8]) -> io::Result<Self> {
         let netlink = Self::open(protocol)?;
-        netlink.socket.send(&request)?;
+        netlink.send(kind, REQUEST | DUMP, header)?;
         Ok(netlink)
+    }
+
+    /// Asks for one object.
+    pub(crate) fn request(&self, kind: u16, payload: &[u8]) -> io::Result<()> {
+        self.send(kind, REQUEST, payload)
+    }
+
+    fn send(&self, kind: u16, flags: u16, payload: &[u8]) -> io::Result<()> {
+        let length = u32::try_from(HEADER + payload.len()).unwrap_or_default().to_ne_bytes();
+        let message = [&length[..], &kind.to_ne_bytes(), &flags.to_ne_bytes(), &[0; 8], payload];
+        self.socket.send(&message.concat()).map(drop)
     }
 
     /// The next datagram; `None` if none is waiting.

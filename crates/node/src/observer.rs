@@ -3,6 +3,7 @@
 //! It reads at fixed times instead of waiting on its sockets, so that no packet has to wake it.
 
 use std::collections::VecDeque;
+use std::io;
 use std::net::IpAddr;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant, SystemTime};
@@ -10,12 +11,13 @@ use std::time::{Duration, Instant, SystemTime};
 use netenf_learn::Timestamp;
 use tokio::sync::watch;
 
+use crate::conntrack::entry::Key;
 use crate::dns::{Capture, Names};
 use crate::host;
 use crate::outbox::Outbox;
 use crate::problem::Problem;
 use crate::tracker::Tracker;
-use crate::window::{Loss, Window};
+use crate::window::Window;
 use subscription::Subscription;
 
 mod subscription;
@@ -34,10 +36,14 @@ pub struct Config {
     pub interval: Duration,
     /// How long a window is held back, so that the API server knows the addresses of new pods.
     pub delay: Duration,
+    /// How often open connections are counted again.
+    pub open_interval: Duration,
     /// The most edges of a window.
     pub max_edges: usize,
     /// The servers whose DNS answers name outside peers; none turns that off.
     pub resolvers: Vec<IpAddr>,
+    /// The cluster's DNS domain. The names of its Services are not kept.
+    pub cluster_domain: String,
 }
 
 /// Turns the connections of this network namespace into reports.
@@ -47,6 +53,8 @@ pub struct Observer {
     subscription: Option<Subscription>,
     capture: Option<Capture>,
     names: Names,
+    /// DNS answers that were lost in this window.
+    lost_answers: u64,
     tracker: Tracker,
     window_start: Timestamp,
     /// Closed windows, each with the time when it may be sent.
@@ -60,12 +68,17 @@ pub struct Observer {
 impl Observer {
     /// Starts to observe, and queues an empty report that announces the node. After a problem,
     /// [`Self::run`] tries again.
-    pub fn start(config: Config, outbox: Outbox) -> Self {
+    ///
+    /// # Errors
+    /// If DNS answers cannot be read.
+    pub fn start(config: Config, outbox: Outbox) -> io::Result<Self> {
+        let capture = (!config.resolvers.is_empty()).then(|| Capture::open(&config.resolvers));
         let mut observer = Self {
             outbox,
             subscription: None,
-            capture: open_capture(&config.resolvers),
-            names: Names::new(),
+            capture: capture.transpose()?,
+            names: Names::new(&config.cluster_domain),
+            lost_answers: 0,
             tracker: Tracker::new(config.max_edges),
             window_start: round_down(now(), config.interval),
             delayed: VecDeque::new(),
@@ -75,7 +88,7 @@ impl Observer {
         };
         observer.check(now());
         observer.outbox.push(Window::empty(observer.window_start, observer.problem_text()));
-        observer
+        Ok(observer)
     }
 
     /// Why connections are not seen, and each change of that.
@@ -92,21 +105,22 @@ impl Observer {
         }
         let now = now();
         self.step(now);
-        self.tracker.expire(now);
-        self.tracker.expire(now);
+        self.tracker.expire_all(now, &mut is_answered(self.subscription.as_mut()));
         self.close_window(now);
         self.delayed.drain(..).for_each(|(_, window)| self.outbox.push(window));
     }
 
     fn step(&mut self, now: Timestamp) {
+        // The events are from the last tick on, when their pods certainly existed.
+        let earlier = now.minus(TICK);
+        self.read(earlier);
+        if self.next_check <= Instant::now() {
+            self.tracker.expire(earlier, &mut is_answered(self.subscription.as_mut()));
+            self.check(earlier);
+        }
         let start = round_down(now, self.config.interval);
         if start != self.window_start {
             self.close_window(start);
-        }
-        self.read(now);
-        if self.next_check <= Instant::now() {
-            self.tracker.expire(now);
-            self.check(now);
         }
         while let Some((_, window)) = self.delayed.pop_front_if(|(due, _)| *due <= Instant::now()) {
             self.outbox.push(window);
@@ -121,7 +135,8 @@ impl Observer {
             self.set_problem(Some(problem));
         }
         match self.capture.as_mut().map_or(Ok(0), |capture| capture.read(&mut self.names)) {
-            Ok(lost) => self.tracker.table.add_loss(Loss::DnsAnswers, lost),
+            // Names make no rules, so this is no gap of the proposals.
+            Ok(lost) => self.lost_answers += lost,
             Err(error) => {
                 tracing::warn!(%error, "outside peers get no more names; restart the agent");
                 self.capture = None;
@@ -134,12 +149,12 @@ impl Observer {
         self.next_check = Instant::now() + CHECK_INTERVAL;
         let subscribed = match self.subscription.take() {
             Some(subscription) => host::check_events().map(|()| subscription),
-            None => Subscription::start(&mut self.tracker, now)
+            None => Subscription::start(self.config.open_interval, &mut self.tracker, now)
                 .inspect(|_| tracing::info!("observing connections")),
         };
         let problem = subscribed.and_then(|subscription| {
             self.subscription = Some(subscription);
-            host::find_untracked_bridge().map_err(|error| Problem::Kernel(error.to_string()))
+            host::find_bypass()
         });
         self.set_problem(problem.unwrap_or_else(Some));
     }
@@ -164,21 +179,17 @@ impl Observer {
             totals.names = self.names.get(edge.client, edge.server.0);
         }
         for (loss, count) in &window.losses {
-            tracing::warn!(count, "lost {loss}");
+            tracing::warn!(count, "lost {}", loss.reason());
+        }
+        if let count @ 1.. = std::mem::take(&mut self.lost_answers) {
+            tracing::warn!(count, "lost DNS answers, so outside peers may lack names");
         }
         self.delayed.push_back((Instant::now() + self.config.delay, window));
     }
 }
 
-fn open_capture(resolvers: &[IpAddr]) -> Option<Capture> {
-    if resolvers.is_empty() {
-        return None;
-    }
-    let fix = "reading DNS answers needs the capability NET_RAW";
-    Capture::open(resolvers)
-        .inspect(|_| tracing::info!(?resolvers, "reading DNS answers"))
-        .inspect_err(|error| tracing::warn!(%error, "outside peers get no names; {fix}"))
-        .ok()
+fn is_answered(mut subscription: Option<&mut Subscription>) -> impl FnMut(&Key) -> bool {
+    move |key| subscription.as_mut().is_some_and(|it| it.lookup.is_answered(key))
 }
 
 /// The last multiple of `step` since 1970.

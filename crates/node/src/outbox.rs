@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 
-use netenf_flows::node::{MAX_EDGES, ReportQueue};
+use netenf_flows::node::{MAX_REPORT_EDGES, ReportQueue};
 use netenf_proto::netenf::v1::ReportEdgesRequest;
 use tokio::sync::watch;
 
@@ -97,7 +97,7 @@ impl Queue {
         let has_room = position < MAX_WINDOWS && count_edges(&self.sent) < self.max_edges;
         if position == self.sent.len() && has_room {
             let next = match self.waiting.front_mut()? {
-                large if large.edges.len() > MAX_EDGES => large.split_off(MAX_EDGES),
+                large if large.edges.len() > MAX_REPORT_EDGES => large.split_off(MAX_REPORT_EDGES),
                 _ => self.waiting.pop_front()?,
             };
             self.sent.push_back(next);

@@ -37,6 +37,11 @@ pub enum Problem {
         /// `iptables` for IPv4, `ip6tables` for IPv6.
         tables: &'static str,
     },
+    /// This network plugin forwards packets itself.
+    #[error(
+        "{0} forwards packets with eBPF, so connections of pods are not seen; turn on its flow logs, and use it as the provider"
+    )]
+    Ebpf(&'static str),
     /// Another error of the kernel.
     #[error("cannot read connections: {0}; see the node's kernel log")]
     Kernel(String),
@@ -47,7 +52,7 @@ pub enum Problem {
 impl Problem {
     /// Whether no connection at all is seen.
     pub fn is_total(&self) -> bool {
-        !matches!(self, Self::Bridge { .. })
+        !matches!(self, Self::Bridge { .. } | Self::Ebpf(_))
     }
 }
 

@@ -5,13 +5,12 @@ use std::net::SocketAddr;
 use netenf_flows::protobuf_timestamp;
 use netenf_proto::netenf::v1;
 
-use crate::conntrack::entry::{TCP, UDP};
+use crate::conntrack::entry::{SCTP, TCP, UDP, has_ports};
 use crate::edge::{Edge, Outcome, Totals};
 use crate::window::{Loss, Window};
 
 const ICMP: u8 = 1;
 const ICMPV6: u8 = 58;
-const SCTP: u8 = 132;
 
 /// The report of a window, without the fields that name the agent.
 pub(crate) fn report(sequence: u64, window: &Window) -> v1::ReportEdgesRequest {
@@ -19,7 +18,7 @@ pub(crate) fn report(sequence: u64, window: &Window) -> v1::ReportEdgesRequest {
     let loss = |(loss, count): (&Loss, &u64)| v1::Loss {
         provider: v1::Provider::Node.into(),
         node: String::new(),
-        reason: loss.to_string(),
+        reason: loss.reason().to_owned(),
         count: *count,
         first: start,
         last: end,
@@ -51,7 +50,7 @@ fn edge_report(edge: &Edge, totals: &Totals) -> v1::EdgeReport {
             port: edge.server.1.into(),
         }),
         count: totals.connections(),
-        answered: Some(totals.count(Outcome::Answered)),
+        answered: has_ports(edge.protocol).then(|| totals.count(Outcome::Answered)),
         refused: totals.count(Outcome::Refused),
         first_seen: Some(protobuf_timestamp(totals.first)),
         last_seen: Some(protobuf_timestamp(totals.last)),

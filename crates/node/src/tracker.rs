@@ -1,51 +1,82 @@
 //! Decides what became of each connection, and counts it on its edge.
 //!
-//! A connection is kept only until its first answer, so memory does not grow with open connections.
+//! One answer shows that an edge works, so later connections of that window count as answered too.
+//! The others wait here, and are looked up in the kernel's table: once soon after their start, and
+//! once before they count as unanswered.
 
 use netenf_learn::Timestamp;
 
 use crate::conntrack::Change;
-use crate::conntrack::entry::{Entry, Key, TCP, TcpState};
-use crate::edge::{Edge, Outcome, Totals};
+use crate::conntrack::entry::{Entry, Key, TCP, TcpState, has_ports};
+use crate::edge::{Edge, Merge, Outcome, Totals};
 use crate::generations::Generations;
 use crate::window::EdgeTable;
 
-/// At most twice as many connections wait for an answer. Then the oldest count as unanswered.
+/// At most twice as many connections wait for an answer. Then the oldest are decided early.
 const MAX_WAITING: usize = 3_500;
 
+/// Whether the kernel's table has a connection as answered.
+pub(crate) type IsAnswered<'a> = &'a mut dyn FnMut(&Key) -> bool;
+
 pub(crate) struct Tracker {
-    waiting: Generations<Key, Edge>,
+    waiting: Generations<Key, Attempt>,
+    /// Those that were not looked up yet.
+    new: Vec<Key>,
     pub(crate) table: EdgeTable,
+}
+
+#[derive(Clone, Copy)]
+struct Attempt {
+    key: Key,
+    edge: Edge,
+    start: Timestamp,
 }
 
 // === impl Tracker ===
 
 impl Tracker {
     pub(crate) fn new(max_edges: usize) -> Self {
-        Self { waiting: Generations::new(MAX_WAITING), table: EdgeTable::new(max_edges) }
+        Self {
+            waiting: Generations::new(MAX_WAITING),
+            new: Vec::new(),
+            table: EdgeTable::new(max_edges),
+        }
     }
 
     /// Handles an event.
-    pub(crate) fn update(&mut self, change: Change, entry: &Entry, now: Timestamp) {
+    pub(crate) fn update(
+        &mut self,
+        change: Change,
+        entry: &Entry,
+        now: Timestamp,
+        is_answered: IsAnswered<'_>,
+    ) {
         let Some(edge) = Edge::of(entry) else { return };
-        let Self { waiting, table } = self;
-        let mut count = |edge, outcome| add(table, edge, outcome, now);
-        match (change, entry.is_answered) {
-            // An answer after the time limit counts too: it shows that the edge works.
-            (Change::New | Change::Updated, true) => {
-                count(waiting.remove(&entry.key).unwrap_or(edge), Outcome::Answered);
-            }
-            (Change::New, false) => {
-                if let Some(earlier) = waiting.remove(&entry.key) {
-                    count(earlier, Outcome::Unanswered);
-                }
-                waiting.insert(entry.key, edge, |oldest| count(oldest, Outcome::Unanswered));
-            }
-            (Change::Updated, false) => {}
-            (Change::Destroyed, _) => {
-                if let Some(edge) = waiting.remove(&entry.key) {
-                    count(edge, final_outcome(entry));
-                }
+        let Self { waiting, new, table } = self;
+        let (key, earlier) = (entry.key, waiting.remove(&entry.key));
+        if change == Change::Destroyed {
+            return earlier.into_iter().for_each(|it| it.count(final_outcome(entry), table, now));
+        }
+        // The client uses its port again.
+        earlier.into_iter().for_each(|attempt| attempt.decide(table, now, is_answered));
+        let attempt = Attempt { key, edge, start: now };
+        if !has_ports(key.protocol) {
+            attempt.count(Outcome::Unanswered, table, now);
+        } else if table.is_answered(&edge) {
+            attempt.count(Outcome::Answered, table, now);
+        } else {
+            waiting.insert(key, attempt, |oldest| oldest.decide(table, now, is_answered));
+            new.push(key);
+        }
+    }
+
+    /// Counts the new connections that are answered by now.
+    pub(crate) fn look_up_new(&mut self, now: Timestamp, is_answered: IsAnswered<'_>) {
+        for key in self.new.drain(..) {
+            let Some(&attempt) = self.waiting.get(&key) else { continue };
+            if self.table.is_answered(&attempt.edge) || is_answered(&key) {
+                self.waiting.remove(&key);
+                attempt.count(Outcome::Answered, &mut self.table, now);
             }
         }
     }
@@ -53,34 +84,49 @@ impl Tracker {
     /// Handles an entry of the table whose last packet was at `active`. Its event may have been
     /// counted, so it only makes sure that its edge has a connection.
     pub(crate) fn add_existing(&mut self, entry: &Entry, active: Timestamp, now: Timestamp) {
-        let Some(edge) = Edge::of(entry) else { return };
-        if self.waiting.get(&entry.key).is_some() {
-            return self.update(Change::Updated, entry, now);
-        }
-        let outcome = if entry.is_answered { Outcome::Answered } else { Outcome::Unanswered };
-        self.table.add(edge, Totals { active, ..Totals::one(outcome, now) }, u32::max);
+        let is_waiting = self.waiting.get(&entry.key).is_some();
+        let Some(edge) = Edge::of(entry).filter(|_| !is_waiting) else { return };
+        let is_answered = entry.is_answered && has_ports(edge.protocol);
+        let outcome = if is_answered { Outcome::Answered } else { Outcome::Unanswered };
+        self.table.add(edge, Totals { active, ..Totals::one(outcome, now) }, Merge::Largest);
     }
 
-    /// Counts the connections that were waiting at the last call as unanswered.
-    pub(crate) fn expire(&mut self, now: Timestamp) {
-        self.waiting.rotate(|edge| add(&mut self.table, edge, Outcome::Unanswered, now));
+    /// Decides the connections that were waiting at the last call.
+    pub(crate) fn expire(&mut self, now: Timestamp, is_answered: IsAnswered<'_>) {
+        self.waiting.rotate(|attempt| attempt.decide(&mut self.table, now, is_answered));
+    }
+
+    /// Decides all connections: both generations of them.
+    pub(crate) fn expire_all(&mut self, now: Timestamp, is_answered: IsAnswered<'_>) {
+        self.expire(now, is_answered);
+        self.expire(now, is_answered);
     }
 }
 
-fn add(table: &mut EdgeTable, edge: Edge, outcome: Outcome, now: Timestamp) {
-    table.add(edge, Totals::one(outcome, now), u32::saturating_add);
+// === impl Attempt ===
+
+impl Attempt {
+    fn decide(self, table: &mut EdgeTable, now: Timestamp, is_answered: IsAnswered<'_>) {
+        let works = table.is_answered(&self.edge) || is_answered(&self.key);
+        self.count(if works { Outcome::Answered } else { Outcome::Unanswered }, table, now);
+    }
+
+    /// The pod may be gone by now, so its address is that of the start.
+    fn count(self, outcome: Outcome, table: &mut EdgeTable, now: Timestamp) {
+        table.add(
+            self.edge,
+            Totals { active: self.start, ..Totals::one(outcome, now) },
+            Merge::Sum,
+        );
+    }
 }
 
 /// The kernel removes an entry at once if a reset answers its SYN. Before Linux 5.11, the event has
 /// no state that would tell this from an eviction.
 fn final_outcome(entry: &Entry) -> Outcome {
-    if entry.is_answered {
-        Outcome::Answered
-    } else if entry.key.protocol == TCP && entry.tcp_state.is_none_or(|it| it == TcpState::Closed) {
-        Outcome::Refused
-    } else {
-        Outcome::Unanswered
-    }
+    let is_reset =
+        entry.key.protocol == TCP && entry.tcp_state.is_none_or(|it| it == TcpState::Closed);
+    if is_reset { Outcome::Refused } else { Outcome::Unanswered }
 }
 
 #[cfg(test)]

@@ -6,23 +6,23 @@ use std::collections::hash_map::Entry;
 use foldhash::HashMap;
 use netenf_learn::Timestamp;
 
-use crate::edge::{Edge, Outcome, Totals};
+use crate::edge::{Edge, Merge, Outcome, Totals};
 
 /// What was lost.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Loss {
-    #[error("conntrack events that were not read in time")]
     Events,
-    #[error("connections over --max-edges")]
     Edges,
-    #[error("DNS answers that were not read in time")]
-    DnsAnswers,
+    /// The number is unknown.
+    Unobserved,
 }
 
 /// Edges that are being counted.
 pub(crate) struct EdgeTable {
     edges: HashMap<Edge, Totals>,
     losses: BTreeMap<Loss, u64>,
+    /// The number of edges that were added without an answer.
+    unanswered: usize,
     limit: usize,
 }
 
@@ -38,22 +38,42 @@ pub(crate) struct Window {
     pub(crate) problem: String,
 }
 
+// === impl Loss ===
+
+impl Loss {
+    pub(crate) fn reason(self) -> &'static str {
+        match self {
+            Self::Events => "conntrack events that were not read",
+            Self::Edges => "connections over --max-edges",
+            Self::Unobserved => "connections during a problem; see the node agent's log",
+        }
+    }
+}
+
 // === impl EdgeTable ===
 
 impl EdgeTable {
     pub(crate) fn new(limit: usize) -> Self {
-        Self { edges: HashMap::default(), losses: BTreeMap::new(), limit }
+        Self { edges: HashMap::default(), losses: BTreeMap::new(), unanswered: 0, limit }
     }
 
-    /// Adds connections with [`Totals::merge`]. Edges without an answer may fill only half of the
-    /// table, so that a port scan leaves room for those that become rules.
-    pub(crate) fn add(&mut self, edge: Edge, totals: Totals, combine: fn(u32, u32) -> u32) {
+    /// Whether the edge has an answered connection.
+    pub(crate) fn is_answered(&self, edge: &Edge) -> bool {
+        self.edges.get(edge).is_some_and(|totals| totals.count(Outcome::Answered) > 0)
+    }
+
+    /// Edges without an answer may fill only half of the table, so that a port scan leaves room for
+    /// those that become rules.
+    pub(crate) fn add(&mut self, edge: Edge, totals: Totals, merge: Merge) {
         let is_answered = totals.count(Outcome::Answered) > 0;
-        let limit = if is_answered { self.limit } else { self.limit.div_ceil(2) };
-        let has_room = self.edges.len() < limit;
+        let has_room = self.edges.len() < self.limit
+            && (is_answered || self.unanswered < self.limit.div_ceil(2));
         match self.edges.entry(edge) {
-            Entry::Occupied(known) => known.into_mut().merge(&totals, combine),
-            Entry::Vacant(new) if has_room => drop(new.insert(totals)),
+            Entry::Occupied(known) => known.into_mut().merge(&totals, merge),
+            Entry::Vacant(new) if has_room => {
+                self.unanswered += usize::from(!is_answered);
+                new.insert(totals);
+            }
             Entry::Vacant(_) => self.add_loss(Loss::Edges, totals.connections()),
         }
     }
@@ -69,11 +89,12 @@ impl EdgeTable {
     pub(crate) fn close(&mut self, start: Timestamp, end: Timestamp, problem: String) -> Window {
         let mut edges: Vec<_> =
             self.edges.drain().map(|(edge, totals)| (Edge { zone: 0, ..edge }, totals)).collect();
+        self.unanswered = 0;
         edges.sort_unstable_by_key(|(edge, _)| *edge);
         edges.dedup_by(|(edge, totals), (kept_edge, kept)| {
             let is_same = edge == kept_edge;
             if is_same {
-                kept.merge(totals, u32::max);
+                kept.merge(totals, Merge::Largest);
             }
             is_same
         });
@@ -93,12 +114,17 @@ impl Window {
         let (mut table, mut start, mut last) = (EdgeTable::new(limit), None, None);
         for Self { start: own_start, end, edges, losses, problem } in windows {
             start.get_or_insert(own_start);
+            if last.as_ref().is_some_and(|(_, earlier): &(_, String)| {
+                !earlier.is_empty() && *earlier != problem
+            }) {
+                table.losses.insert(Loss::Unobserved, 0);
+            }
             last = Some((end, problem));
             for (edge, totals) in edges {
-                table.add(edge, totals, u32::saturating_add);
+                table.add(edge, totals, Merge::Sum);
             }
             for (loss, count) in losses {
-                table.add_loss(loss, count);
+                *table.losses.entry(loss).or_default() += count;
             }
         }
         let (end, problem) = last?;

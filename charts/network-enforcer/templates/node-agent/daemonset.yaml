@@ -43,6 +43,7 @@ spec:
         {{- end }}
         {{- if $values.dnsNames }}
         - --dns-names
+        - --cluster-domain={{ .Values.kubernetesClusterDomain }}
         {{- end }}
         - --max-edges={{ int64 $values.maxEdges }}
         - --health-probe-bind-address=127.0.0.1:{{ int $values.healthPort }}

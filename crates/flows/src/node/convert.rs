@@ -23,14 +23,14 @@ mod outcome;
 use merge::MergedFlows;
 
 /// The most edges of a report.
-pub const MAX_EDGES: usize = 1_000;
+pub const MAX_REPORT_EDGES: usize = 1_000;
 
 /// The most losses of a report.
 pub const MAX_LOSSES: usize = 64;
 
 /// The most records that a report becomes: three for each edge (its answered, unanswered and
 /// refused connections), one for each loss, and one for all unreadable edges.
-pub(super) const MAX_RECORDS: usize = 3 * MAX_EDGES + MAX_LOSSES + 1;
+pub(super) const MAX_RECORDS: usize = 3 * MAX_REPORT_EDGES + MAX_LOSSES + 1;
 
 /// The longest text of an edge, in bytes. Names of objects and domains have up to 253 characters,
 /// and an identity contains several names.
@@ -68,6 +68,13 @@ struct ReportContext {
     now: Timestamp,
 }
 
+/// The start and the end of a report's window.
+pub(super) fn window(report: &v1::ReportEdgesRequest, now: Timestamp) -> [Timestamp; 2] {
+    let time = |time: &Option<prost_types::Timestamp>| time.as_ref().and_then(plausible_timestamp);
+    let end = time(&report.window_end).map_or(now, |end| end.min(now));
+    [time(&report.window_start).unwrap_or(end).clamp(end.minus(MAX_WINDOW), end), end]
+}
+
 // === impl Converter ===
 
 impl Converter {
@@ -82,15 +89,12 @@ impl Converter {
         now: Timestamp,
     ) -> Result<Vec<Record>, String> {
         let (edges, losses) = (report.edges.len(), report.losses.len());
-        if edges > MAX_EDGES || losses > MAX_LOSSES {
+        if edges > MAX_REPORT_EDGES || losses > MAX_LOSSES {
             return Err(format!(
-                "the report has {edges} edges and {losses} losses; at most {MAX_EDGES} and {MAX_LOSSES} are allowed"
+                "the report has {edges} edges and {losses} losses; at most {MAX_REPORT_EDGES} and {MAX_LOSSES} are allowed"
             ));
         }
-        let time =
-            |time: &Option<prost_types::Timestamp>| time.as_ref().and_then(plausible_timestamp);
-        let end = time(&report.window_end).map_or(now, |end| end.min(now));
-        let start = time(&report.window_start).unwrap_or(end).clamp(end.minus(MAX_WINDOW), end);
+        let [start, end] = window(report, now);
         let context = ReportContext { node: self.names.intern(&report.node), start, end, now };
         let mut flows = MergedFlows::default();
         let (mut unreadable, mut last_reason) = (0, "");

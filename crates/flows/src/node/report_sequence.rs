@@ -3,6 +3,7 @@
 
 use std::collections::{HashMap, VecDeque};
 
+use netenf_learn::{Interruption, Timestamp};
 use tokio::sync::watch;
 
 use crate::Receipt;
@@ -26,6 +27,8 @@ pub(super) struct ReportSequences {
 struct Node {
     runs: VecDeque<Run>,
     last_access: u64,
+    /// The end of the latest window.
+    reported_until: Option<Timestamp>,
 }
 
 /// One run of an agent, from its start to its end.
@@ -65,6 +68,22 @@ impl ReportSequences {
         let missing = if run.delivered == 0 { 0 } else { sequence - run.delivered - 1 };
         run.delivered = sequence;
         Acceptance::New { missing, receipt: Receipt::new(sequence, run.confirmed.clone()) }
+    }
+
+    /// Records the window of a new report. If that is the first of a run, it returns the time since
+    /// the last report of the run before, whose unsent reports are lost.
+    pub(super) fn add_window(
+        &mut self,
+        node: &str,
+        sequence: u64,
+        [start, end]: [Timestamp; 2],
+    ) -> Option<Interruption> {
+        let since = self.nodes.get_mut(node)?.reported_until.replace(end)?;
+        (sequence == 1 && since < start).then(|| Interruption {
+            node: Some(node.into()),
+            since,
+            until: start,
+        })
     }
 
     /// The run with this id, which becomes the latest one of its node.

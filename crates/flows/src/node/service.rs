@@ -16,7 +16,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::connected_nodes::{ConnectedNodes, Disconnection};
-use super::convert::Converter;
+use super::convert::{Converter, window};
 use super::report_sequence::{Acceptance, ReportSequences};
 use crate::{Delivery, Record, tls};
 
@@ -279,8 +279,8 @@ impl Stream {
         confirmed: &mut watch::Receiver<u64>,
     ) -> Result<bool, Status> {
         let deliveries = self.service.deliveries.clone();
-        // Two more than the records: the loss of missing reports, and the receipt.
-        let permits = deliveries.reserve_many(records.len() + 2);
+        // Three more than the records: missing reports, an interruption, and the receipt.
+        let permits = deliveries.reserve_many(records.len() + 3);
         let mut permits = self.wait_for_permits(pin!(permits), confirmed).await?;
         // No await from here on: the report is delivered completely or not at all.
         let Self { service, converter, .. } = self;
@@ -289,6 +289,12 @@ impl Stream {
         let Acceptance::New { missing, receipt } = acceptance else { return Ok(false) };
         let missing = (missing > 0).then(|| converter.missing(&report.node, missing, now()));
         let records = missing.into_iter().chain(records).map(Delivery::Record);
+        let restart = service.lock_sequences().add_window(
+            &report.node,
+            report.sequence,
+            window(report, now()),
+        );
+        let records = records.chain(restart.map(Delivery::Interruption));
         for (delivery, permit) in records.chain([Delivery::Receipt(receipt)]).zip(&mut permits) {
             permit.send(delivery);
         }

@@ -212,7 +212,7 @@ async fn refuses_invalid_reports_and_accepts_others() {
         of_node(&"a".repeat(254)),
         without_run,
         report(0, vec![]),
-        report(1, vec![edge(); MAX_EDGES + 1]),
+        report(1, vec![edge(); MAX_REPORT_EDGES + 1]),
     ];
     for report in invalid {
         let agent = server.connect().await;

@@ -75,7 +75,8 @@ impl<D: ClusterLookup> Learner<D> {
             self.reporting_nodes[node as usize].answers.insert(protocol);
         }
         let port = observation.destination_port.unwrap_or_default();
-        // Whichever pod the service chose this time, the next connection may go to another.
+        // Through a service, even a connection to the own pod or from the own node needs a rule: the
+        // next one may go to another pod.
         if self.open_translated(observation, endpoints, protocol, port)? {
             return Ok(());
         }

@@ -2,12 +2,14 @@
 
 use std::net::IpAddr;
 
-use crate::netlink::{attribute, fixed};
+use nix::sys::socket::AddressFamily;
+
+use crate::netlink::{NESTED, attribute, encode, fixed};
 
 /// The offset of the attributes in a message's payload.
 pub(super) const ATTRIBUTES: usize = 4;
 
-// The types of attributes.
+// The types of attributes. Pairs are for the source and the destination.
 const ORIGINAL: u16 = 1;
 const REPLY: u16 = 2;
 pub(super) const STATUS: u16 = 3;
@@ -17,13 +19,17 @@ const ZONE: u16 = 18;
 const TUPLE_ADDRESSES: u16 = 1;
 const TUPLE_PROTOCOL: u16 = 2;
 const TUPLE_ZONE: u16 = 3;
+const IPV4_ADDRESSES: [u16; 2] = [1, 2];
+const IPV6_ADDRESSES: [u16; 2] = [3, 4];
+const PROTOCOL_NUMBER: u16 = 1;
+const PORTS: [u16; 2] = [2, 3];
 const TCP_INFO: u16 = 1;
 const TCP_STATE: u16 = 1;
 const TCP_ORIGINAL_FLAGS: u16 = 4;
 
 // The bits of the status.
 pub(super) const SEEN_REPLY: u32 = 1 << 1;
-pub(super) const ASSURED: u32 = 1 << 2;
+const ASSURED: u32 = 1 << 2;
 
 /// The kernel sets this flag if it did not see the handshake.
 const BE_LIBERAL: u8 = 0x08;
@@ -31,6 +37,7 @@ const BE_LIBERAL: u8 = 0x08;
 // The numbers of IP protocols.
 pub(crate) const TCP: u8 = 6;
 pub(crate) const UDP: u8 = 17;
+pub(crate) const SCTP: u8 = 132;
 
 /// An address and a port, which is 0 for protocols without ports.
 pub(crate) type Endpoint = (IpAddr, u16);
@@ -55,7 +62,6 @@ pub(crate) struct Entry {
     pub(crate) is_answered: bool,
     /// Whether packets continued after the answer.
     pub(crate) is_assured: bool,
-    /// Events have it only if it changed.
     pub(crate) tcp_state: Option<TcpState>,
     /// Whether the TCP connection is known to have begun with a SYN of the client.
     pub(crate) has_handshake: bool,
@@ -66,15 +72,45 @@ pub(crate) struct Entry {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum TcpState {
     Established,
+    FinWait,
+    CloseWait,
     TimeWait,
     /// After a reset.
     Closed,
     Other,
 }
 
+/// Whether a protocol has ports, so that rules can name it.
+pub(crate) fn has_ports(protocol: u8) -> bool {
+    matches!(protocol, TCP | UDP | SCTP)
+}
+
+// === impl Key ===
+
+impl Key {
+    /// The payload of a request for the entry, if its protocol has ports.
+    pub(super) fn to_request(self) -> Vec<u8> {
+        let family =
+            if self.client.0.is_ipv4() { AddressFamily::Inet } else { AddressFamily::Inet6 };
+        let mut payload = vec![family as u8, 0, 0, 0];
+        payload.extend(encode_tuple(ORIGINAL, self.protocol, [self.client, self.called]));
+        // A kernel without zones refuses the attribute.
+        if self.zone != 0 {
+            payload.extend(encode(ZONE, &self.zone.to_be_bytes()));
+        }
+        payload
+    }
+}
+
 // === impl Entry ===
 
 impl Entry {
+    /// Whether packets may still flow. A UDP query that got its answer has ended.
+    pub(crate) fn is_open(&self) -> bool {
+        self.tcp_state
+            .map_or(self.is_assured || !self.is_answered, |it| it == TcpState::Established)
+    }
+
     /// Parses the payload of a message; `None` if a tuple is missing.
     pub(crate) fn parse(payload: &[u8]) -> Option<Self> {
         let all = payload.get(ATTRIBUTES..)?;
@@ -101,18 +137,33 @@ impl Entry {
 fn tuple(bytes: &[u8]) -> Option<(u8, Endpoint, Endpoint)> {
     let addresses = attribute(bytes, TUPLE_ADDRESSES)?;
     let transport = attribute(bytes, TUPLE_PROTOCOL)?;
-    let endpoint = |ipv4, ipv6, port| {
-        let ipv4 = fixed::<4>(addresses, ipv4).map(IpAddr::from);
-        let address = ipv4.or_else(|| fixed::<16>(addresses, ipv6).map(IpAddr::from))?;
-        Some((address, fixed(transport, port).map_or(0, u16::from_be_bytes)))
+    let endpoint = |side: usize| {
+        let ipv4 = fixed::<4>(addresses, IPV4_ADDRESSES[side]).map(IpAddr::from);
+        let ipv6 = || fixed::<16>(addresses, IPV6_ADDRESSES[side]).map(IpAddr::from);
+        Some((ipv4.or_else(ipv6)?, fixed(transport, PORTS[side]).map_or(0, u16::from_be_bytes)))
     };
-    let [protocol] = fixed(transport, 1)?;
-    Some((protocol, endpoint(1, 3, 2)?, endpoint(2, 4, 3)?))
+    let [protocol] = fixed(transport, PROTOCOL_NUMBER)?;
+    Some((protocol, endpoint(0)?, endpoint(1)?))
+}
+
+fn encode_tuple(kind: u16, protocol: u8, endpoints: [Endpoint; 2]) -> Vec<u8> {
+    let (mut addresses, mut transport) = (Vec::new(), encode(PROTOCOL_NUMBER, &[protocol]));
+    for (side, (address, port)) in endpoints.into_iter().enumerate() {
+        addresses.extend(match address {
+            IpAddr::V4(address) => encode(IPV4_ADDRESSES[side], &address.octets()),
+            IpAddr::V6(address) => encode(IPV6_ADDRESSES[side], &address.octets()),
+        });
+        transport.extend(encode(PORTS[side], &port.to_be_bytes()));
+    }
+    let parts = [(TUPLE_ADDRESSES, addresses), (TUPLE_PROTOCOL, transport)];
+    encode(kind | NESTED, &parts.map(|(kind, value)| encode(kind | NESTED, &value)).concat())
 }
 
 fn tcp_state(number: u8) -> TcpState {
     match number {
         3 => TcpState::Established,
+        4 => TcpState::FinWait,
+        5 => TcpState::CloseWait,
         7 => TcpState::TimeWait,
         8 => TcpState::Closed,
         _ => TcpState::Other,

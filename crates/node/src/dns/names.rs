@@ -21,48 +21,58 @@ const MAX_NAMES: usize = 4;
 /// The most addresses that are read from one answer.
 const MAX_ADDRESSES: usize = 64;
 
-pub(crate) struct Names(Generations<(IpAddr, IpAddr), Vec<Arc<str>>>);
+pub(crate) struct Names {
+    by_pair: Generations<(IpAddr, IpAddr), Vec<Arc<str>>>,
+    /// The end of the names of Services, which would only crowd out others.
+    service_suffix: String,
+}
 
 // === impl Names ===
 
 impl Names {
-    pub(crate) fn new() -> Self {
-        Self(Generations::new(MAX_PAIRS))
+    pub(crate) fn new(cluster_domain: &str) -> Self {
+        Self {
+            by_pair: Generations::new(MAX_PAIRS),
+            service_suffix: format!(".svc.{cluster_domain}"),
+        }
     }
 
     /// Adds a DNS message to `client`. Anything but an answer about an outside name is left out.
     pub(crate) fn add(&mut self, client: IpAddr, message: &[u8]) {
         let Ok(answer) = Packet::parse(message) else { return };
-        let Some(name) = outside_name(&answer) else { return };
+        let Some(name) = asked_name(&answer).filter(|it| !it.ends_with(&self.service_suffix))
+        else {
+            return;
+        };
         let addresses = answer.answers.iter().filter_map(|record| match &record.rdata {
             RData::A(ipv4) => Some(IpAddr::V4(ipv4.address.into())),
             RData::AAAA(ipv6) => Some(IpAddr::V6(ipv6.address.into())),
             _ => None,
         });
         for address in addresses.take(MAX_ADDRESSES) {
-            let mut names = self.0.remove(&(client, address)).unwrap_or_default();
+            let mut names = self.by_pair.remove(&(client, address)).unwrap_or_default();
             names.retain(|known| *known != name);
             names.truncate(MAX_NAMES - 1);
             names.insert(0, Arc::clone(&name));
-            self.0.insert((client, address), names, drop);
+            self.by_pair.insert((client, address), names, drop);
         }
     }
 
     /// The names of `address` for `client`, sorted.
     pub(crate) fn get(&self, client: IpAddr, address: IpAddr) -> Box<[Arc<str>]> {
-        let mut names = self.0.get(&(client, address)).cloned().unwrap_or_default();
+        let mut names = self.by_pair.get(&(client, address)).cloned().unwrap_or_default();
         names.sort();
         names.into()
     }
 }
 
-/// The name that was asked for, not its aliases. Names of Services would only crowd out others.
-fn outside_name(answer: &Packet<'_>) -> Option<Arc<str>> {
+/// The name that was asked for, not its aliases.
+fn asked_name(answer: &Packet<'_>) -> Option<Arc<str>> {
     let is_answer = answer.has_flags(PacketFlag::RESPONSE) && answer.rcode() == RCODE::NoError;
     let question = answer.questions.first().filter(|_| is_answer && !answer.answers.is_empty())?;
     let name = question.qname.to_string().to_ascii_lowercase();
     let is_valid = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
-    (is_valid && !name.is_empty() && !name.ends_with(".svc.cluster.local")).then(|| name.into())
+    (is_valid && !name.is_empty()).then(|| name.into())
 }
 
 #[cfg(test)]

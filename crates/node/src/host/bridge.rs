@@ -12,7 +12,7 @@ use crate::problem::Problem;
 
 const GET_LINK: u16 = 18;
 /// The length of the header before a link's attributes.
-const LINK_HEADER: u8 = 16;
+const LINK_HEADER: usize = 16;
 
 // The types of attributes.
 const NAME: u16 = 3;
@@ -34,7 +34,7 @@ struct Link {
 }
 
 /// The problem of the first bridge that has two pods and bypasses netfilter.
-pub(crate) fn find_untracked_bridge() -> io::Result<Option<Problem>> {
+pub(super) fn find_untracked() -> io::Result<Option<Problem>> {
     let families = ["iptables", "ip6tables"];
     let settings = families.map(|tables| setting(&format!("bridge/bridge-nf-call-{tables}")));
     if settings == [Some(1); 2] {
@@ -57,7 +57,7 @@ pub(crate) fn find_untracked_bridge() -> io::Result<Option<Problem>> {
 }
 
 fn read_links() -> io::Result<Vec<Link>> {
-    let mut dump = Netlink::start_dump(SockProtocol::NetlinkRoute, GET_LINK, LINK_HEADER)?;
+    let mut dump = Netlink::start_dump(SockProtocol::NetlinkRoute, GET_LINK, &[0; LINK_HEADER])?;
     let mut links = Vec::new();
     while dump.continue_dump(|message| links.extend(parse(message.payload)))? != Progress::Done {}
     Ok(links)
@@ -66,7 +66,7 @@ fn read_links() -> io::Result<Vec<Link>> {
 /// Parses a virtual interface; `None` for others.
 fn parse(payload: &[u8]) -> Option<Link> {
     let text = |bytes| String::from_utf8_lossy(bytes).trim_end_matches('\0').to_owned();
-    let all = payload.get(LINK_HEADER.into()..)?;
+    let all = payload.get(LINK_HEADER..)?;
     let info = attribute(all, INFO)?;
     let data = attribute(info, INFO_DATA).unwrap_or_default();
     Some(Link {

@@ -8,6 +8,7 @@ use crate::conntrack::entry::tests::entry;
 #[case::active(TcpState::Established, 86_399, 0)]
 #[case::idle(TcpState::Established, 82_798, 3_600)]
 #[case::data_on_its_way(TcpState::Established, 299, 0)]
+#[case::data_for_a_deleted_pod(TcpState::Established, 98, 200)]
 #[case::from_before_the_setting_was_lowered(TcpState::Established, 400_000, 0)]
 #[case::closed(TcpState::TimeWait, 18, 100)]
 fn the_remaining_time_shows_the_last_packet(
@@ -15,8 +16,12 @@ fn the_remaining_time_shows_the_last_packet(
     #[case] remaining: u32,
     #[case] idle: u64,
 ) {
-    let timeouts =
-        Timeouts { established: 86_400, unacknowledged: 300, time_wait: 120, udp_stream: 120 };
+    let timeouts = Timeouts {
+        established: 86_400,
+        unacknowledged: 300,
+        time_wait: 120,
+        ..Timeouts::default()
+    };
     let entry = Entry {
         tcp_state: Some(state),
         timeout: Some(remaining),

@@ -7,8 +7,8 @@ use proptest::test_runner::{Config, RngSeed};
 use super::*;
 use crate::conntrack::entry::TCP;
 use crate::conntrack::entry::tests::entry;
-use crate::edge::{Edge, Outcome, Totals};
-use crate::window::EdgeTable;
+use crate::edge::{Edge, Merge, Outcome, Totals};
+use crate::window::{EdgeTable, Loss};
 
 const LIMIT: usize = 1_500;
 
@@ -18,7 +18,7 @@ fn window(ports: u16) -> Window {
     let mut edge = Edge::of(&entry(TCP, "10.0.0.1:9 10.0.0.2:1")).unwrap();
     for port in 1..=ports {
         edge.server.1 = port;
-        table.add(edge, Totals::one(Outcome::Answered, Timestamp(0)), u32::saturating_add);
+        table.add(edge, Totals::one(Outcome::Answered, Timestamp(0)), Merge::Sum);
     }
     table.close(Timestamp(0), Timestamp(1), String::new())
 }
@@ -35,6 +35,14 @@ fn repeated_edges_wait_for_any_time_without_a_loss() {
     }
     let (_, all) = queue.next_after(0).unwrap();
     assert_eq!((all.edges.len(), connections(all), all.losses.len()), (10, 10_000, 0));
+}
+
+#[test]
+fn joining_keeps_a_problem_that_has_ended() {
+    let windows = [Window::empty(Timestamp(0), "events are off".to_owned()), window(1)];
+    let joined =
+        Window::join(windows, LIMIT).and_then(|it| Window::join([it, window(1)], LIMIT)).unwrap();
+    assert_eq!((&*joined.problem, joined.losses), ("", [(Loss::Unobserved, 0)].into()));
 }
 
 proptest! {
@@ -54,7 +62,7 @@ proptest! {
                 }
                 1 => {
                     if let Some((sequence, window)) = queue.next_after(last) {
-                        prop_assert!(window.edges.len() <= MAX_EDGES);
+                        prop_assert!(window.edges.len() <= MAX_REPORT_EDGES);
                         prop_assert_eq!(&*received.entry(sequence).or_insert_with(|| window.clone()), window);
                         last = sequence;
                     }
@@ -63,7 +71,7 @@ proptest! {
                 _ => last = 0,
             }
             prop_assert!(count_edges(&queue.waiting) <= LIMIT);
-            prop_assert!(count_edges(&queue.sent) < LIMIT + MAX_EDGES);
+            prop_assert!(count_edges(&queue.sent) < LIMIT + MAX_REPORT_EDGES);
         }
         let counted = received.values().map(|it| connections(it) + it.losses.values().sum::<u64>());
         prop_assert_eq!(counted.sum::<u64>(), total);

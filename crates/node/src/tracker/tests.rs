@@ -3,48 +3,52 @@ use rstest::rstest;
 use super::*;
 use crate::conntrack::entry::UDP;
 use crate::conntrack::entry::tests::entry;
-use crate::window::{Loss, Window};
+use crate::window::Loss;
 
 const NOW: Timestamp = Timestamp(0);
 
-fn close(mut tracker: Tracker) -> Window {
-    tracker.expire(NOW);
-    tracker.expire(NOW);
-    tracker.table.close(NOW, NOW, String::new())
-}
-
 /// The counts are those of answered, unanswered and refused connections.
 #[rstest]
-#[case::answered("new answer", [1, 0, 0])]
-#[case::silent("new", [0, 1, 0])]
-#[case::refused("new reset", [0, 0, 1])]
-#[case::evicted("new evict", [0, 1, 0])]
-#[case::slow("new expire answer", [1, 0, 0])]
-#[case::too_slow("new expire expire answer", [1, 1, 0])]
-#[case::port_reuse("new answer new reset new new answer", [2, 1, 1])]
-#[case::lost_start("answer", [1, 0, 0])]
-#[case::lost_answer("new table", [1, 0, 0])]
+#[case::answered("new answer look", [1, 0, 0])]
+#[case::silent("new look", [0, 1, 0])]
+#[case::refused("new reset look", [0, 0, 1])]
+#[case::evicted("new evict look", [0, 1, 0])]
+#[case::slow("new look expire answer", [1, 0, 0])]
+#[case::too_slow("new look expire expire answer", [0, 1, 0])]
+#[case::port_reuse("new reset new answer new new look", [3, 0, 1])]
+#[case::one_answer_is_enough("new answer look silence new new", [3, 0, 0])]
+#[case::waiting_and_in_the_table("new answer table", [1, 0, 0])]
 #[case::long_lived("table table", [1, 0, 0])]
-#[case::counted_and_in_the_table("new answer new answer table", [2, 0, 0])]
-#[case::two_zones("new answer zone new answer new answer", [2, 0, 0])]
+#[case::counted_and_in_the_table("new answer look new table", [2, 0, 0])]
+#[case::two_zones("new answer zone new new", [2, 0, 0])]
 fn counts_each_connection_once(#[case] events: &str, #[case] expected: [u32; 3]) {
-    let mut tracker = Tracker::new(10);
+    let (mut tracker, mut is_answered) = (Tracker::new(10), false);
     let mut new = entry(TCP, "10.0.0.1:40000 10.96.0.9:80 10.0.0.2:8080");
     for event in events.split(' ') {
-        let answered = Entry { is_answered: true, ..new };
         let reset = Entry { tcp_state: Some(TcpState::Closed), ..new };
+        let lookup = &mut move |_: &Key| is_answered;
         match event {
-            "new" => tracker.update(Change::New, &new, NOW),
-            "answer" => tracker.update(Change::Updated, &answered, NOW),
-            "reset" => tracker.update(Change::Destroyed, &reset, NOW),
-            "evict" => tracker.update(Change::Destroyed, &new, NOW),
-            "table" => tracker.add_existing(&answered, NOW, NOW),
-            "expire" => tracker.expire(NOW),
+            "new" => tracker.update(Change::New, &new, NOW, lookup),
+            "answer" | "silence" => is_answered = event == "answer",
+            "look" => tracker.look_up_new(NOW, lookup),
+            "reset" => tracker.update(Change::Destroyed, &reset, NOW, lookup),
+            "evict" => tracker.update(Change::Destroyed, &new, NOW, lookup),
+            "table" => tracker.add_existing(&Entry { is_answered: true, ..new }, NOW, NOW),
+            "expire" => tracker.expire(NOW, lookup),
             _ => new.key.zone += 1,
         }
     }
-    let counts: Vec<_> = close(tracker).edges.iter().map(|(_, totals)| totals.counts).collect();
-    assert_eq!(counts, [expected]);
+    tracker.expire_all(NOW, &mut |_| is_answered);
+    let window = tracker.table.close(NOW, NOW, String::new());
+    assert_eq!(window.edges.iter().map(|(_, it)| it.counts).collect::<Vec<_>>(), [expected]);
+}
+
+#[test]
+fn an_unanswered_connection_keeps_the_time_of_its_start() {
+    let (mut tracker, later) = (Tracker::new(10), Timestamp::from_seconds(6));
+    tracker.update(Change::New, &entry(UDP, "10.0.0.1:40000 10.0.0.2:8125"), NOW, &mut |_| false);
+    tracker.expire_all(later, &mut |_| false);
+    assert_eq!(tracker.table.close(NOW, later, String::new()).edges[0].1.active, NOW);
 }
 
 #[rstest]
@@ -65,15 +69,29 @@ fn keeps_the_clients_port_if_the_opener_is_unknown(
     assert_eq!(Edge::of(&entry).map(|edge| edge.client_port), expected);
 }
 
-#[test]
-fn a_scan_is_counted_and_leaves_room_for_answered_connections() {
+#[rstest]
+fn a_scan_is_counted_and_gets_half_of_the_table(#[values(0, 30_000)] position: u16) {
     let mut tracker = Tracker::new(100);
-    for port in 1..=30_000 {
-        tracker.update(Change::New, &entry(TCP, &format!("10.0.0.1:9 10.0.0.2:{port}")), NOW);
+    let lookup = &mut |key: &Key| key.protocol == UDP;
+    for port in 0..=30_000 {
+        tracker.update(
+            Change::New,
+            &entry(TCP, &format!("10.0.0.1:9 10.0.0.2:{port}")),
+            NOW,
+            lookup,
+        );
+        for port in (0..50).filter(|_| port == position) {
+            tracker.update(
+                Change::New,
+                &entry(UDP, &format!("10.0.0.3:9 10.0.0.2:{port}")),
+                NOW,
+                lookup,
+            );
+            tracker.look_up_new(NOW, lookup);
+        }
     }
-    let answered = Entry { is_answered: true, ..entry(TCP, "10.0.0.3:9 10.0.0.2:80") };
-    tracker.update(Change::Updated, &answered, NOW);
-    let window = close(tracker);
-    assert_eq!((window.edges.len(), window.losses[&Loss::Edges]), (51, 29_950));
-    assert_eq!(window.edges[50].1.counts, [1, 0, 0]);
+    tracker.expire_all(NOW, lookup);
+    let window = tracker.table.close(NOW, NOW, String::new());
+    let answered = window.edges.iter().filter(|(_, totals)| totals.counts == [1, 0, 0]).count();
+    assert_eq!((window.edges.len(), answered, window.losses[&Loss::Edges]), (100, 50, 29_951));
 }

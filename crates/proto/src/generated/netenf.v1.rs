@@ -1417,8 +1417,8 @@ pub struct EdgeReport {
     /// The source's port. Set only if the opener is unknown: the ends may be the other way round.
     #[prost(uint32, optional, tag = "10")]
     pub source_port: ::core::option::Option<u32>,
-    /// The last packet, for connections that were found open and idle. The addresses belong to the pods
-    /// of that time.
+    /// The last known packet, if that is earlier: the connections were found idle, or waited for an
+    /// answer. The addresses belong to the pods of that time.
     #[prost(message, optional, tag = "11")]
     pub idle_since: ::core::option::Option<::prost_types::Timestamp>,
 }

@@ -154,7 +154,7 @@ fn moves_a_future_window_to_the_present() {
 }
 
 #[rstest]
-#[case::edges(vec![edge(); MAX_EDGES + 1], vec![])]
+#[case::edges(vec![edge(); MAX_REPORT_EDGES + 1], vec![])]
 #[case::losses(vec![], vec![v1::Loss::default(); MAX_LOSSES + 1])]
 fn a_report_that_is_too_long_is_refused(
     #[case] edges: Vec<v1::EdgeReport>,

@@ -87,3 +87,16 @@ proptest! {
         prop_assert_eq!(last, *numbers.iter().max().unwrap().max(&first));
     }
 }
+
+#[test]
+fn the_time_between_two_runs_is_an_interruption() {
+    let mut sequences = ReportSequences::default();
+    let reports = [("a", 1, [0, 5]), ("a", 2, [10, 15]), ("b", 1, [30, 30]), ("c", 1, [30, 30])];
+    let gaps = reports.map(|(run, sequence, window)| {
+        deliver(&mut sequences, run, sequence);
+        sequences
+            .add_window("n1", sequence, window.map(Timestamp))
+            .map(|it| (it.since.0, it.until.0))
+    });
+    assert_eq!(gaps, [None, None, Some((15, 30)), None]);
+}

@@ -27,7 +27,7 @@ fn answer(name: &str) -> Vec<u8> {
 #[case::service("db.shop.svc.cluster.local", "")]
 #[case::control_bytes("a\x1b[2J.example.com", "")]
 fn keeps_the_names_that_a_client_asked_for(#[case] asked: &str, #[case] expected: &str) {
-    let mut names = Names::new();
+    let mut names = Names::new("cluster.local");
     for name in asked.split(' ') {
         names.add(CLIENT.into(), &answer(name));
     }
@@ -43,7 +43,7 @@ proptest! {
         changes in proptest::collection::vec((0..64_usize, any::<u8>()), 0..4),
         length in 0..100_usize,
     ) {
-        let (mut names, mut message) = (Names::new(), answer("api.example.com"));
+        let (mut names, mut message) = (Names::new("cluster.local"), answer("api.example.com"));
         for (position, byte) in changes {
             message[position] = byte;
         }
