@@ -27,7 +27,7 @@ end
 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -120,7 +120,7 @@ json\t''
 name\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -176,7 +176,7 @@ go-template=\t''
 custom-columns=\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand get" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand get" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand get" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand get" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand get" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -224,7 +224,7 @@ dot\t''
 yaml\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -263,7 +263,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s h
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -l filter -d 'Show only proposals and policies that match, as the key / does' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -307,7 +307,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s o -l output -d 'Output: json' -r -f -a "json\t'JSON'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -348,7 +348,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s o -l output -d 'Output: json' -r -f -a "json\t'JSON'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -403,7 +403,7 @@ server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s o -l output -d 'Output: json (the preflight)' -r -f -a "json\t'JSON'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -449,7 +449,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -492,7 +492,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -533,7 +533,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -575,7 +575,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -639,7 +639,7 @@ go-template=\t''
 custom-columns=\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -687,7 +687,7 @@ server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s o -l output -d 'Output: name' -r -f -a "name\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -729,7 +729,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l 
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -805,7 +805,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l 
 egress\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -853,7 +853,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l output-dir -d 'Folder for one file per object and a kustomization.yaml; by default the objects are printed' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -893,7 +893,7 @@ egress\t'Out of the workload'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand history" -s o -l output -d 'Output: json' -r -f -a "json\t'JSON'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand history" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand history" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand history" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand history" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand history" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -934,7 +934,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" 
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -973,7 +973,7 @@ go-template=\t''
 custom-columns=\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1019,7 +1019,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1056,7 +1056,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall"
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1092,7 +1092,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and not __fish_seen_subcommand_from install" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and not __fish_seen_subcommand_from install" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and not __fish_seen_subcommand_from install" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and not __fish_seen_subcommand_from install" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and not __fish_seen_subcommand_from install" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1129,7 +1129,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and __fish_seen_subcommand_from install" -l bin-dir -d 'Folder for the script; by default the one on PATH that holds kubectl-netenf' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and __fish_seen_subcommand_from install" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and __fish_seen_subcommand_from install" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and __fish_seen_subcommand_from install" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and __fish_seen_subcommand_from install" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and __fish_seen_subcommand_from install" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1164,7 +1164,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and __fish_seen_subcommand_from install" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand options" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand options" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand options" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand options" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand options" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1200,7 +1200,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand options" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -s o -l output -d 'Output: json' -r -f -a "json\t'JSON'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1237,7 +1237,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand reference" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand reference" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand reference" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand reference" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand reference" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1272,7 +1272,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand reference"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand reference" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand man" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand man" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand man" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand man" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand man" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1307,7 +1307,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand man" -s A 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand man" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"

@@ -19,7 +19,7 @@ _kubectl-netenf() {
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -96,7 +96,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -151,7 +151,7 @@ egress\:"Out of the workload"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -206,7 +206,7 @@ egress\:"Out of the workload"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -252,7 +252,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -304,7 +304,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -353,7 +353,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -411,7 +411,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -466,7 +466,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -517,7 +517,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -566,7 +566,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -616,7 +616,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -683,7 +683,7 @@ kindnet\:"Denies connections from the pod'\''s own node"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -741,7 +741,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -791,7 +791,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -864,7 +864,7 @@ netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -921,7 +921,7 @@ wnp\:"WorkloadNetworkPolicy, which the agent enforces"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -970,7 +970,7 @@ egress\:"Out of the workload"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1019,7 +1019,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1069,7 +1069,7 @@ custom-columns=\:""))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1118,7 +1118,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1161,7 +1161,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1204,7 +1204,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1255,7 +1255,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1300,7 +1300,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1343,7 +1343,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1386,7 +1386,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1427,7 +1427,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1469,7 +1469,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait]:TIME:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \

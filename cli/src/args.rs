@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use clap::{Args, ValueEnum};
@@ -40,9 +41,9 @@ pub(crate) struct GlobalArgs {
     /// Work in all namespaces and ignore -n
     #[arg(short = 'A', long, global = true, help_heading = GLOBAL)]
     pub(crate) all_namespaces: bool,
-    /// How long a change waits for the agent's answer; 0s does not wait
-    #[arg(long, global = true, help_heading = GLOBAL, value_name = "TIME", default_value = "30s", value_parser = crate::clock::parse_seconds)]
-    pub(crate) timeout: i64,
+    /// How long a change waits for the agent's answer; 0s does not wait [default: 30s, for install 5m]
+    #[arg(long, global = true, help_heading = GLOBAL, value_name = "TIME", value_parser = crate::clock::parse_seconds)]
+    pub(crate) timeout: Option<i64>,
     /// When to colour the output
     #[arg(
         long,
@@ -66,6 +67,11 @@ pub(crate) struct GlobalArgs {
 // === impl GlobalArgs ===
 
 impl GlobalArgs {
+    /// The value of `--timeout`.
+    pub(crate) fn timeout_or(&self, default: Duration) -> Duration {
+        self.timeout.map_or(default, |seconds| Duration::from_secs(seconds.unsigned_abs()))
+    }
+
     /// The flags for a command that needs a store: without a folder, with the cluster of the
     /// kubeconfig and its default namespace.
     pub(crate) fn with_store(&self) -> Result<Self, CommandError> {

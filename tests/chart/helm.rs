@@ -39,7 +39,7 @@ pub(crate) fn objects(values: &str) -> Vec<Value> {
 pub(crate) fn combinations() -> Vec<String> {
     let external = "external telemetry.externalCollector.endpoint=https://otel.example.com:4317";
     let mut all = Vec::new();
-    for provider in ["istio", "cilium", "calico", "node"] {
+    for provider in ["istio", "node", "cilium", "calico"] {
         for strategy in ["default", external, "none"] {
             all.extend([1, 2].map(|replicas| {
                 format!(

@@ -60,6 +60,8 @@ fn the_chart_runs_the_whole_loop_with_the_provider_node() {
     make_traffic(&shop);
     await_equal(|| shop.proposals(), &expected("node"));
     shop.promote(POLICY);
+    Background::start(Cluster::shared().admin().plugin("violations"))
+        .ends(0, &["do not see what protect mode blocks"]);
     Agent::leader().signal("KILL");
     assert!(shop.connects("web", "db:8088"));
     wait("the next leader has the violation", || {

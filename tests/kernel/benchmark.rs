@@ -1,5 +1,4 @@
 //! What observing costs the node and a connection, beside `conntrack -E` and no observer.
-#![expect(clippy::print_stdout, reason = "prints the figures")]
 
 use std::fs;
 use std::net::{TcpListener, TcpStream};

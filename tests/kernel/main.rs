@@ -2,7 +2,7 @@
 //! namespaces.
 //!
 //! `agent`, `controller`, `namespace` and `node` are helpers; the other modules are tests.
-#![expect(clippy::panic, clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
+#![expect(clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
 mod agent;
 mod benchmark;

@@ -85,6 +85,11 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     if args.against_traffic {
         return args.compare_traffic(global, &session);
     }
+    if session.is_cluster() {
+        report(
+            "note: counts and times of known rules may be ten minutes behind; flows shows the present",
+        );
+    }
     args.compare_rules(global, &session)
 }
 

@@ -55,7 +55,7 @@ pub(crate) struct Args {
     #[command(flatten)]
     input: FlowInput,
     /// Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C
-    #[arg(short, long, conflicts_with = "files")]
+    #[arg(short, long, short_alias = 'w', alias = "watch", conflicts_with = "files")]
     follow: bool,
     /// The cluster's objects, to identify the workloads of pods: a file, a folder or -
     #[arg(long, value_name = "PLACE")]

@@ -18,6 +18,9 @@ static CHART: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../charts/network-enfo
 
 const DEFAULT_NAMESPACE: &str = "netenf";
 
+/// Images are pulled in this time, and node agents are replaced a few at a time.
+const DEFAULT_TIMEOUT: Duration = Duration::from_mins(5);
+
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Install or upgrade the agent in the cluster
@@ -72,8 +75,9 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let answer: Value = helm.query("install the chart", &args.for_helm(&release, folder.path()))?;
     print(&escaped(&format!("release/{} {verb}{}\n", release.name, args.dry_run.suffix())))?;
     report_notes(answer["info"]["notes"].as_str().unwrap_or_default());
-    if args.dry_run.mode.is_none() && global.timeout > 0 {
-        await_agent(&helm.cluster, &release, Duration::from_secs(global.timeout.unsigned_abs()))?;
+    let timeout = global.timeout_or(DEFAULT_TIMEOUT);
+    if args.dry_run.mode.is_none() && !timeout.is_zero() {
+        await_agent(&helm.cluster, &release, timeout)?;
         report("the agent runs; kubectl netenf learn -A shows what it sees and proposes");
     }
     Ok(Exit::Done)

@@ -20,6 +20,7 @@ use crate::args::{DryRunArgs, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, JsonFormat, escaped, report};
+use crate::wiring::agent_status::warn_unseen_denials;
 use crate::wiring::denied_traffic;
 use crate::wiring::field_warning::report_field_warnings;
 use crate::wiring::learned_state::LearnedState;
@@ -137,6 +138,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             refuse_new_violations(&session, &review.before)?;
         }
         let (state, index) = session.recorded_traffic(&args.cluster_state, global)?;
+        warn_unseen_denials(global);
         args.run_preflight(&session, &state, &ClusterChecks::new(&index), &mut plans);
     }
     report_preflight(global, args, &plans)?;

@@ -70,7 +70,7 @@ fn check_policies(cluster: &Connection) -> Result<(), CommandError> {
     }
     if !protecting.is_empty() {
         report(&format!(
-            "warning: policies that keep denying connections: {}; kubectl netenf get -A --state protect lists them",
+            "warning: policies that keep denying connections: {}; to end that, run kubectl netenf demote --all -A first",
             protecting.len()
         ));
     }

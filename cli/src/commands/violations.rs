@@ -11,6 +11,7 @@ use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, OrTemplate, Table, escaped, pluralize, print, report};
+use crate::wiring::agent_status::warn_unseen_denials;
 use crate::wiring::recording::{ReadRecording, Recording};
 use crate::wiring::recording_report;
 use crate::wiring::selection::{self, Selection};
@@ -89,6 +90,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         let last = violation.last_seen.0.as_nanosecond();
         since.is_none_or(|since| last >= i128::from(since.0))
     };
+    warn_unseen_denials(global);
     if args.watch.is_given() {
         return args.follow(global, &scope, |entry| {
             args.selection.matches(entry.policy, &scope)

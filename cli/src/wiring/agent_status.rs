@@ -63,6 +63,17 @@ pub(crate) struct Outcomes {
     skipped: BTreeMap<String, u64>,
 }
 
+/// Warns if the source of flows cannot show what protect mode blocks. No violations would otherwise
+/// look like no harm.
+pub(crate) fn warn_unseen_denials(global: &GlobalArgs) {
+    let source = global.cluster.as_ref().and_then(|cluster| cluster.flow_source(None));
+    if source.is_some_and(|source| source.provider == "node") {
+        report(
+            "warning: node agents do not see what protect mode blocks; only monitor mode reports violations",
+        );
+    }
+}
+
 // === impl AgentStatus ===
 
 impl AgentStatus {

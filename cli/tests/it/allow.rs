@@ -173,7 +173,7 @@ fn rejects_short_unknown_and_unsuitable_ids() {
     exit 1
     ----- stderr -----
     error: cannot allow traffic in proposal shop/deployment-web-egress: the labels of the pods of ujr958z are not known
-    hint: learn again with --cluster-state to get the labels, or write the rule by hand
+    hint: give the pods a label that does not change, learn a recording with --cluster-state, or write the rule by hand
     ");
 }
 

@@ -4,6 +4,7 @@ use netenf_learn::{LostEvents, NodeStatus, Observation};
 
 /// What one line of a recording, or one message of a stream, holds.
 #[derive(Debug, Clone, PartialEq)]
+#[expect(clippy::large_enum_variant, reason = "most records are flows")]
 pub enum Record {
     /// A flow.
     Flow(Observation),

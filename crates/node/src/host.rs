@@ -13,9 +13,6 @@ mod bridge;
 /// Network plugins that may forward packets with eBPF, by an interface that they create.
 const EBPF_PLUGINS: [(&str, &str); 2] = [("cilium_host", "Cilium"), ("bpfin.cali", "Calico")];
 
-/// The kernel reports whole seconds, and so does the API server for the start of a pod.
-const ROUNDING: u32 = 2;
-
 /// For how many seconds the kernel keeps an entry after its last packet.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Timeouts {
@@ -73,7 +70,8 @@ impl Timeouts {
         }
     }
 
-    /// For how long an entry has had no packet; 0 for states that last only seconds.
+    /// For how long an entry has had no packet; 0 for states that last only seconds. It is up
+    /// to a second too long, which keeps the last packet of a Job before the end of its pod.
     pub(crate) fn idle_time(&self, entry: &Entry) -> Duration {
         let remaining = entry.timeout.unwrap_or(u32::MAX);
         let full = match entry.tcp_state {
@@ -90,7 +88,7 @@ impl Timeouts {
                 _ => 0,
             },
         };
-        Duration::from_secs(full.saturating_sub(remaining).saturating_sub(ROUNDING).into())
+        Duration::from_secs(full.saturating_sub(remaining).into())
     }
 }
 

@@ -161,7 +161,9 @@ impl Observer {
 
     fn set_problem(&self, problem: Option<Problem>) {
         if *self.problem.borrow() != problem {
-            problem.iter().for_each(|problem| tracing::error!("{problem}"));
+            if let Some(problem) = &problem {
+                tracing::error!("{problem}");
+            }
             self.problem.send_replace(problem);
         }
     }

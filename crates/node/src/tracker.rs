@@ -58,7 +58,9 @@ impl Tracker {
             return earlier.into_iter().for_each(|it| it.count(final_outcome(entry), table, now));
         }
         // The client uses its port again.
-        earlier.into_iter().for_each(|attempt| attempt.decide(table, now, is_answered));
+        if let Some(attempt) = earlier {
+            attempt.decide(table, now, is_answered);
+        }
         let attempt = Attempt { key, edge, start: now };
         if !has_ports(key.protocol) {
             attempt.count(Outcome::Unanswered, table, now);

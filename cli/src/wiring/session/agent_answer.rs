@@ -18,6 +18,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// After this time without an answer, the user is told what the command waits for.
 const QUIET_TIME: Duration = Duration::from_secs(3);
 
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
+
 // === impl Session ===
 
 impl Session {
@@ -28,7 +30,7 @@ impl Session {
         global: &GlobalArgs,
         exit: Exit,
     ) -> Result<Exit, CommandError> {
-        let timeout = Duration::from_secs(global.timeout.unsigned_abs());
+        let timeout = global.timeout_or(DEFAULT_TIMEOUT);
         let Some(store) = self.cluster().filter(|_| !timeout.is_zero()) else { return Ok(exit) };
         let mut exit = exit;
         for key in self.written.take() {

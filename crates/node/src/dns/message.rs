@@ -49,7 +49,7 @@ impl Messages {
         };
         match packet.transport.filter(|_| self.resolvers.contains(&source)) {
             Some(TransportSlice::Udp(udp)) if udp.source_port() == PORT => {
-                handle(client, udp.payload())
+                handle(client, udp.payload());
             }
             Some(TransportSlice::Tcp(tcp))
                 if tcp.source_port() == PORT && !tcp.payload().is_empty() =>

@@ -5,12 +5,12 @@ use crate::conntrack::entry::TCP;
 use crate::conntrack::entry::tests::entry;
 
 #[rstest]
-#[case::active(TcpState::Established, 86_399, 0)]
-#[case::idle(TcpState::Established, 82_798, 3_600)]
-#[case::data_on_its_way(TcpState::Established, 299, 0)]
-#[case::data_for_a_deleted_pod(TcpState::Established, 98, 200)]
+#[case::active(TcpState::Established, 86_400, 0)]
+#[case::idle(TcpState::Established, 82_800, 3_600)]
+#[case::data_on_its_way(TcpState::Established, 300, 0)]
+#[case::data_for_a_deleted_pod(TcpState::Established, 100, 200)]
 #[case::from_before_the_setting_was_lowered(TcpState::Established, 400_000, 0)]
-#[case::closed(TcpState::TimeWait, 18, 100)]
+#[case::closed(TcpState::TimeWait, 20, 100)]
 fn the_remaining_time_shows_the_last_packet(
     #[case] state: TcpState,
     #[case] remaining: u32,

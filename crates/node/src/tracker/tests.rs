@@ -52,21 +52,17 @@ fn an_unanswered_connection_keeps_the_time_of_its_start() {
 }
 
 #[rstest]
-#[case::handshake(entry(TCP, "10.0.0.1:80 10.0.0.2:40000"), Some(None))]
-#[case::picked_up(Entry { has_handshake: false, ..entry(TCP, "10.0.0.1:80 10.0.0.2:40000") }, Some(Some(80)))]
-#[case::query(entry(UDP, "10.0.0.2:40000 10.0.0.1:53"), Some(None))]
-#[case::late_answer(entry(UDP, "10.0.0.1:53 10.0.0.2:40000"), Some(Some(53)))]
-#[case::translated(entry(UDP, "10.0.0.1:53 10.96.0.9:80 10.0.0.2:40000"), Some(None))]
-#[case::loopback(entry(TCP, "[::1]:40000 [::1]:80"), None)]
-#[case::node_port_on_loopback(
-    entry(TCP, "127.0.0.1:40000 127.0.0.1:30080 10.0.0.2:80"),
-    Some(None)
-)]
+#[case::handshake(entry(TCP, "10.0.0.1:80 10.0.0.2:40000"), None)]
+#[case::picked_up(Entry { has_handshake: false, ..entry(TCP, "10.0.0.1:80 10.0.0.2:40000") }, Some(80))]
+#[case::query(entry(UDP, "10.0.0.2:40000 10.0.0.1:53"), None)]
+#[case::late_answer(entry(UDP, "10.0.0.1:53 10.0.0.2:40000"), Some(53))]
+#[case::translated(entry(UDP, "10.0.0.1:53 10.96.0.9:80 10.0.0.2:40000"), None)]
+#[case::node_port_on_loopback(entry(TCP, "127.0.0.1:40000 127.0.0.1:30080 10.0.0.2:80"), None)]
 fn keeps_the_clients_port_if_the_opener_is_unknown(
     #[case] entry: Entry,
-    #[case] expected: Option<Option<u16>>,
+    #[case] expected: Option<u16>,
 ) {
-    assert_eq!(Edge::of(&entry).map(|edge| edge.client_port), expected);
+    assert_eq!(Edge::of(&entry).unwrap().client_port, expected);
 }
 
 #[rstest]

@@ -306,7 +306,7 @@ impl RefusalReason {
             Self::NoPort { .. } => "write the rule into the spec by hand, with its port",
             Self::NoAddress { .. } => "find out its address and allow it as a CIDR",
             Self::NoSelector { .. } => {
-                "learn again with --cluster-state to get the labels, or write the rule by hand"
+                "give the pods a label that does not change, learn a recording with --cluster-state, or write the rule by hand"
             }
             Self::NoIdentity { .. } => {
                 "bring the peer into the mesh and learn again, or allow its port for everyone with --any"

@@ -138,6 +138,9 @@ impl Objects {
 
     fn add(&mut self, old: Option<Entry>, stored: Resource) {
         let key = stored.key();
+        // The agent creates a policy first, and then moves the reviewed evidence to it.
+        let old =
+            old.filter(|old| old.stored.mode().is_none() || !old.stored.evidence().is_empty());
         let baseline = old.map_or_else(|| Baseline::of(&stored), |old| old.baseline);
         self.namespaces.insert(key.namespace.clone());
         self.entries.insert(key, Entry { stored, baseline });

@@ -4,7 +4,7 @@ use netenf_proposals::lifecycle::{Resource, RuleKey, refuse};
 use netenf_tui::{Effect, Job, Pending, StoreEvent};
 use rstest::rstest;
 
-use crate::driver::{Driver, proposal, settings};
+use crate::driver::{Driver, objects, proposal, settings};
 
 const REFUSE_DB: &str = "enter j space";
 
@@ -62,6 +62,15 @@ fn decisions_stay_when_rules_are_learned() {
     let mut review = Driver::loading(settings(""), Pending::new());
     review.store(StoreEvent::Listed(vec![earlier.into()])).press(REFUSE_DB);
     review.change(proposal("api")).shows("+2 new since you opened").shows(">~refused");
+}
+
+#[test]
+fn evidence_that_moves_to_a_new_policy_is_not_new() {
+    let policy = objects().into_iter().find_map(|it| it.as_policy().cloned()).unwrap();
+    let mut without_status = policy.clone();
+    without_status.status = None;
+    let mut review = Driver::new();
+    review.press("2").change(without_status).change(policy).hides("new since you opened");
 }
 
 #[test]
