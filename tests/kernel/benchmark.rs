@@ -4,7 +4,7 @@ use std::fs;
 use std::net::{TcpListener, TcpStream};
 use std::path::Path;
 use std::process::Command;
-use std::thread::sleep;
+use std::thread;
 use std::time::{Duration, Instant};
 
 use netenf_testkit::background::Background;
@@ -18,11 +18,18 @@ const OBSERVERS: [&str; 4] = ["none", "agent", "agent, DNS names", "conntrack -E
 const RUNS: usize = 5;
 const SECONDS: u32 = 5;
 
+/// The connections a second that one thread can make.
+const THREAD_RATE: u32 = 10_000;
+
+/// The address of a Service, and its backend. Each thread has its own.
+type Server = (&'static str, TcpListener);
+
 #[test]
 #[ignore = "a benchmark"]
 fn figures() {
     let node = Node::create().expect("run make bench-node as root");
-    let (controller, server) = (Controller::start(&node.host), node.db.listen(8080));
+    let controller = Controller::start(&node.host);
+    let servers = [(SERVICE, node.db.listen(8080)), ("10.96.0.21:80", node.db.listen(8081))];
     println!(
         "| connections/s | observer | reached | connect p50 µs | p99 µs | traffic's CPU µs | observer's % of a core | MB |"
     );
@@ -30,7 +37,7 @@ fn figures() {
         let runs: Vec<_> = (0..RUNS)
             .map(|_| {
                 OBSERVERS.map(|name| {
-                    measure(&node, &server, rate, start(&node, &controller, name).as_ref())
+                    measure(&node, &servers, rate, start(&node, &controller, name).as_ref())
                 })
             })
             .collect();
@@ -68,27 +75,22 @@ fn start(node: &Node, controller: &Controller, observer: &str) -> Option<Backgro
 }
 
 /// The columns of one run.
-fn measure(
-    node: &Node,
-    server: &TcpListener,
-    rate: u32,
-    observer: Option<&Background>,
-) -> [f64; 6] {
+fn measure(node: &Node, servers: &[Server], rate: u32, observer: Option<&Background>) -> [f64; 6] {
     let observer_cpu = || {
         let threads = observer.and_then(|it| fs::read_dir(format!("/proc/{}/task", it.id())).ok());
         threads.into_iter().flatten().map(|thread| cpu(&thread.unwrap().path())).sum::<Duration>()
     };
     let (count, start, before) = (rate * SECONDS, Instant::now(), observer_cpu());
-    let (mut times, traffic) = node.web.enter(|| {
-        let connect = |number| {
-            sleep((Duration::from_secs(1) * number / rate).saturating_sub(start.elapsed()));
-            let started = Instant::now();
-            let (_client, time) = (TcpStream::connect(SERVICE).unwrap(), started.elapsed());
-            drop(server.accept().unwrap());
-            time
-        };
-        ((1..=count).map(connect).collect::<Vec<_>>(), cpu(Path::new("/proc/thread-self")))
+    let threads = rate.div_ceil(THREAD_RATE);
+    let generate = |server| node.web.enter(|| connect(server, rate / threads));
+    let parts: Vec<_> = thread::scope(|scope| {
+        let running =
+            servers.iter().zip(0..threads).map(|(it, _)| scope.spawn(move || generate(it)));
+        let running: Vec<_> = running.collect();
+        running.into_iter().map(|thread| thread.join().unwrap()).collect()
     });
+    let traffic: Duration = parts.iter().map(|(_, cpu)| *cpu).sum();
+    let mut times: Vec<_> = parts.into_iter().flat_map(|(times, _)| times).collect();
     let (elapsed, used) = (start.elapsed(), observer_cpu().saturating_sub(before));
     assert!(observer.is_none_or(|it| !it.text().contains("lost ")), "events were lost");
     times.sort();
@@ -102,6 +104,19 @@ fn measure(
         100.0 * used.div_duration_f64(elapsed),
         f64::from(kibibytes) * 1024e-6,
     ]
+}
+
+/// Opens and closes connections. Returns the time of each `connect`, and the CPU time of all work.
+fn connect((service, server): &Server, rate: u32) -> (Vec<Duration>, Duration) {
+    let start = Instant::now();
+    let connect = |number| {
+        thread::sleep((Duration::from_secs(1) * number / rate).saturating_sub(start.elapsed()));
+        let started = Instant::now();
+        let (_client, time) = (TcpStream::connect(service).unwrap(), started.elapsed());
+        drop(server.accept().unwrap());
+        time
+    };
+    ((1..=rate * SECONDS).map(connect).collect(), cpu(Path::new("/proc/thread-self")))
 }
 
 /// The CPU time of the thread with this folder in `/proc`.
