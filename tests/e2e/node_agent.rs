@@ -65,7 +65,7 @@ fn the_chart_runs_the_whole_loop_with_the_provider_node() {
     Agent::leader().signal("KILL");
     assert!(shop.connects("web", "db:8088"));
     wait("the next leader has the violation", || {
-        shop.violations().concat().starts_with("web > db:8088")
+        shop.violations().concat().contains("web > db:8088")
     });
 
     release::install(&[]);

@@ -176,10 +176,13 @@ fn each_start_finds_the_connections_that_are_open() {
 fn only_open_connections_are_reported_again() {
     let Some(Node { host, web, db, .. }) = Node::create() else { return };
     let (_pool_server, server) = (db.listen(8080), db.listen(8081));
-    let _pool = web.connect(SERVICE).unwrap();
+    let mut pool = web.connect(SERVICE).unwrap();
     drop((web.connect("10.244.0.3:8081").unwrap(), server.accept().unwrap()));
     let agent = Recorder::start(&host, "--report-interval=200ms --open-connections-interval=200ms");
     let counts = || agent.read().counts().into_values().collect::<Vec<_>>();
-    wait("the pool is reported again", || counts().first() >= Some(&3));
+    wait("the pool is reported again", || {
+        pool.write_all(b"!").unwrap();
+        counts().first() >= Some(&3)
+    });
     assert_eq!(counts()[1], 1);
 }

@@ -16,6 +16,9 @@ use crate::window::Loss;
 /// seconds, and others for longer.
 const SHORTEST_PAUSE: Duration = Duration::from_secs(2);
 
+/// The kernel reports the remaining time of an entry in whole seconds.
+const ROUNDING: Duration = Duration::from_secs(1);
+
 /// The most batches of events that one call reads, so that a flood does not stop other work.
 const MAX_BATCHES: usize = 50;
 
@@ -70,7 +73,7 @@ impl Subscription {
         if self.pass.is_none() && self.has_lost_events && pause >= SHORTEST_PAUSE {
             (self.pass, self.has_lost_events) = (Some(Pass::start(None)?), false);
         } else if self.pass.is_none() && pause >= self.interval {
-            self.pass = Some(Pass::start(Some(pause))?);
+            self.pass = Some(Pass::start(Some(pause + ROUNDING))?);
         }
         let Some(pass) = &mut self.pass else { return Ok(0) };
         let (progress, entries) = pass.read(tracker, now)?;
