@@ -13,7 +13,7 @@ use netenf_flows::live::{HostPort, Target};
 use netenf_flows::tls::CertificateStore;
 use netenf_node::{Config, configured_resolvers};
 
-use super::provider::TlsMode;
+use super::provider::{TlsMode, server_name};
 use crate::duration;
 use crate::listen_address::ListenAddress;
 use crate::log::Level;
@@ -101,9 +101,7 @@ impl NodeArguments {
             certificates.is_some() != (self.provider_tls_mode == Some(TlsMode::Insecure)),
             "set either --provider-tls-cert-dir, or --provider-tls-mode insecure for a trial"
         );
-        let server_name = self.provider_tls_server_name.clone().map(TryInto::try_into).transpose();
-        let server_name = server_name
-            .context("set --provider-tls-server-name to a host name, without port or wildcard")?;
+        let server_name = server_name(self.provider_tls_server_name.as_deref())?;
         Ok(Destination::Controller(Target { address, server_name, certificates }))
     }
 

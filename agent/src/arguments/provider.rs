@@ -9,6 +9,7 @@ use netenf_api::Backend;
 use netenf_cluster::named_object::ObjectName;
 use netenf_flows::tls::ClientAuth;
 use netenf_objects::enforcer;
+use rustls::pki_types::ServerName;
 
 use crate::listen_address::ListenAddress;
 use crate::source::{
@@ -166,9 +167,7 @@ impl ProviderArguments {
         let endpoint = self.provider_endpoint.as_deref().unwrap_or(default_endpoint);
         let address =
             endpoint.parse().map_err(|hint| anyhow!("--provider-endpoint {endpoint}: {hint}"))?;
-        let server_name = self.provider_tls_server_name.clone().map(TryInto::try_into).transpose();
-        let server_name = server_name
-            .context("set --provider-tls-server-name to a host name, without port or wildcard")?;
+        let server_name = server_name(self.provider_tls_server_name.as_deref())?;
         Ok(Client { server, address, server_name, certificates })
     }
 
@@ -254,4 +253,10 @@ impl ProviderArguments {
     fn is_insecure(&self) -> bool {
         self.provider_tls_mode == Some(TlsMode::Insecure)
     }
+}
+
+/// Reads the value of `--provider-tls-server-name`.
+pub(super) fn server_name(flag: Option<&str>) -> anyhow::Result<Option<ServerName<'static>>> {
+    let name = flag.map(|name| name.to_owned().try_into()).transpose();
+    name.context("set --provider-tls-server-name to a host name, without port or wildcard")
 }

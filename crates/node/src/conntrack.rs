@@ -7,10 +7,11 @@ use std::os::unix::fs::MetadataExt as _;
 use std::{fs, io, mem};
 
 use nix::errno::Errno;
-use nix::sys::socket::{SockProtocol, setsockopt, sockopt};
+use nix::sys::socket::SockProtocol;
 use socket2::SockFilter;
 
 use crate::netlink::{self, Netlink, Progress};
+use crate::receive_buffer;
 use crate::socket_filter::{FIND_ATTRIBUTE, Instruction, Operation, Target, Test, assemble};
 
 pub(crate) mod entry;
@@ -63,10 +64,7 @@ impl Events {
     pub(crate) fn subscribe() -> io::Result<Self> {
         let netlink = Netlink::open(SockProtocol::NetlinkNetFilter)?;
         netlink.socket.attach_filter(&filter())?;
-        // In a user namespace, the size is limited to net.core.rmem_max.
-        if setsockopt(&netlink.socket, sockopt::RcvBufForce, &BUFFER_SIZE).is_err() {
-            netlink.socket.set_recv_buffer_size(BUFFER_SIZE)?;
-        }
+        receive_buffer::set_size(&netlink.socket, BUFFER_SIZE)?;
         netlink.subscribe(GROUPS)?;
         Ok(Self { netlink, drops: 0, has_overflowed: false, unreadable: 0 })
     }

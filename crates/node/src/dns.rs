@@ -13,6 +13,7 @@ use nix::sys::socket::{
 use socket2::{SockFilter, Socket};
 
 use crate::conntrack::entry::{TCP, UDP};
+use crate::receive_buffer;
 use crate::socket_filter::{Instruction, Operation, PACKET_TYPE, PROTOCOL, Target, Test, assemble};
 
 mod message;
@@ -69,9 +70,7 @@ impl Capture {
                 .into();
         socket.attach_filter(&filter(resolvers))?;
         socket::setsockopt(&socket, sockopt::RxqOvfl, &1)?;
-        if socket::setsockopt(&socket, sockopt::RcvBufForce, &BUFFER_SIZE).is_err() {
-            socket.set_recv_buffer_size(BUFFER_SIZE)?;
-        }
+        receive_buffer::set_size(&socket, BUFFER_SIZE)?;
         // Drops what arrived before the filter.
         let mut arrived = &socket;
         (0..MAX_PACKETS).find(|_| arrived.read(&mut [0]).is_err());

@@ -18,6 +18,7 @@ mod netlink;
 mod observer;
 mod outbox;
 mod problem;
+mod receive_buffer;
 mod report;
 mod socket_filter;
 mod tracker;
