@@ -1,14 +1,15 @@
 //! What the agent records for each kind of traffic.
 
-use std::io::{Read as _, Write as _};
+use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::SocketAddr;
 
+use netenf_testkit::deadline::wait_for;
 use socket2::{Domain, Protocol, Socket, Type};
 
 use crate::agent::Recorder;
 use crate::namespace::exchange;
 use crate::node::{Node, SERVICE};
-use crate::wait;
+use crate::{TIMEOUT, wait};
 
 #[test]
 fn translated_connections_have_their_client_service_and_backend() {
@@ -150,7 +151,13 @@ fn a_port_that_is_used_again_at_once_counts_each_time_in_any_zone() {
     let server = db.listen(8080);
     let agent = Recorder::start(&host, "");
     for _ in 0..20 {
-        let mut client = web.connect("10.244.0.3:8080").unwrap();
+        // The port is in use until the last ACK arrives, and while a process that another test
+        // starts holds a copy of the socket. A connect that fails for this reason sends nothing.
+        let connect = || match web.connect("10.244.0.3:8080") {
+            Err(error) if error.kind() == ErrorKind::AddrNotAvailable => Ok(None),
+            result => Ok(Some(result.unwrap())),
+        };
+        let mut client = wait_for(TIMEOUT, "the port is free", connect).unwrap();
         drop(server.accept().unwrap());
         assert_eq!(client.read(&mut [0]).unwrap(), 0);
     }
