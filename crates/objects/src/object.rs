@@ -18,7 +18,7 @@ mod value_type;
 pub use crate::diagnostic::Diagnostic;
 pub use crate::translation::{ClusterKind, ClusterPolicy};
 pub use kind::Kind;
-pub use reader::{Detail, Entry, MAX_OBJECT, read_objects};
+pub use reader::{Detail, Entry, MAX_OBJECT, RawEntry, read_documents, read_objects};
 
 /// The label that Kubernetes sets on every namespace; its value is the namespace's name.
 pub const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";
@@ -95,12 +95,8 @@ fn parse_document(location: &str, mut document: Value, sink: &mut dyn FnMut(Entr
         value.pointer(path).and_then(Value::as_str).unwrap_or_default().to_owned()
     };
     let kind = text(&document, "/kind");
-    if let Some(kind) = kind.strip_suffix("List")
-        && let Some(Value::Array(items)) = document.get_mut("items").map(Value::take)
-    {
-        let version = document.get("apiVersion");
-        for (number, mut item) in items.into_iter().enumerate() {
-            add_kind(&mut item, Some(kind).filter(|kind| !kind.is_empty()), version);
+    if let Some(items) = take_items(&mut document) {
+        for (number, item) in items.into_iter().enumerate() {
             parse_document(&format!("{location}, item {}", number + 1), item, sink);
         }
         return;
@@ -134,6 +130,16 @@ fn parse_document(location: &str, mut document: Value, sink: &mut dyn FnMut(Entr
     }
 }
 
+/// Removes the items of a List and returns them with their kinds; `None` for other documents.
+pub fn take_items(document: &mut Value) -> Option<Vec<Value>> {
+    let kind = document["kind"].as_str()?.strip_suffix("List")?.to_owned();
+    let Value::Array(mut items) = document.get_mut("items")?.take() else { return None };
+    for item in &mut items {
+        add_kind(item, Some(&*kind).filter(|kind| !kind.is_empty()), document.get("apiVersion"));
+    }
+    Some(items)
+}
+
 /// Adds the kind and version that an item of a typed List, such as a `PodList`, takes from it.
 fn add_kind(item: &mut Value, kind: Option<&str>, version: Option<&Value>) {
     if let (Some(fields), Some(kind)) = (item.as_object_mut(), kind) {
@@ -144,7 +150,8 @@ fn add_kind(item: &mut Value, kind: Option<&str>, version: Option<&Value>) {
     }
 }
 
-fn parse_object(kind: &str, mut document: Value) -> Result<Object, String> {
+/// Gives a document of `kind` its type. The error says which value is not valid.
+pub fn parse_object(kind: &str, mut document: Value) -> Result<Object, String> {
     let corrected = value_type::correct(&mut document);
     if let Some(policy) = ClusterPolicy::read(kind, &document) {
         // Its translation closes the rules with values that remain invalid.

@@ -104,6 +104,14 @@ static NODE: Fields = Only(&[
 /// Objects that only count as existing. A Secret's content is never read.
 static METADATA_ONLY: Fields = Only(&[("apiVersion", All), ("kind", All), ("metadata", METADATA)]);
 
+/// The schemas of CRDs are most of the text of an operator's manifests.
+static DEFINITION: Fields = Only(&[
+    ("apiVersion", All),
+    ("kind", All),
+    ("metadata", METADATA),
+    ("spec", Without(&["versions", "validation"])),
+]);
+
 static WHOLE: Fields = All;
 
 /// An environment variable of istiod that is used. An object that names it is read whole.
@@ -119,6 +127,14 @@ pub(super) fn used_fields(kind: &str, text: &[u8]) -> &'static Fields {
         "Node" => &NODE,
         "Event" | "Secret" => &METADATA_ONLY,
         _ => &WHOLE,
+    }
+}
+
+/// The fields of an object of `kind` that describe what runs.
+pub(super) fn declared_fields(kind: &str) -> &'static Fields {
+    match kind {
+        "CustomResourceDefinition" => &DEFINITION,
+        _ => &WITHOUT_STATUS,
     }
 }
 

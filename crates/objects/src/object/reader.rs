@@ -37,6 +37,8 @@ pub enum Detail {
     All,
     /// The fields that an [`Index`](crate::Index) and policies use.
     Used,
+    /// All fields that describe what runs: no status, and no schemas of CRDs.
+    Declared,
 }
 
 /// What a stream contains.
@@ -47,6 +49,22 @@ pub enum Entry {
     Object(Object),
     /// A problem with an object, or with a text that is none.
     Diagnostic(Diagnostic),
+}
+
+/// What a stream contains, before its objects are given their types.
+#[derive(Debug, Clone, PartialEq)]
+pub enum RawEntry {
+    /// A document, or an item of a List.
+    Document {
+        /// The line on which it begins, from 1.
+        line: usize,
+        /// Its content.
+        value: Value,
+    },
+    /// A text that may have been an object.
+    Broken(Diagnostic),
+    /// A line that belongs to no object, such as a warning of `kubectl`.
+    Ignored(Diagnostic),
 }
 
 /// How a text is written.
@@ -89,7 +107,7 @@ struct ObjectReader<'a> {
     location: &'a str,
     detail: Detail,
     syntax: Syntax,
-    sink: &'a mut dyn FnMut(Entry),
+    sink: &'a mut dyn FnMut(RawEntry),
     /// The kind and version of the items of the current List; `None` if its beginning was not
     /// read yet.
     item_type: Option<Value>,
@@ -107,9 +125,29 @@ struct ObjectReader<'a> {
 /// be read is reported, and the others are still read.
 pub fn read_objects(
     location: &str,
-    mut reader: impl BufRead,
+    reader: impl BufRead,
     detail: Detail,
     sink: &mut dyn FnMut(Entry),
+) -> io::Result<()> {
+    read_documents(location, reader, detail, &mut |entry| match entry {
+        RawEntry::Document { line, value } => {
+            parse_document(&format!("{location}, line {line}"), value, sink);
+        }
+        RawEntry::Broken(diagnostic) => {
+            let name = diagnostic.location.clone();
+            sink(Entry::Object(Object::Broken { kind: String::new(), name }));
+            sink(Entry::Diagnostic(diagnostic));
+        }
+        RawEntry::Ignored(diagnostic) => sink(Entry::Diagnostic(diagnostic)),
+    })
+}
+
+/// Like [`read_objects`], for documents of any kind.
+pub fn read_documents(
+    location: &str,
+    mut reader: impl BufRead,
+    detail: Detail,
+    sink: &mut dyn FnMut(RawEntry),
 ) -> io::Result<()> {
     let (mut line, mut unexpected) = (1, Vec::new());
     let syntax = find_syntax(&mut reader, &mut line, &mut unexpected)?;
@@ -357,14 +395,10 @@ impl ObjectReader<'_> {
         }
     }
 
-    fn add(&mut self, line: usize, document: Value) {
-        let location = format!("{}, line {line}", self.location);
-        let (has_objects, sink) = (&mut self.has_objects, &mut *self.sink);
-        parse_document(&location, document, &mut |entry| {
-            *has_objects |= matches!(entry, Entry::Object(_));
-            sink(entry);
-        });
+    fn add(&mut self, line: usize, value: Value) {
+        self.has_objects |= value["kind"].as_str().is_some_and(|kind| !kind.is_empty());
         self.foreign += usize::from(!self.has_objects);
+        (self.sink)(RawEntry::Document { line, value });
     }
 
     /// Reports a line that belongs to no object. Returns whether the text has no objects.
@@ -373,7 +407,7 @@ impl ObjectReader<'_> {
             self.report_broken(unexpected.line, unexpected.message);
         } else if !unexpected.message.is_empty() {
             let location = format!("{}, line {}", self.location, unexpected.line);
-            (self.sink)(Entry::Diagnostic(Diagnostic { location, message: unexpected.message }));
+            (self.sink)(RawEntry::Ignored(Diagnostic { location, message: unexpected.message }));
         }
         unexpected.is_fatal
     }
@@ -381,9 +415,7 @@ impl ObjectReader<'_> {
     /// Reports a text that may have been an object.
     fn report_broken(&mut self, line: usize, message: String) {
         let location = format!("{}, line {line}", self.location);
-        let object = Object::Broken { kind: String::new(), name: location.clone() };
-        (self.sink)(Entry::Object(object));
-        (self.sink)(Entry::Diagnostic(Diagnostic { location, message }));
+        (self.sink)(RawEntry::Broken(Diagnostic { location, message }));
     }
 }
 

@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 use serde_saphyr::{DefaultMessageFormatter, MessageFormatter as _};
 
-use super::super::fields::{Fields, used_fields};
+use super::super::fields::{Fields, declared_fields, used_fields};
 use super::{Detail, Syntax, block};
 
 /// How many values aliases can repeat in a text of any length. A longer one can have more.
@@ -46,11 +46,11 @@ pub(super) fn parse(
             parse_yaml(text).map_err(|_| error)
         }),
         Syntax::Yaml => {
+            let kind = || block::kind(text).or(list_kind).unwrap_or_default();
             let fields = match detail {
                 Detail::All => &Fields::All,
-                Detail::Used => {
-                    used_fields(block::kind(text).or(list_kind).unwrap_or_default(), text)
-                }
+                Detail::Used => used_fields(kind(), text),
+                Detail::Declared => declared_fields(kind()),
             };
             block::parse(text, fields).map_or_else(|| parse_yaml(text), Ok)
         }
@@ -58,13 +58,15 @@ pub(super) fn parse(
 }
 
 fn parse_json(text: &[u8], detail: Detail, list_kind: Option<&str>) -> Result<Value, ParseError> {
+    let kind = || {
+        let kind = first_kind(text).map(Cow::Borrowed);
+        let kind = kind.or_else(|| serde_json::from_slice::<Head<'_>>(text).ok()?.kind);
+        kind.or(list_kind.map(Cow::Borrowed)).unwrap_or_default()
+    };
     let fields = match detail {
         Detail::All => &Fields::All,
-        Detail::Used => {
-            let kind = first_kind(text).map(Cow::Borrowed);
-            let kind = kind.or_else(|| serde_json::from_slice::<Head<'_>>(text).ok()?.kind);
-            used_fields(kind.as_deref().or(list_kind).unwrap_or_default(), text)
-        }
+        Detail::Used => used_fields(&kind(), text),
+        Detail::Declared => declared_fields(&kind()),
     };
     let mut json = serde_json::Deserializer::from_slice(text);
     let value = UsedValue(fields).deserialize(&mut json);
@@ -106,7 +108,8 @@ pub(super) fn parse_yaml(text: &[u8]) -> Result<Value, ParseError> {
     // Nested aliases can repeat a short text millions of times.
     let limits =
         serde_saphyr::alias_limits! { max_total_replayed_events: text.len() + MIN_REPEATED };
-    let options = serde_saphyr::options! { with_snippet: false, alias_limits: limits };
+    // kubectl reads `defaultMode: 0644` as an octal number.
+    let options = serde_saphyr::options! { with_snippet: false, alias_limits: limits, legacy_octal_numbers: true };
     serde_saphyr::from_str_with_options(text, options).map_err(|error| ParseError {
         line: error.location().map_or(1, |location| usize::try_from(location.line()).unwrap_or(1)),
         message: DefaultMessageFormatter.format_message(error.without_snippet()).into_owned(),
