@@ -7,7 +7,7 @@ CARGO := cargo
 export NO_COLOR ?= 1
 
 ALL := --workspace --exclude netenf-fuzz
-PURE := netenf-policy netenf-api netenf-learn netenf-objects netenf-proposals netenf-analysis netenf-reconcile
+PURE := netenf-policy netenf-api netenf-learn netenf-objects netenf-proposals netenf-analysis netenf-reconcile netenf-derive
 LOCAL_CLUSTER := $${CARGO_TARGET_DIR:-target}/debug/local-cluster
 
 HOST = $(shell rustc --print host-tuple)
@@ -19,7 +19,7 @@ DIST_BUILD ?= $(CURDIR)/target/dist-build
 # Where the archives will be published. Without it, krew needs --archive.
 DIST_URL ?= file://$(CURDIR)/target/dist
 
-.PHONY: help toolchain peers fuzzers local-cluster deps cluster cluster-down demo-cluster conformance soak test-e2e test-kernel build static-agent image dist-tools dist demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources bench-plugin bench-review bench-cluster bench-node doc clean
+.PHONY: help toolchain peers fuzzers local-cluster deps cluster cluster-down demo-cluster conformance soak test-e2e test-kernel build static-agent image dist-tools dist demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources bench-plugin bench-review bench-cluster bench-node bench-derive score doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -150,6 +150,9 @@ soak: deps image ## The agent under churn on a local cluster for 30 minutes, or 
 conformance: deps ## Kubernetes' NetworkPolicy tests and those of network-policy-api on local clusters; writes docs/conformance.md
 	$(CARGO) test --locked $(ALL) --test conformance -- --ignored --nocapture
 
+score: toolchain ## Compare derived policies with hand-written ones, beside np-guard; writes docs/derive-score.md
+	$(CARGO) test --locked $(ALL) --test it -- --ignored --nocapture score::page::write
+
 fuzz: ## Fuzz every parser for ten minutes each, or for SECONDS_EACH
 	bash fuzz/run.sh continue -max_total_time=$${SECONDS_EACH:-600}
 
@@ -199,6 +202,9 @@ bench-node: deps ## What the node agent costs the node and a connection, beside 
 	[ -n "$${NETENF_BENCH_AGENT:-}" ] || $(MAKE) static-agent
 	$(CARGO) build --locked $(ALL) --bins --test kernel
 	NETENF_BENCH_AGENT=$${NETENF_BENCH_AGENT:-$$PWD/target/image/netenf-agent} $(CARGO) test --locked $(ALL) --test kernel -- --ignored --nocapture
+
+bench-derive: toolchain ## derive on the manifests of Kubeflow, beside np-guard
+	$(CARGO) run --locked --quiet -p xtask -- bench derive
 
 doc: ## Build the documentation of the crates
 	$(CARGO) doc --locked --workspace --no-deps

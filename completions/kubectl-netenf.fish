@@ -61,6 +61,8 @@ false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "learn" -d 'Learn from traffic and propose policies'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "derive" -d 'Derive policies from manifests, before there is any traffic'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "apply" -d 'Apply manifests with their derived policies, policies first'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "get" -d 'List proposals and policies'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "review" -d 'Review proposals rule by rule, promote them and follow violations, in a terminal'
@@ -156,6 +158,169 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l fresh -d 'Start over: discard the stored counts, and the evidence of proposals that are learned again'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s f -l filename -d 'File or folder with manifests; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
+aws-vpc-cni\t''
+azure-npm\t''
+calico\t''
+cilium\t''
+gke-dataplane-v2\t''
+k3s\t''
+kindnet\t''
+kube-network-policies\t''
+kube-router\t''
+ovn-kubernetes\t''
+weave\t''
+other\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l default-deny -d 'Directions that are denied for all pods of the managed namespaces' -r -f -a "both\t'Ingress and egress'
+ingress\t'Ingress; no egress policies are written'
+egress\t'Egress; no ingress policies are written'
+none\t'Neither; each workload still gets both of its policies'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l unknown-clients -d 'Who may connect to a Service for which no client is declared' -r -f -a "closed\t'Nobody'
+namespace\t'The pods of its namespace'
+cluster\t'All pods'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l namespaces -d 'Namespaces that get policies; by default those of the workloads, without kube-system' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l cluster-domain -d 'DNS domain of the cluster' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l dns -d 'The cluster\'s DNS, such as kube-system/k8s-app=kube-dns:53' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l api-server -d 'The endpoints of the API server, such as 10.0.0.1:6443' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l webhook-clients -d 'Where the API server\'s requests to webhooks come from; by default anywhere' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l nodes -d 'The addresses of the nodes' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l monitoring -d 'What scrapes metrics' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l ingress-controller -d 'What serves Ingresses, and routes whose controller is not found' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l node-port-clients -d 'Who may use node ports' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l internal-clients -d 'Who may use internal load balancers' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l cluster-state -d 'File or folder with the cluster\'s objects, which show its DNS, API server and other Services (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l against -d 'Compare the connections with the policies in a file or folder, or in the cluster' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l fail-on -d 'With --against, the differences for which the exit code is 1' -r -f -a "any\t'Declared connections that are blocked, and allowed ones that are not declared'
+blocked\t'Only declared connections that are blocked'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l form -d 'Kind of objects to print' -r -f -a "native\t'NetworkPolicy or CiliumNetworkPolicy, which the cluster enforces'
+monitor\t'WorkloadNetworkPolicy in monitor mode, which the agent evaluates'
+protect\t'WorkloadNetworkPolicy in protect mode, which the agent enforces'
+proposal\t'WorkloadNetworkPolicyProposal, with evidence'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l order-for -d 'Annotate the objects so that this tool applies them before workloads and hooks' -r -f -a "argo-cd\t'Sync waves, and copies for PreSync hooks'
+helm\t'Copies for pre-install and pre-upgrade hooks, also in Flux'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
+server\t'Also let the API server check it'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s o -l output -d 'Output: yaml or json for objects, json for --explain and --against' -r -f -a "yaml\t''
+json\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l kubeconfig -d 'Kubeconfig to use instead of KUBECONFIG or ~/.kube/config' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l context -d 'Context of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l cluster -d 'Cluster of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l user -d 'User of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s s -l server -d 'Address of the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l as -d 'User or service account to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l as-group -d 'Group to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l as-uid -d 'UID to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l as-user-extra -d 'Extra attribute of the user to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l token -d 'Bearer token for the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l username -d 'User name for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l password -d 'Password for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l client-certificate -d 'Client certificate for TLS' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l client-key -d 'Key of the client certificate' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l certificate-authority -d 'CA certificates to verify the API server with' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l tls-server-name -d 'Name to expect in the API server\'s certificate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l insecure-skip-tls-verify -d 'Do not verify the API server\'s certificate' -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l request-timeout -d 'Time limit of a request, 30s by default; 0 for none' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l warnings-as-errors -d 'Exit with 1 if the API server sent a warning' -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s v -l v -d 'Log the context and server from 1, and each request from 6' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l agent-namespace -d 'Namespace of the agent, for users who may not search for it' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l direct -d 'Reach the agent\'s gRPC service at this address, without a port-forward' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l cache-dir -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l disable-compression -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l accept-hints -d 'Also write rules for connections that are guessed from names'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l from-cluster -d 'Read those objects from the cluster; this is the default if nothing else shows the enforcer'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l save -d 'Store proposals in the cluster'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l explain -d 'Print each connection with its evidence, and all findings, instead of objects'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l strict -d 'Print and store nothing, and exit with 3, if a document cannot be read'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -s f -l filename -d 'File or folder with manifests; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
+aws-vpc-cni\t''
+azure-npm\t''
+calico\t''
+cilium\t''
+gke-dataplane-v2\t''
+k3s\t''
+kindnet\t''
+kube-network-policies\t''
+kube-router\t''
+ovn-kubernetes\t''
+weave\t''
+other\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l default-deny -d 'Directions that are denied for all pods of the managed namespaces' -r -f -a "both\t'Ingress and egress'
+ingress\t'Ingress; no egress policies are written'
+egress\t'Egress; no ingress policies are written'
+none\t'Neither; each workload still gets both of its policies'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l unknown-clients -d 'Who may connect to a Service for which no client is declared' -r -f -a "closed\t'Nobody'
+namespace\t'The pods of its namespace'
+cluster\t'All pods'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l namespaces -d 'Namespaces that get policies; by default those of the workloads, without kube-system' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l cluster-domain -d 'DNS domain of the cluster' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l dns -d 'The cluster\'s DNS, such as kube-system/k8s-app=kube-dns:53' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l api-server -d 'The endpoints of the API server, such as 10.0.0.1:6443' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l webhook-clients -d 'Where the API server\'s requests to webhooks come from; by default anywhere' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l nodes -d 'The addresses of the nodes' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l monitoring -d 'What scrapes metrics' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l ingress-controller -d 'What serves Ingresses, and routes whose controller is not found' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l node-port-clients -d 'Who may use node ports' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l internal-clients -d 'Who may use internal load balancers' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l form -d 'Kind of policies; by default native for Cilium and without an agent, otherwise protect' -r -f -a "native\t'NetworkPolicy or CiliumNetworkPolicy'
+protect\t'WorkloadNetworkPolicy in protect mode, which the agent enforces and acknowledges'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l accept -d 'Apply although these checks fail' -r -f -a "running\t'Workloads that run already get their first policies, which deny all that is not declared'
+isolated\t'Default-deny blocks pods that get no rules'
+uncovered\t'Declared or guessed connections have no rule'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l settle -d 'Time that nodes get to program the policies, which no API reports' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
+server\t'Also let the API server check it'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l kubeconfig -d 'Kubeconfig to use instead of KUBECONFIG or ~/.kube/config' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l context -d 'Context of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l cluster -d 'Cluster of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l user -d 'User of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -s s -l server -d 'Address of the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l as -d 'User or service account to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l as-group -d 'Group to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l as-uid -d 'UID to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l as-user-extra -d 'Extra attribute of the user to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l token -d 'Bearer token for the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l username -d 'User name for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l password -d 'Password for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l client-certificate -d 'Client certificate for TLS' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l client-key -d 'Key of the client certificate' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l certificate-authority -d 'CA certificates to verify the API server with' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l tls-server-name -d 'Name to expect in the API server\'s certificate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l insecure-skip-tls-verify -d 'Do not verify the API server\'s certificate' -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l request-timeout -d 'Time limit of a request, 30s by default; 0 for none' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l warnings-as-errors -d 'Exit with 1 if the API server sent a warning' -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -s v -l v -d 'Log the context and server from 1, and each request from 6' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l agent-namespace -d 'Namespace of the agent, for users who may not search for it' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l direct -d 'Reach the agent\'s gRPC service at this address, without a port-forward' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l cache-dir -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l disable-compression -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l accept-hints -d 'Also write rules for connections that are guessed from names'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l wait -d 'Wait until each group of workloads is available before the next is applied'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l scheduling-gates -d 'Add a scheduling gate to pod templates, which the agent removes when the policies are in force'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l force-conflicts -d 'Take over fields that other managers own'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand get" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand get" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
@@ -1340,32 +1505,34 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "learn" -d 'Learn from traffic and propose policies'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "get" -d 'List proposals and policies'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "review" -d 'Review proposals rule by rule, promote them and follow violations, in a terminal'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "check" -d 'Check whether policies allow a connection, and show which rules decide'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "explain" -d 'Explain which connections policies allow'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "promote" -d 'Turn proposals into policies that monitor or protect'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "confirm" -d 'Keep a policy in protect mode that would return to monitor mode'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "demote" -d 'Take a policy one step back: from protect to monitor, or from monitor to a proposal'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "violations" -d 'List connections that policies deny, or would deny in protect mode'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "ack" -d 'Acknowledge violations, so that they are no longer reported'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "allow" -d 'Add a rule for an uncovered item, a violation or a suggested port range'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "flows" -d 'Show the flows of a cluster or a recording'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "export" -d 'Export policies as Kubernetes objects to apply'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "history" -d 'Show the changes of proposals and policies'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "rollback" -d 'Restore an earlier revision of a proposal or policy'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "status" -d 'Show how many flows were received, learned, skipped and lost'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "install" -d 'Install or upgrade the agent in the cluster'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "uninstall" -d 'Remove the agent from the cluster'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "completion" -d 'Set up completion for kubectl, or print a script for a shell'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "options" -d 'List the connection flags that every command takes'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "version" -d 'Print the version'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "reference" -d 'Print all commands and flags as Markdown'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "man" -d 'Write the manual pages'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "__complete" -d 'Print completion candidates for the last word'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "learn" -d 'Learn from traffic and propose policies'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "derive" -d 'Derive policies from manifests, before there is any traffic'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "apply" -d 'Apply manifests with their derived policies, policies first'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "get" -d 'List proposals and policies'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "review" -d 'Review proposals rule by rule, promote them and follow violations, in a terminal'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "check" -d 'Check whether policies allow a connection, and show which rules decide'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "explain" -d 'Explain which connections policies allow'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "promote" -d 'Turn proposals into policies that monitor or protect'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "confirm" -d 'Keep a policy in protect mode that would return to monitor mode'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "demote" -d 'Take a policy one step back: from protect to monitor, or from monitor to a proposal'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "violations" -d 'List connections that policies deny, or would deny in protect mode'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "ack" -d 'Acknowledge violations, so that they are no longer reported'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "allow" -d 'Add a rule for an uncovered item, a violation or a suggested port range'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "flows" -d 'Show the flows of a cluster or a recording'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "export" -d 'Export policies as Kubernetes objects to apply'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "history" -d 'Show the changes of proposals and policies'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "rollback" -d 'Restore an earlier revision of a proposal or policy'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "status" -d 'Show how many flows were received, learned, skipped and lost'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "install" -d 'Install or upgrade the agent in the cluster'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "uninstall" -d 'Remove the agent from the cluster'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "completion" -d 'Set up completion for kubectl, or print a script for a shell'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "options" -d 'List the connection flags that every command takes'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "version" -d 'Print the version'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "reference" -d 'Print all commands and flags as Markdown'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "man" -d 'Write the manual pages'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "__complete" -d 'Print completion candidates for the last word'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and __fish_seen_subcommand_from completion" -f -a "install" -d 'Install the script with which kubectl completes the plugin'

@@ -137,6 +137,159 @@ never\:"Never"))' \
 '*::workloads -- Workloads to learn, as KIND/NAME; all workloads by default:_default' \
 && ret=0
 ;;
+(derive)
+_arguments "${_arguments_options[@]}" : \
+'*-f+[File or folder with manifests; - is standard input (repeatable)]:PLACE:_files' \
+'*--filename=[File or folder with manifests; - is standard input (repeatable)]:PLACE:_files' \
+'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router ovn-kubernetes weave other)' \
+'--default-deny=[Directions that are denied for all pods of the managed namespaces]:DIRECTIONS:((both\:"Ingress and egress"
+ingress\:"Ingress; no egress policies are written"
+egress\:"Egress; no ingress policies are written"
+none\:"Neither; each workload still gets both of its policies"))' \
+'--unknown-clients=[Who may connect to a Service for which no client is declared]:WHO:((closed\:"Nobody"
+namespace\:"The pods of its namespace"
+cluster\:"All pods"))' \
+'*--namespaces=[Namespaces that get policies; by default those of the workloads, without kube-system]:NAMES:_default' \
+'--cluster-domain=[DNS domain of the cluster]:DOMAIN:_default' \
+'*--dns=[The cluster'\''s DNS, such as kube-system/k8s-app=kube-dns\:53]:PEER[:PORT]:_default' \
+'*--api-server=[The endpoints of the API server, such as 10.0.0.1\:6443]:PEER[:PORT]:_default' \
+'*--webhook-clients=[Where the API server'\''s requests to webhooks come from; by default anywhere]:PEER:_default' \
+'*--nodes=[The addresses of the nodes]:PEER:_default' \
+'*--monitoring=[What scrapes metrics]:PEER:_default' \
+'*--ingress-controller=[What serves Ingresses, and routes whose controller is not found]:PEER:_default' \
+'*--node-port-clients=[Who may use node ports]:PEER:_default' \
+'*--internal-clients=[Who may use internal load balancers]:PEER:_default' \
+'*--cluster-state=[File or folder with the cluster'\''s objects, which show its DNS, API server and other Services (repeatable)]:PLACE:_files' \
+'--against=[Compare the connections with the policies in a file or folder, or in the cluster]:PLACE|cluster:_files' \
+'--fail-on=[With --against, the differences for which the exit code is 1]:WHAT:((any\:"Declared connections that are blocked, and allowed ones that are not declared"
+blocked\:"Only declared connections that are blocked"))' \
+'--form=[Kind of objects to print]:FORM:((native\:"NetworkPolicy or CiliumNetworkPolicy, which the cluster enforces"
+monitor\:"WorkloadNetworkPolicy in monitor mode, which the agent evaluates"
+protect\:"WorkloadNetworkPolicy in protect mode, which the agent enforces"
+proposal\:"WorkloadNetworkPolicyProposal, with evidence"))' \
+'(--against --explain --save)--order-for=[Annotate the objects so that this tool applies them before workloads and hooks]:TOOL:((argo-cd\:"Sync waves, and copies for PreSync hooks"
+helm\:"Copies for pre-install and pre-upgrade hooks, also in Flux"))' \
+'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
+server\:"Also let the API server check it"))' \
+'-o+[Output\: yaml or json for objects, json for --explain and --against]:FORMAT:(yaml json)' \
+'--output=[Output\: yaml or json for objects, json for --explain and --against]:FORMAT:(yaml json)' \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'--accept-hints[Also write rules for connections that are guessed from names]' \
+'(--cluster-state)--from-cluster[Read those objects from the cluster; this is the default if nothing else shows the enforcer]' \
+'(--against --cluster-state)--save[Store proposals in the cluster]' \
+'(--against)--explain[Print each connection with its evidence, and all findings, instead of objects]' \
+'--strict[Print and store nothing, and exit with 3, if a document cannot be read]' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
+&& ret=0
+;;
+(apply)
+_arguments "${_arguments_options[@]}" : \
+'*-f+[File or folder with manifests; - is standard input (repeatable)]:PLACE:_files' \
+'*--filename=[File or folder with manifests; - is standard input (repeatable)]:PLACE:_files' \
+'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router ovn-kubernetes weave other)' \
+'--default-deny=[Directions that are denied for all pods of the managed namespaces]:DIRECTIONS:((both\:"Ingress and egress"
+ingress\:"Ingress; no egress policies are written"
+egress\:"Egress; no ingress policies are written"
+none\:"Neither; each workload still gets both of its policies"))' \
+'--unknown-clients=[Who may connect to a Service for which no client is declared]:WHO:((closed\:"Nobody"
+namespace\:"The pods of its namespace"
+cluster\:"All pods"))' \
+'*--namespaces=[Namespaces that get policies; by default those of the workloads, without kube-system]:NAMES:_default' \
+'--cluster-domain=[DNS domain of the cluster]:DOMAIN:_default' \
+'*--dns=[The cluster'\''s DNS, such as kube-system/k8s-app=kube-dns\:53]:PEER[:PORT]:_default' \
+'*--api-server=[The endpoints of the API server, such as 10.0.0.1\:6443]:PEER[:PORT]:_default' \
+'*--webhook-clients=[Where the API server'\''s requests to webhooks come from; by default anywhere]:PEER:_default' \
+'*--nodes=[The addresses of the nodes]:PEER:_default' \
+'*--monitoring=[What scrapes metrics]:PEER:_default' \
+'*--ingress-controller=[What serves Ingresses, and routes whose controller is not found]:PEER:_default' \
+'*--node-port-clients=[Who may use node ports]:PEER:_default' \
+'*--internal-clients=[Who may use internal load balancers]:PEER:_default' \
+'--form=[Kind of policies; by default native for Cilium and without an agent, otherwise protect]:FORM:((native\:"NetworkPolicy or CiliumNetworkPolicy"
+protect\:"WorkloadNetworkPolicy in protect mode, which the agent enforces and acknowledges"))' \
+'*--accept=[Apply although these checks fail]:CHECKS:((running\:"Workloads that run already get their first policies, which deny all that is not declared"
+isolated\:"Default-deny blocks pods that get no rules"
+uncovered\:"Declared or guessed connections have no rule"))' \
+'--settle=[Time that nodes get to program the policies, which no API reports]:TIME:_default' \
+'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
+server\:"Also let the API server check it"))' \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'--accept-hints[Also write rules for connections that are guessed from names]' \
+'--wait[Wait until each group of workloads is available before the next is applied]' \
+'--scheduling-gates[Add a scheduling gate to pod templates, which the agent removes when the policies are in force]' \
+'--force-conflicts[Take over fields that other managers own]' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
+&& ret=0
+;;
 (get)
 _arguments "${_arguments_options[@]}" : \
 '()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
@@ -1522,6 +1675,14 @@ _arguments "${_arguments_options[@]}" : \
 _arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
+(derive)
+_arguments "${_arguments_options[@]}" : \
+&& ret=0
+;;
+(apply)
+_arguments "${_arguments_options[@]}" : \
+&& ret=0
+;;
 (get)
 _arguments "${_arguments_options[@]}" : \
 && ret=0
@@ -1659,6 +1820,8 @@ esac
 _kubectl-netenf_commands() {
     local commands; commands=(
 'learn:Learn from traffic and propose policies' \
+'derive:Derive policies from manifests, before there is any traffic' \
+'apply:Apply manifests with their derived policies, policies first' \
 'get:List proposals and policies' \
 'diff:Show what promoting would allow, or what protecting would have denied' \
 'review:Review proposals rule by rule, promote them and follow violations, in a terminal' \
@@ -1704,6 +1867,11 @@ _kubectl-netenf__subcmd__allow_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf allow commands' commands "$@"
 }
+(( $+functions[_kubectl-netenf__subcmd__apply_commands] )) ||
+_kubectl-netenf__subcmd__apply_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf apply commands' commands "$@"
+}
 (( $+functions[_kubectl-netenf__subcmd__check_commands] )) ||
 _kubectl-netenf__subcmd__check_commands() {
     local commands; commands=()
@@ -1730,6 +1898,11 @@ _kubectl-netenf__subcmd__confirm_commands() {
 _kubectl-netenf__subcmd__demote_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf demote commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__derive_commands] )) ||
+_kubectl-netenf__subcmd__derive_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf derive commands' commands "$@"
 }
 (( $+functions[_kubectl-netenf__subcmd__diff_commands] )) ||
 _kubectl-netenf__subcmd__diff_commands() {
@@ -1760,6 +1933,8 @@ _kubectl-netenf__subcmd__get_commands() {
 _kubectl-netenf__subcmd__help_commands() {
     local commands; commands=(
 'learn:Learn from traffic and propose policies' \
+'derive:Derive policies from manifests, before there is any traffic' \
+'apply:Apply manifests with their derived policies, policies first' \
 'get:List proposals and policies' \
 'diff:Show what promoting would allow, or what protecting would have denied' \
 'review:Review proposals rule by rule, promote them and follow violations, in a terminal' \
@@ -1805,6 +1980,11 @@ _kubectl-netenf__subcmd__help__subcmd__allow_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf help allow commands' commands "$@"
 }
+(( $+functions[_kubectl-netenf__subcmd__help__subcmd__apply_commands] )) ||
+_kubectl-netenf__subcmd__help__subcmd__apply_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf help apply commands' commands "$@"
+}
 (( $+functions[_kubectl-netenf__subcmd__help__subcmd__check_commands] )) ||
 _kubectl-netenf__subcmd__help__subcmd__check_commands() {
     local commands; commands=()
@@ -1831,6 +2011,11 @@ _kubectl-netenf__subcmd__help__subcmd__confirm_commands() {
 _kubectl-netenf__subcmd__help__subcmd__demote_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf help demote commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__help__subcmd__derive_commands] )) ||
+_kubectl-netenf__subcmd__help__subcmd__derive_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf help derive commands' commands "$@"
 }
 (( $+functions[_kubectl-netenf__subcmd__help__subcmd__diff_commands] )) ||
 _kubectl-netenf__subcmd__help__subcmd__diff_commands() {

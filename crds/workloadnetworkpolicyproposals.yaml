@@ -743,6 +743,11 @@ spec:
                       format: int64
                       minimum: 0.0
                       type: integer
+                    declaredBy:
+                      description: The first few objects and fields of the manifests that declare the connection.
+                      items:
+                        type: string
+                      type: array
                     endPort:
                       description: The last port of a range; absent for a single port.
                       format: int32

@@ -18,10 +18,11 @@ seeds() {
   case $1 in
     recording) find crates/flows/tests/testdata docs/demo -name '*.jsonl' -size -64k ;;
     objects) find crates/objects/tests/testdata docs/demo -name '*.yaml' ;;
+    manifests) find docs/demo tests/cluster/derive -name '*.yaml' ;;
     folder) find tests/compat -name '*.yaml' ;;
   esac
 }
-for name in recording objects folder; do
+for name in recording objects manifests folder; do
   inputs=$target/fuzz/$start/$name
   if [[ $start == fresh ]]; then rm -rf "$inputs"; fi
   mkdir -p "$inputs" "$target/fuzz/failures"

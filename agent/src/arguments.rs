@@ -86,6 +86,11 @@ pub(crate) struct ControllerArguments {
     #[arg(long, env = "NETENF_WNP_STATUS_UPDATE_INTERVAL", default_value = "30s", value_parser = duration::parse)]
     pub(crate) wnp_status_update_interval: Duration,
 
+    /// Remove the scheduling gate networkenforcer.kubewarden.io/policy-ready from pods whose policies
+    /// are in force; needs the right to patch pods
+    #[arg(long, env = "NETENF_SCHEDULING_GATES")]
+    pub(crate) scheduling_gates: bool,
+
     /// Log level, or levels by module such as `info,netenf_cluster=debug`
     #[arg(long, env = "NETENF_LOG_LEVEL", default_value = "info")]
     pub(crate) log_level: Level,

@@ -40,6 +40,7 @@ mod readiness;
 mod reconciler;
 mod resume;
 mod saved_counts;
+mod scheduling_gates;
 mod signal;
 mod source;
 mod source_report;

@@ -62,6 +62,8 @@ controller:
 
   # How often counts of known violations are written to policies.
   wnpStatusUpdateInterval: 30s
+  # Lets the agent patch pods, to remove the gate of `kubectl netenf apply --scheduling-gates`.
+  schedulingGates: false
   # error, warn, info, debug or trace; also by module: info,netenf_cluster=debug.
   logLevel: info
   # More flags of `netenf-agent controller`. They replace the chart's flags of the same name.

@@ -5,11 +5,13 @@ use crate::error::{CommandError, Exit};
 
 mod ack;
 mod allow;
+mod apply;
 mod check;
 mod complete;
 mod completion;
 mod confirm;
 mod demote;
+mod derive;
 mod diff;
 mod explain;
 mod export;
@@ -45,7 +47,6 @@ macro_rules! verbs {
     ($($(#[$attribute:meta])* $variant:ident: $module:ident($($input:ident),*),)*) => {
         /// A verb and its arguments.
         #[derive(Debug, clap::Subcommand)]
-        #[expect(clippy::large_enum_variant, reason = "a process makes one")]
         pub(crate) enum Command {
             $($(#[$attribute])* $variant($module::Args),)*
         }
@@ -66,6 +67,8 @@ macro_rules! verbs {
 // before `&Args`.
 verbs! {
     Learn: learn(global),
+    Derive: derive(global),
+    Apply: apply(global),
     Get: get(global),
     Diff: diff(global),
     Review: review(program, global),

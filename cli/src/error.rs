@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use netenf_analysis::error::{Hint, QueryError, QueryErrorKind};
 use netenf_client::ClientError;
+use netenf_derive::NoEnforcer;
 use netenf_flows::{Content, Format, ReplayError};
 use netenf_proposals::lifecycle::Refusal;
 use netenf_store::StoreError;
@@ -110,6 +111,19 @@ impl From<Exit> for ExitCode {
 impl From<std::io::Error> for CommandError {
     fn from(error: std::io::Error) -> Self {
         Self::failed("cannot write the output").with_cause(error)
+    }
+}
+
+impl From<NoEnforcer> for CommandError {
+    fn from(error: NoEnforcer) -> Self {
+        Self::negative(format!("nothing was derived: {error}")).with_hint(match error {
+            NoEnforcer::NotFound => {
+                "name it with --enforcer, or add the cluster's objects with --cluster-state"
+            }
+            NoEnforcer::Absent(_) => {
+                "install a network plugin that enforces them, or name it with --enforcer"
+            }
+        })
     }
 }
 

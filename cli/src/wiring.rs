@@ -3,6 +3,7 @@
 pub(crate) mod agent_status;
 mod cluster_state;
 pub(crate) mod denied_traffic;
+pub(crate) mod derivation;
 pub(crate) mod field_warning;
 mod flow_input;
 pub(crate) mod helm;

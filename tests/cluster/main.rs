@@ -13,6 +13,7 @@ mod concurrent_edits;
 mod control_plane;
 mod control_plane_lifetime;
 mod crds;
+mod derive;
 mod enforcer;
 mod event;
 mod fault;

@@ -3,6 +3,7 @@
 //! `release`, `namespace` and `summary` are helpers; the other modules are tests.
 #![expect(clippy::panic, clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
+mod apply;
 mod benchmark;
 mod chart;
 mod command_line;

@@ -19,6 +19,7 @@ use anyhow::{Context, bail, ensure};
 use self::measure::{Measurement, median};
 use crate::root;
 
+pub mod derive;
 pub mod engine;
 mod measure;
 pub mod objects;

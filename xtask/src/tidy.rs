@@ -9,7 +9,7 @@ use anyhow::Context as _;
 mod import_cycle;
 
 /// The crates of this repository that each of them may depend on, tests aside. ARCHITECTURE.md explains them.
-pub const ALLOWED: [(&str, &[&str]); 23] = [
+pub const ALLOWED: [(&str, &[&str]); 24] = [
     ("netenf-policy", &[]),
     ("netenf-learn", &["netenf-policy"]),
     ("netenf-api", &[]),
@@ -29,6 +29,10 @@ pub const ALLOWED: [(&str, &[&str]); 23] = [
             "netenf-policy",
             "netenf-proposals",
         ],
+    ),
+    (
+        "netenf-derive",
+        &["netenf-api", "netenf-learn", "netenf-objects", "netenf-policy", "netenf-proposals"],
     ),
     ("netenf-proto", &[]),
     ("netenf-input", &[]),
@@ -56,7 +60,10 @@ pub const ALLOWED: [(&str, &[&str]); 23] = [
             "netenf-telemetry",
         ],
     ),
-    ("netenf-fuzz", &["netenf-flows", "netenf-objects", "netenf-store"]),
+    (
+        "netenf-fuzz",
+        &["netenf-api", "netenf-derive", "netenf-flows", "netenf-objects", "netenf-store"],
+    ),
     ("netenf-image", &[]),
     ("netenf-testkit", &["netenf-image", "netenf-proto"]),
     ("netenf-cluster-tests", &[]),
@@ -66,6 +73,7 @@ pub const ALLOWED: [(&str, &[&str]); 23] = [
             "netenf-analysis",
             "netenf-api",
             "netenf-client",
+            "netenf-derive",
             "netenf-flows",
             "netenf-input",
             "netenf-learn",

@@ -36,6 +36,7 @@ use crate::readiness::Readiness;
 use crate::reconciler::Reconciler;
 use crate::resume::format_annotation;
 use crate::saved_counts::CountStore;
+use crate::scheduling_gates::SchedulingGates;
 use crate::source::{History, Source};
 use crate::source_report::SourceReporter;
 use crate::status::SharedStatus;
@@ -96,6 +97,7 @@ pub(super) fn start(
         tasks.spawn(reconciler.clone().run());
     }
     tasks.spawn(unreadable_objects.run());
+    shared.start_gates(arguments, (&client, &writer), &leadership, &mut tasks);
     tasks.spawn(retry_when_available(server_health.clone(), Arc::clone(&shared.queue)));
 
     let (source_states, source_state) = watch::channel(State::default());
@@ -190,6 +192,23 @@ impl Shared {
 
     fn unreadable_objects(&self, writer: Writer, leadership: Leadership) -> UnreadableObjects {
         UnreadableObjects { cache: self.cache.clone(), writer, leadership }
+    }
+
+    /// Starts to remove scheduling gates, if that is turned on.
+    fn start_gates(
+        &self,
+        arguments: &ControllerArguments,
+        (client, writer): (&Client, &Writer),
+        leadership: &Leadership,
+        tasks: &mut JoinSet<()>,
+    ) {
+        if arguments.scheduling_gates {
+            let (pods, watch) = netenf_cluster::unscheduled_pod::watch(client.clone());
+            let (cache, writer, leadership) =
+                (self.cache.clone(), writer.clone(), leadership.clone());
+            tasks.spawn(watch);
+            tasks.spawn(SchedulingGates { pods, cache, writer, leadership }.run());
+        }
     }
 
     fn count_store(

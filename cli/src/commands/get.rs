@@ -1,7 +1,7 @@
 //! `get`: lists proposals and policies.
 
 use clap::ValueEnum;
-use netenf_api::RuleEvidence;
+use netenf_api::{Provenance, RuleEvidence};
 use netenf_proposals::lifecycle::State;
 use netenf_store::{Resource, Stored};
 use serde_json::json;
@@ -168,6 +168,11 @@ impl Args {
         if wide {
             titles.extend(["WORKLOAD", "DIRECTION", "BACKEND", "VIOLATIONS", "GAPS"]);
         }
+        // Rows that a watch prints later have to fit the first titles.
+        let has_manifests = !self.watch.is_given() && found.iter().any(|it| it.object.is_derived());
+        if has_manifests {
+            titles.extend(["NOT-SEEN", "NOT-DECLARED"]);
+        }
         let mut table = Table::new(&titles);
         for stored in found {
             let mut row = row(&stored.object);
@@ -176,6 +181,9 @@ impl Args {
             }
             if wide {
                 row.extend(wide_cells(&stored.object));
+            }
+            if has_manifests {
+                row.extend(manifest_cells(&stored.object));
             }
             table.row(row);
         }
@@ -215,6 +223,19 @@ fn uncovered(object: &Resource) -> String {
         (0, accepted) => format!("accepted({accepted})"),
         (open, accepted) => format!("{open}+accepted({accepted})"),
     }
+}
+
+/// The numbers of declared rules without traffic, and of observed rules that no manifest declares.
+fn manifest_cells(object: &Resource) -> [String; 2] {
+    let count = |is_counted: fn(&RuleEvidence) -> bool| {
+        let count =
+            object.evidence().iter().filter(|rule| !rule.refused && is_counted(rule)).count();
+        if object.is_derived() { count.to_string() } else { String::new() }
+    };
+    [
+        count(|rule| rule.provenance == Provenance::Declared && rule.count == 0),
+        count(|rule| rule.provenance == Provenance::Observed && rule.declared_by.is_empty()),
+    ]
 }
 
 fn wide_cells(object: &Resource) -> Vec<String> {

@@ -1,6 +1,6 @@
 //! Reads Kubernetes objects from files, folders, standard input and a cluster.
 
-use std::io::BufReader;
+use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -112,23 +112,9 @@ impl ClusterObjects {
         flag: &str,
         namespace: Option<&str>,
     ) -> Result<(), CommandError> {
-        let failed = |error| {
-            CommandError::failed(format!("cannot read {}", path.display()))
-                .with_cause(error)
-                .with_hint(format!("check the name after {flag}"))
-        };
-        if path != Path::new("-") && path.is_dir() {
-            for file in object_files(path).map_err(failed)? {
-                self.read_path(&file, flag, namespace)?;
-            }
-            return Ok(());
-        }
-        let input = Input::from_argument(path);
-        let location = input.name();
-        let reader = input.open(&Arc::default()).map_err(failed)?;
-        let reader = BufReader::with_capacity(BUFFER_SIZE, reader);
-        read_objects(&location, reader, Detail::Used, &mut |entry| self.add(entry, namespace))
-            .map_err(failed)
+        read_files(path, flag, &mut |location, text| {
+            read_objects(location, text, Detail::Used, &mut |entry| self.add(entry, namespace))
+        })
     }
 
     /// Reports the problems, and returns the index.
@@ -170,6 +156,27 @@ impl ClusterObjects {
         }
         self.index.apply(object);
     }
+}
+
+/// Passes the name and the text of each file of `path`, which is the value of `flag`, to `read`.
+pub(super) fn read_files(
+    path: &Path,
+    flag: &str,
+    read: &mut dyn FnMut(&str, &mut dyn BufRead) -> std::io::Result<()>,
+) -> Result<(), CommandError> {
+    let failed = |error| {
+        CommandError::failed(format!("cannot read {}", path.display()))
+            .with_cause(error)
+            .with_hint(format!("check the name after {flag}"))
+    };
+    if path != Path::new("-") && path.is_dir() {
+        let files = object_files(path).map_err(failed)?;
+        return files.iter().try_for_each(|file| read_files(file, flag, read));
+    }
+    let input = Input::from_argument(path);
+    let name = input.name();
+    let text = input.open(&Arc::default()).map_err(failed)?;
+    read(&name, &mut BufReader::with_capacity(BUFFER_SIZE, text)).map_err(failed)
 }
 
 /// Prints the first diagnostics as warnings, and the number of the others.

@@ -14,7 +14,7 @@ use netenf_api::PeerRef;
 use netenf_learn::Workload;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::{Diagnostic, Index, Object};
-use netenf_policy::{ClusterPolicy, NetworkPolicy, PodEndpoint};
+use netenf_policy::{ClusterPolicy, NetworkPolicy, PodEndpoint, Policies};
 use netenf_store::{Resource, ResourceKey};
 
 use super::cluster_state::{ClusterObjects, GET_STATE, report_diagnostics};
@@ -340,6 +340,11 @@ impl LoadedPolicies {
     pub(crate) fn reachability(&self) -> Reachability<'_> {
         let cluster = self.index.cluster_policies().iter().map(|policy| &**policy);
         Reachability::new(&self.network_policies, cluster)
+    }
+
+    /// The policies in the order of their evaluation.
+    pub(crate) fn interpreter(&self) -> Policies<'_> {
+        Policies::new(&self.network_policies, self.index.cluster_policies().iter().map(|it| &**it))
     }
 
     /// The kinds and names of policies that are not evaluated.

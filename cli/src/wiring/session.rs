@@ -94,11 +94,15 @@ impl Session {
 
     /// Opens and locks the folder for learning, and creates it if it is missing. A dry run only
     /// reads it.
-    pub(crate) fn open_for_learning(dir: &Path, dry_run: bool) -> Result<Self, CommandError> {
+    pub(crate) fn open_for_learning(
+        dir: &Path,
+        command: &str,
+        dry_run: bool,
+    ) -> Result<Self, CommandError> {
         if dry_run && !dir.exists() {
             return Ok(Self::new(None, Listing::default(), Scope::All));
         }
-        Self::lock(dir, "learn", MissingFolder::Create, dry_run.then_some(DryRun::Client))
+        Self::lock(dir, command, MissingFolder::Create, dry_run.then_some(DryRun::Client))
     }
 
     fn lock(

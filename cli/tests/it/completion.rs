@@ -51,6 +51,8 @@ fn completes_for_kubectl() {
     candidates::assert_candidates(candidates_for);
     insta::assert_snapshot!(candidates_for(&[""]), @"
     learn	Learn from traffic and propose policies
+    derive	Derive policies from manifests, before there is any traffic
+    apply	Apply manifests with their derived policies, policies first
     get	List proposals and policies
     diff	Show what promoting would allow, or what protecting would have denied
     review	Review proposals rule by rule, promote them and follow violations, in a terminal

@@ -41,6 +41,7 @@ fn json_has_times_and_ids() {
             {
               "change": "uncovered",
               "count": 4,
+              "declaredBy": [],
               "direction": "Ingress",
               "id": "u986z0k",
               "lastSeen": "2026-09-02T03:30:07Z",

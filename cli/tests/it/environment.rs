@@ -33,7 +33,7 @@ pub(crate) struct Run {
 // === impl Environment ===
 
 impl Environment {
-    /// Creates a folder with the recordings and the cluster's objects of the demo.
+    /// Creates a folder with the recordings, the manifests and the cluster's objects of the demo.
     pub(crate) fn new() -> Self {
         let environment = Self { temp: tempfile::tempdir().unwrap() };
         fs::create_dir(environment.path(".")).unwrap();
@@ -41,6 +41,8 @@ impl Environment {
             let text = fs::read(repository().join("docs/demo").join(name)).unwrap();
             fs::write(environment.path(name), text).unwrap();
         }
+        environment
+            .write("manifests/shop.yaml", include_str!("../../../docs/demo/manifests/shop.yaml"));
         environment
     }
 

@@ -20,6 +20,7 @@ mod completion;
 mod control_characters;
 mod corpora;
 mod demote;
+mod derive;
 mod diff;
 mod documentation;
 mod environment;

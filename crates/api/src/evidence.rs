@@ -20,7 +20,7 @@ words! {
         Infrastructure = "infrastructure",
         /// Incomplete data, such as the labels of a flow without the objects of the cluster.
         Inferred = "inferred",
-        /// A hint in the folder of the manifests.
+        /// A guess from the names in a manifest, which a person accepted.
         Hint = "hint",
         /// A person.
         Manual = "manual",
@@ -49,11 +49,11 @@ words! {
         Monitoring = "Monitoring",
         /// The peer is a pod that the source of flows does not manage.
         Unmanaged = "Unmanaged",
-        /// The peer is a pod whose owner is unknown.
+        /// The peer is a pod whose owner is unknown, or an unknown ingress controller.
         UnknownOwner = "UnknownOwner",
         /// The peer has neither a name nor an address.
         NoAddress = "NoAddress",
-        /// The observations do not show which side opened the connection.
+        /// The observations do not show which side opened the connection, or it is a hint from a manifest.
         Ambiguous = "Ambiguous",
         /// No attempt to connect was answered.
         Unanswered = "Unanswered",
@@ -63,7 +63,7 @@ words! {
         Truncated = "Truncated",
         /// Rules cannot name the protocol, such as ICMP.
         Protocol = "Protocol",
-        /// It was learned during the promotion, after a person had reviewed the rules.
+        /// It was learned during the promotion, or declared later, after a person had reviewed the rules.
         Late = "Late",
     }
 }
@@ -112,6 +112,9 @@ pub struct RuleEvidence {
     /// Two pods between which a connection was observed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub example: Option<ExampleConnection>,
+    /// The first few objects and fields of the manifests that declare the connection.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub declared_by: Vec<String>,
 }
 
 /// Two pods between which a connection was observed.
@@ -235,6 +238,7 @@ impl RuleEvidence {
             services: Vec::new(),
             notes: Vec::new(),
             example: None,
+            declared_by: Vec::new(),
         }
     }
 }

@@ -30,6 +30,24 @@ pub const HISTORY_LABEL: &str = "networkenforcer.kubewarden.io/history";
 /// Label on a `NetworkPolicy` or `AuthorizationPolicy` that `kubectl netenf export` wrote.
 pub const EXPORTED_LABEL: &str = "networkenforcer.kubewarden.io/exported";
 
+/// Label on a proposal or on any policy that was derived from manifests.
+pub const DERIVED_LABEL: &str = "networkenforcer.kubewarden.io/derived";
+
+/// Annotation on a derived native policy: the declared connections for which it has no rule.
+pub const UNCOVERED_ANNOTATION: &str = "networkenforcer.kubewarden.io/uncovered";
+
+/// Annotation on a workload: the peers that connect to it.
+pub const INTENT_FROM_ANNOTATION: &str = "networkenforcer.kubewarden.io/intent-from";
+
+/// Annotation on a workload: the peers that it connects to.
+pub const INTENT_TO_ANNOTATION: &str = "networkenforcer.kubewarden.io/intent-to";
+
+/// Scheduling gate of a pod, which the agent removes when the pod's policies are in force.
+pub const SCHEDULING_GATE: &str = "networkenforcer.kubewarden.io/policy-ready";
+
+/// Annotation on a pod with [`SCHEDULING_GATE`]: the names of the policies that it waits for.
+pub const WAIT_FOR_ANNOTATION: &str = "networkenforcer.kubewarden.io/wait-for";
+
 /// Annotation on an `AuthorizationPolicy`: with `true`, Istio reports denials instead of enforcing
 /// them. Some versions ignore it and enforce the policy.
 pub const ISTIO_DRY_RUN_ANNOTATION: &str = "istio.io/dry-run";

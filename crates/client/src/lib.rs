@@ -4,6 +4,7 @@
 //! several threads may use it at once.
 
 mod agent;
+mod apply;
 mod connection;
 mod error;
 mod list;
@@ -15,6 +16,7 @@ mod store;
 mod watch;
 
 pub use agent::{Agent, FlowEvent, FlowStream, Leader, version_skew};
+pub use apply::{Applied, Applier, ApplyOptions, Conflicts};
 pub use connection::{Connection, Notice, Options, read_kubeconfig};
 pub use error::ClientError;
 pub use store::{Answer, ClusterStore};

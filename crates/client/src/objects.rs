@@ -40,6 +40,14 @@ const NAMESPACED: Resources = &[
     ("networkpolicies", &["crd.projectcalico.org/v1"]),
 ];
 
+const ROUTE_CLASSES: Resources = &[
+    ("ingressclasses", &["networking.k8s.io/v1"]),
+    ("gatewayclasses", &["gateway.networking.k8s.io/v1"]),
+    ("gateways", &["gateway.networking.k8s.io/v1"]),
+    ("referencegrants", &["gateway.networking.k8s.io/v1beta1"]),
+    ("gateways", &["networking.istio.io/v1", "networking.istio.io/v1beta1"]),
+];
+
 // === impl Connection ===
 
 impl Connection {
@@ -52,22 +60,12 @@ impl Connection {
         namespace: Option<&str>,
         mut add: impl FnMut(&str),
     ) -> Result<Vec<&'static str>, ClientError> {
-        let served = self.served_versions()?;
-        let mut forbidden = Vec::new();
-        for (resources, fallback) in [(CLUSTER_WIDE, None), (NAMESPACED, namespace)] {
-            for (resource, versions) in resources {
-                let is_served = |version: &&&str| served.iter().any(|known| known == **version);
-                let Some(version) = versions.iter().find(is_served) else { continue };
-                let mut list = |namespace| {
-                    self.list_if_allowed(&Collection::new(version, resource, namespace), &mut add)
-                };
-                if !list(None)? {
-                    forbidden.push(*resource);
-                    fallback.map(|namespace| list(Some(namespace))).transpose()?;
-                }
-            }
-        }
-        Ok(forbidden)
+        self.list_resources(&[(CLUSTER_WIDE, None), (NAMESPACED, namespace)], &mut add)
+    }
+
+    /// Passes the classes and gateways that routes refer to, as far as the user may list them.
+    pub fn list_route_classes(&self, mut add: impl FnMut(&str)) -> Result<(), ClientError> {
+        self.list_resources(&[(ROUTE_CLASSES, None)], &mut add).map(drop)
     }
 
     /// The names of all namespaces.
@@ -82,6 +80,30 @@ impl Connection {
         let (sources, all) = (kube::Api::<FlowSource>::all(self.client()), ListParams::default());
         let sources = self.block_on(self.request("list flowsources", sources.list(&all))).ok()?;
         sources.into_iter().filter_map(|source| Some(source.status?.last_flow?.0)).max()
+    }
+
+    /// Lists each group of resources, or where that is forbidden, those of the group's namespace.
+    fn list_resources(
+        &self,
+        groups: &[(Resources, Option<&str>)],
+        add: &mut impl FnMut(&str),
+    ) -> Result<Vec<&'static str>, ClientError> {
+        let served = self.served_versions()?;
+        let mut forbidden = Vec::new();
+        for (resources, fallback) in groups {
+            for (resource, versions) in *resources {
+                let is_served = |version: &&&str| served.iter().any(|known| known == **version);
+                let Some(version) = versions.iter().find(is_served) else { continue };
+                let mut list = |namespace| {
+                    self.list_if_allowed(&Collection::new(version, resource, namespace), add)
+                };
+                if !list(None)? {
+                    forbidden.push(*resource);
+                    fallback.map(|namespace| list(Some(namespace))).transpose()?;
+                }
+            }
+        }
+        Ok(forbidden)
     }
 
     /// A request for a resource that does not exist is forbidden too, so discovery comes first.

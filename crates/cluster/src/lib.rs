@@ -6,6 +6,7 @@
 //! - [`queue`] holds the objects to reconcile, and retries them.
 //! - [`event`] publishes Kubernetes Events.
 //! - [`named_object`] watches a single Secret or `ConfigMap`.
+//! - [`unscheduled_pod`] watches the pods that may have scheduling gates.
 //! - [`access_review`] asks whether a caller may send a request.
 //! - [`health`] checks whether the API server answers.
 //!
@@ -25,6 +26,7 @@ pub mod kind;
 pub mod lease;
 pub mod named_object;
 pub mod queue;
+pub mod unscheduled_pod;
 pub mod watch;
 pub mod writer;
 

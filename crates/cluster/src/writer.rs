@@ -9,6 +9,7 @@ use std::fmt::Debug;
 use std::time::Duration;
 
 use k8s_openapi::NamespaceResourceScope;
+use k8s_openapi::api::core::v1::Pod;
 use kube::api::{DeleteParams, Patch, PatchParams, PostParams, Preconditions};
 use kube::{Api, Client, Resource, ResourceExt as _};
 use prometheus_client::encoding::EncodeLabelSet;
@@ -185,6 +186,15 @@ impl Writer {
         let (name, params) = (object.name_any(), patch_params());
         let request = async { self.api(object).patch_metadata(&name, &params, &patch).await };
         self.send(Verb::Annotate, object, request).await.map(|_| ())
+    }
+
+    /// Removes one scheduling gate from the pod with this UID, and keeps its others.
+    pub async fn remove_scheduling_gate(&self, pod: &Pod, gate: &str) -> Result<(), WriteError> {
+        let spec = json!({"schedulingGates": [{"name": gate, "$patch": "delete"}]});
+        let patch = Patch::Strategic(json!({"metadata": {"uid": pod.uid()}, "spec": spec}));
+        let (name, params) = (pod.name_any(), patch_params());
+        let request = async { self.api(pod).patch(&name, &params, &patch).await };
+        self.send(Verb::RemoveGate, pod, request).await.map(|_| ())
     }
 
     /// Checks that the object with this UID exists and is not being deleted. The objects from a

@@ -30,6 +30,7 @@ use crate::{condition, gap, render};
 
 mod after_promotion;
 mod capacity;
+pub mod declared;
 mod rule;
 mod rule_match;
 mod status;
@@ -184,6 +185,7 @@ fn clear_counts(rule: &mut RuleEvidence) {
     *rule = RuleEvidence {
         end_port: rule.end_port,
         selector: rule.selector.take(),
+        declared_by: std::mem::take(&mut rule.declared_by),
         ..RuleEvidence::new(render::peer_key(&rule.peer), rule.port, rule.protocol, rule.provenance)
     };
 }

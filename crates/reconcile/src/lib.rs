@@ -28,6 +28,7 @@ mod resolved_violation;
 mod revert;
 #[cfg(test)]
 mod sample;
+mod scheduling_gate;
 
 use condition::{ConditionStatus, ConditionUpdate};
 
@@ -39,6 +40,7 @@ pub use policy::{PolicyState, reconcile_policy};
 pub use proposal::{ProposalState, reconcile_proposal};
 pub use resolved_violation::{clear_allowed_violations, has_violations};
 pub use revert::reconcile_revert;
+pub use scheduling_gate::may_schedule;
 
 /// An object that the agent writes.
 #[derive(Debug, Clone, PartialEq)]

@@ -35,6 +35,9 @@ spec:
         args:
         - controller
         - --leader-elect
+        {{- if $values.schedulingGates }}
+        - --scheduling-gates
+        {{- end }}
         {{- range $flag, $value := $flags }}
         - {{ printf "--%s=%s" $flag $value | quote }}
         {{- end }}

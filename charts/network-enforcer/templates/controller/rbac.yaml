@@ -14,6 +14,11 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ $kind }}
 {{ include $metadata $controller }}
 rules: {{- include "netenf.generated" (list $ "rbac.yaml" $kind "rules") | nindent 0 }}
+{{- if and (eq $kind "ClusterRole") $.Values.controller.schedulingGates }}
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [patch]
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ $kind }}Binding

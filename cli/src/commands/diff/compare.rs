@@ -23,6 +23,9 @@ pub(super) fn compare(old: Option<&Resource>, new: Option<&Resource>) -> Vec<Lin
     };
     let mut lines = sort(removed.iter().map(|rule| line(Change::Removed, rule, &names)));
     lines.extend(sort(after.iter().map(|rule| line(change_of(rule), rule, &names))));
+    for line in &mut lines {
+        line.evidence.is_derived = object.is_derived();
+    }
     if let Some(new) = new {
         lines.extend(without_rule::lines(old, new, direction));
     }

@@ -77,6 +77,7 @@ pub(super) fn json(compared: &[(&Pair<'_>, Vec<Line>)]) -> Result<String, Comman
             "count": line.evidence.count,
             "lastSeen": line.evidence.last_seen,
             "provenance": line.evidence.provenance,
+            "declaredBy": line.evidence.declared_by,
             "notes": line.evidence.notes,
         })
     };

@@ -49,6 +49,10 @@ pub(super) struct Evidence {
     pub(super) count: Option<i64>,
     pub(super) last_seen: Option<Time>,
     pub(super) provenance: Option<Provenance>,
+    /// Where manifests declare the rule.
+    pub(super) declared_by: Vec<String>,
+    /// Whether manifests were read for its object.
+    pub(super) is_derived: bool,
     pub(super) notes: Vec<String>,
 }
 
@@ -101,6 +105,7 @@ impl Evidence {
             count: Some(all.iter().fold(0, |sum, one| one.count.saturating_add(sum))),
             last_seen: all.iter().filter_map(|one| one.last_seen.clone()).max_by_key(|time| time.0),
             provenance: all.iter().map(|one| one.provenance).min(),
+            declared_by: all.iter().flat_map(|one| one.declared_by.clone()).collect(),
             notes,
             ..Self::default()
         }
@@ -134,8 +139,16 @@ impl Evidence {
         words.extend(
             self.last_seen.as_ref().map(|time| format!("last {} ago", clock::age(Some(time)))),
         );
-        let provenance = self.provenance.filter(|one| *one != Provenance::Observed);
-        words.extend(provenance.map(|one| one.to_string()));
+        words.extend(match (self.provenance, self.declared_by.is_empty()) {
+            (Some(Provenance::Observed), true) => {
+                self.is_derived.then(|| "seen, not declared".to_owned())
+            }
+            (Some(Provenance::Observed), false) => Some("seen and declared".to_owned()),
+            (Some(Provenance::Declared), false) if self.count == Some(0) => {
+                Some("declared, not seen".to_owned())
+            }
+            (provenance, _) => provenance.map(|one| one.to_string()),
+        });
         words.extend(self.reason.clone());
         words.extend(self.id.as_ref().map(|id| format!("[{id}]")));
         let facts = (!words.is_empty()).then(|| words.join("  "));

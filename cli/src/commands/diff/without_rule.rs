@@ -41,6 +41,8 @@ fn uncovered(item: &UncoveredPeer, direction: Direction, change: Change) -> Line
             count: Some(item.count),
             last_seen: item.last_seen.clone(),
             provenance: None,
+            declared_by: Vec::new(),
+            is_derived: false,
             notes: item.notes.iter().map(ToString::to_string).collect(),
         },
     }

@@ -34,6 +34,8 @@ pub enum Verb {
     Delete,
     /// Patch the annotations.
     Annotate,
+    /// Remove a scheduling gate of a pod.
+    RemoveGate,
     /// Check that an object exists.
     Confirm,
 }
@@ -90,6 +92,7 @@ impl Verb {
             Self::Replace => "replace",
             Self::Delete => "delete",
             Self::Annotate => "annotate",
+            Self::RemoveGate => "remove-gate",
             Self::Confirm => "confirm",
         }
     }
@@ -104,6 +107,7 @@ impl fmt::Display for Verb {
             Self::Replace => "replace",
             Self::Delete => "delete",
             Self::Annotate => "annotate",
+            Self::RemoveGate => "remove the scheduling gate of",
             Self::Confirm => "find",
         })
     }

@@ -70,7 +70,7 @@ pub fn private_blocks() -> [IpNet; 3] {
 }
 
 /// The note in the evidence of a rule that allows `peer` and names another one, such as a network.
-pub(super) fn seen_note(peer: &PeerRef) -> String {
+pub(crate) fn seen_note(peer: &PeerRef) -> String {
     match peer.names.first() {
         Some(domain) => format!("seen: {domain} ({})", display_name(peer)),
         None => format!("seen: {}", display_name(peer)),

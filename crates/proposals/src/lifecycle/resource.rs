@@ -294,6 +294,14 @@ impl Resource {
         self.as_proposal().is_some() && self.annotation(IGNORED_ANNOTATION) == Some("true")
     }
 
+    /// Whether manifests were merged into it, so that its evidence says which rules they declare.
+    pub fn is_derived(&self) -> bool {
+        self.metadata()
+            .labels
+            .as_ref()
+            .is_some_and(|labels| labels.contains_key(netenf_api::metadata::DERIVED_LABEL))
+    }
+
     /// The value of an annotation.
     pub fn annotation(&self, name: &str) -> Option<&str> {
         self.metadata().annotations.as_ref()?.get(name).map(String::as_str)

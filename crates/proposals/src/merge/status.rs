@@ -13,6 +13,7 @@ use netenf_objects::time::{earlier, later};
 use netenf_objects::translation;
 
 use super::capacity::{self, Capacity};
+use super::declared::is_declared;
 use super::rule::{RuleDecision, contains_port};
 use super::rule_match::{RuleMatch, protocol};
 use crate::lifecycle::peer::{is_added_for_network, is_same_or_wider, is_same_peer};
@@ -174,8 +175,8 @@ fn add_item(known: &mut UncoveredPeer, fresh: UncoveredPeer) {
     }
 }
 
-/// Removes and returns the items that the body allows, because a person added a rule. `rules` is the
-/// evidence, which shows the rules for networks without known addresses.
+/// Removes the items that the body allows, because a rule was added, and returns the observed ones.
+/// `rules` is the evidence, which shows the rules for networks without known addresses.
 pub(super) fn remove_allowed(
     body: &PolicyBody,
     rules: &[RuleEvidence],
@@ -187,15 +188,24 @@ pub(super) fn remove_allowed(
                 && is_added_for_network(rule, &item.peer)
         })
     };
-    uncovered.extract_if(.., |item| is_allowed(body, item) || is_added(item)).collect()
+    // Manifests say that DNS or the API server is needed, and learning finds out where they are.
+    let is_found = |item: &UncoveredPeer| {
+        is_declared(item)
+            && matches!(item.reason, UncoveredReason::Dns | UncoveredReason::ApiServer)
+            && rules.iter().any(|rule| rule.peer.kind == item.peer.kind)
+    };
+    let removed =
+        uncovered.extract_if(.., |item| is_allowed(body, item) || is_added(item) || is_found(item));
+    removed.filter(|item| !is_declared(item)).collect()
 }
 
 fn is_allowed(body: &PolicyBody, item: &UncoveredPeer) -> bool {
     // An item without a direction, or for several peers, cannot be allowed by a rule.
-    let has_one_rule = !matches!(
-        item.reason,
-        UncoveredReason::Ambiguous | UncoveredReason::Truncated | UncoveredReason::Protocol
-    );
+    let has_one_rule = is_declared(item)
+        || !matches!(
+            item.reason,
+            UncoveredReason::Ambiguous | UncoveredReason::Truncated | UncoveredReason::Protocol
+        );
     let (Some(protocol), Some(port), true) = (protocol(item.protocol), item.port, has_one_rule)
     else {
         return false;

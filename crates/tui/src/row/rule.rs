@@ -105,6 +105,7 @@ fn rule_row(entry: &RuleEvidence, state: &'static str, tone: Tone) -> Row {
     row.details.extend(entry.first_seen.iter().map(|time| detail("FIRST", time.0)));
     row.details.extend(address_blocks(&entry.peer).iter().map(|it| detail("ADDRESS", it)));
     row.details.extend(entry.services.iter().map(|service| detail("VIA", service)));
+    row.details.extend(entry.declared_by.iter().map(|place| detail("DECLARED", place)));
     row.details.extend(example.map(|pods| detail("EXAMPLE", pods)));
     row.details.extend(entry.notes.iter().map(|note| detail("NOTE", note)));
     row

@@ -2,6 +2,7 @@ controller:
   image: {repository: localhost/netenf-agent}
   provider: {name: cilium}
   wnpStatusUpdateInterval: 5s
+  schedulingGates: true
 learning: {flushInterval: 1s, subjects: all}
 telemetry:
   defaultCollector:

@@ -1,0 +1,191 @@
+//! `apply`: applies manifests after their derived policies are in force.
+
+use std::time::Duration;
+
+use clap::ValueEnum;
+use netenf_api::Mode;
+use netenf_client::{ApplyOptions, Conflicts, Connection};
+use netenf_derive::order::{self, Plan, Stage};
+use netenf_derive::{Derivation, Language, backend};
+use netenf_objects::object::Detail;
+
+use crate::args::{DryRun, DryRunArgs, GlobalArgs};
+use crate::error::{CommandError, Exit};
+use crate::output::{self, escaped, print, report};
+use crate::wiring::derivation::{DeriveArgs, is_incomplete, summary};
+
+mod check;
+mod execute;
+mod readiness;
+
+use execute::Executor;
+
+const DEFAULT_TIMEOUT: Duration = Duration::from_mins(2);
+
+/// Apply manifests with their derived policies, policies first
+///
+/// Derives policies as derive does, and applies everything on the server side in this order:
+/// namespaces and CRDs, default-deny for namespaces in which nothing runs, the policies, other
+/// objects, the workloads with servers before their clients, and default-deny for the remaining
+/// namespaces. No workload is applied before all policies are in force.
+///
+/// Nothing is applied if that would block traffic whose effect was not shown: of workloads that run
+/// already, of pods that are not in the manifests, or of declared connections without a rule.
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Examples:
+  # Print the order
+  kubectl netenf apply -f manifests --dry-run
+
+  # Install an application behind default-deny
+  kubectl netenf apply -f manifests
+
+  # Also wait until servers are available before their clients are applied
+  kubectl netenf apply -f manifests --wait --timeout 10m")]
+pub(crate) struct Args {
+    #[command(flatten)]
+    input: DeriveArgs,
+    /// Kind of policies; by default native for Cilium and without an agent, otherwise protect
+    #[arg(long, value_enum, value_name = "FORM")]
+    form: Option<Form>,
+    /// Apply although these checks fail
+    #[arg(long, value_enum, value_delimiter = ',', value_name = "CHECKS")]
+    accept: Vec<check::Check>,
+    /// Time that nodes get to program the policies, which no API reports
+    #[arg(long, default_value = "2s", value_name = "TIME", value_parser = crate::clock::parse_seconds)]
+    settle: i64,
+    /// Wait until each group of workloads is available before the next is applied
+    #[arg(long)]
+    wait: bool,
+    /// Add a scheduling gate to pod templates, which the agent removes when the policies are in force
+    #[arg(long)]
+    scheduling_gates: bool,
+    /// Take over fields that other managers own
+    #[arg(long)]
+    force_conflicts: bool,
+    #[command(flatten)]
+    dry_run: DryRunArgs,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Form {
+    #[value(help = "NetworkPolicy or CiliumNetworkPolicy")]
+    Native,
+    #[value(
+        help = "WorkloadNetworkPolicy in protect mode, which the agent enforces and acknowledges"
+    )]
+    Protect,
+}
+
+/// Runs the command.
+pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    let global = &GlobalArgs { dir: None, ..global.clone() }.with_store()?;
+    let (Some(cluster), Some(namespace)) = (&global.cluster, &global.namespace) else {
+        return Err(netenf_client::ClientError::NoCluster.into());
+    };
+    let mut inputs = args.input.read(namespace, Detail::All)?;
+    inputs.fetch(cluster, namespace)?;
+    let derivation = args.input.derive(&inputs, None)?;
+    summary::report_errors(&derivation);
+    if is_incomplete(&derivation) {
+        return Err(CommandError::failed("nothing was applied, since a document cannot be read")
+            .with_hint("correct it, and run the command again"));
+    }
+    let form = args.form(cluster, &derivation)?;
+    let language =
+        if form == Form::Native { derivation.enforcer.language } else { Language::NetworkPolicy };
+    let policies = derivation.policies(language);
+    summary::report_findings(&derivation);
+    summary::report_uncovered(&policies);
+    summary::report_assumed_dns(&derivation);
+    summary::report_counts(&derivation, &inputs);
+    for document in inputs
+        .manifests
+        .objects
+        .iter()
+        .filter(|it| !order::is_applied(it) && it.annotation("helm.sh/hook").is_some())
+    {
+        report(&escaped(&format!(
+            "note: {document} is left out, since it is no hook for an installation"
+        )));
+    }
+    let objects = match form {
+        Form::Native => policies.iter().map(|policy| backend::native(policy, language)).collect(),
+        Form::Protect => backend::for_agent(&policies, Mode::Protect),
+    };
+    let mut plan = order::plan(&derivation, &inputs.manifests.objects, objects, language);
+    if args.scheduling_gates {
+        order::add_scheduling_gates(&mut plan);
+    }
+    let checked = check::run(&derivation, &policies, &inputs, namespace, &args.accept);
+    if args.dry_run.mode == Some(DryRun::Client) {
+        print(&text(&plan))?;
+        return checked.map(|()| Exit::Done);
+    }
+    checked?;
+    args.executor(global, cluster).run(&plan)?;
+    Ok(Exit::Done)
+}
+
+// === impl Args ===
+
+impl Args {
+    fn form(
+        &self,
+        cluster: &Connection,
+        derivation: &Derivation<'_>,
+    ) -> Result<Form, CommandError> {
+        let prefers_native =
+            derivation.enforcer.language == Language::Cilium && !self.scheduling_gates;
+        match self.form {
+            Some(Form::Native) if self.scheduling_gates => Err(CommandError::usage(
+                "the agent removes scheduling gates only for its own policies",
+            )
+            .with_hint("use --form protect, or leave out --scheduling-gates")),
+            Some(form) => Ok(form),
+            None if self.scheduling_gates || (!prefers_native && cluster.leader().is_ok()) => {
+                Ok(Form::Protect)
+            }
+            None => Ok(Form::Native),
+        }
+    }
+
+    fn executor<'a>(&self, global: &GlobalArgs, cluster: &'a Connection) -> Executor<'a> {
+        let conflicts = if self.force_conflicts { Conflicts::Force } else { Conflicts::Fail };
+        Executor {
+            cluster,
+            options: ApplyOptions { conflicts, is_dry_run: self.dry_run.mode.is_some() },
+            timeout: global.timeout_or(DEFAULT_TIMEOUT),
+            settle: Duration::from_secs(self.settle.unsigned_abs()),
+            awaits_workloads: self.wait,
+        }
+    }
+}
+
+/// The order, one heading for each stage.
+fn text(plan: &Plan) -> String {
+    let mut text = String::new();
+    for (number, (stage, objects)) in (1..).zip(plan) {
+        text.push_str(&format!("{number}. {}\n", title(*stage)));
+        for object in objects {
+            text.push_str(&format!(
+                "   {}\n",
+                output::escaped(&execute::describe(&object.value)).replace('\n', " ")
+            ));
+        }
+    }
+    text
+}
+
+fn title(stage: Stage) -> String {
+    match stage {
+        Stage::Definitions => "namespaces and CRDs",
+        Stage::FirstDefaultDeny => "default-deny, where nothing runs yet",
+        Stage::Policies => "policies, and wait until they are in force",
+        Stage::Configuration => "configuration",
+        Stage::Workloads(number) => return format!("workloads, group {number}"),
+        Stage::Extensions => "webhooks and aggregated APIs",
+        Stage::CustomResources => "custom resources",
+        Stage::LastDefaultDeny => "default-deny, where pods run already",
+    }
+    .to_owned()
+}

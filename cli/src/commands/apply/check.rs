@@ -1,0 +1,93 @@
+//! Refuses to apply policies that would block traffic without a warning.
+
+use std::collections::BTreeSet;
+
+use clap::ValueEnum;
+use netenf_derive::{Derivation, FindingKind, Peer, Policy};
+
+use crate::error::CommandError;
+use crate::wiring::derivation::Inputs;
+
+/// The most examples in a message.
+const MAX_EXAMPLES: usize = 5;
+
+/// Values of `--accept`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(super) enum Check {
+    /// Workloads that run already get their first policies, which deny all that is not declared
+    Running,
+    /// Default-deny blocks pods that get no rules
+    Isolated,
+    /// Declared or guessed connections have no rule
+    Uncovered,
+}
+
+/// Fails if a check fails that is not accepted. `namespace` is the one that the user may always list.
+pub(super) fn run(
+    derivation: &Derivation<'_>,
+    policies: &[Policy<'_>],
+    inputs: &Inputs,
+    namespace: &str,
+    accepted: &[Check],
+) -> Result<(), CommandError> {
+    if inputs.forbidden.contains(&"pods")
+        && derivation.managed_namespaces.iter().any(|it| **it != *namespace)
+    {
+        return Err(CommandError::negative("nothing was applied: you may not list pods in all namespaces, so it is unknown what runs")
+            .with_hint("apply the manifests of one namespace at a time, with -n"));
+    }
+    let is_new =
+        |policy: &&Policy<'_>| !inputs.has_policy(&policy.workload.id.namespace, &policy.name());
+    let running = policies.iter().filter(|it| it.workload.is_running).filter(is_new);
+    let isolated = derivation
+        .findings
+        .iter()
+        .filter(|it| matches!(it.kind, FindingKind::Isolated | FindingKind::NoSelector));
+    let failures: [(Check, BTreeSet<String>); 3] = [
+        (
+            Check::Running,
+            running.map(|it| Peer::Workload(it.workload.id.clone()).to_string()).collect(),
+        ),
+        (Check::Isolated, isolated.map(|finding| finding.subject.clone()).collect()),
+        (
+            Check::Uncovered,
+            policies.iter().flat_map(|it| &it.uncovered).map(|it| it.edge.to_string()).collect(),
+        ),
+    ];
+    let mut failures = failures
+        .into_iter()
+        .filter(|(check, found)| !found.is_empty() && !accepted.contains(check))
+        .peekable();
+    if failures.peek().is_none() {
+        return Ok(());
+    }
+    let error = CommandError::negative(
+        "nothing was applied, since the policies may block traffic that is needed",
+    );
+    Err(failures
+        .fold(error, |error, (check, found)| error.with_hint(check.hint(&examples(&found)))))
+}
+
+impl Check {
+    fn hint(self, examples: &str) -> String {
+        match self {
+            Self::Running => format!(
+                "these run already: {examples}; monitor them first with derive --save and promote, or add --accept running"
+            ),
+            Self::Isolated => format!(
+                "these get no rules: {examples}; add their manifests, use --default-deny none, or add --accept isolated"
+            ),
+            Self::Uncovered => format!(
+                "these have no rule: {examples}; follow the warnings above, or add --accept uncovered"
+            ),
+        }
+    }
+}
+
+fn examples(all: &BTreeSet<String>) -> String {
+    let shown: Vec<&str> = all.iter().take(MAX_EXAMPLES).map(String::as_str).collect();
+    match all.len() - shown.len() {
+        0 => shown.join(", "),
+        more => format!("{} and {more} more", shown.join(", ")),
+    }
+}

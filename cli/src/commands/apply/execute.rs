@@ -1,0 +1,177 @@
+//! Applies the stages of a plan, and waits between them.
+
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+use netenf_client::{Applied, Applier, ApplyOptions, ClientError, Connection};
+use netenf_derive::order::{Plan, Planned, Stage};
+use serde_json::Value;
+
+use super::readiness::{self, Readiness};
+use crate::error::CommandError;
+use crate::output::{escaped, print, report};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+
+/// The pause before an object is sent again to a webhook that does not answer yet.
+const RETRY_INTERVAL: Duration = Duration::from_secs(2);
+
+/// After this time, the user is told what the command waits for.
+const QUIET_TIME: Duration = Duration::from_secs(3);
+
+pub(super) struct Executor<'a> {
+    pub(super) cluster: &'a Connection,
+    pub(super) options: ApplyOptions,
+    /// The time limit of each wait; zero does not wait.
+    pub(super) timeout: Duration,
+    pub(super) settle: Duration,
+    pub(super) awaits_workloads: bool,
+}
+
+// === impl Executor ===
+
+impl Executor<'_> {
+    pub(super) fn run(&self, plan: &Plan) -> Result<(), CommandError> {
+        let mut applier = Applier::new(self.cluster.clone(), self.options);
+        for (stage, objects) in plan {
+            let mut applied = Vec::new();
+            for object in objects {
+                applied.extend(
+                    self.apply(&mut applier, object).map_err(|error| stopped(error, *stage))?,
+                );
+            }
+            let awaits = match stage {
+                Stage::Definitions
+                | Stage::FirstDefaultDeny
+                | Stage::Policies
+                | Stage::LastDefaultDeny => true,
+                Stage::Workloads(_) => self.awaits_workloads,
+                Stage::Configuration | Stage::Extensions | Stage::CustomResources => false,
+            };
+            if awaits && !self.options.is_dry_run && !self.timeout.is_zero() {
+                self.await_all(&applier, applied).map_err(|error| stopped(error, *stage))?;
+            }
+            if *stage == Stage::Policies && !self.options.is_dry_run && !self.settle.is_zero() {
+                report(&format!(
+                    "giving the nodes {}s to program the policies",
+                    self.settle.as_secs()
+                ));
+                sleep(self.settle);
+            }
+        }
+        Ok(())
+    }
+
+    /// `None` in a dry run for an object whose namespace or CRD would be created first.
+    fn apply(
+        &self,
+        applier: &mut Applier,
+        object: &Planned,
+    ) -> Result<Option<Applied>, CommandError> {
+        let (started, mut is_reported) = (Instant::now(), false);
+        loop {
+            let error = match applier.apply(&object.value, &object.namespace) {
+                Ok(applied) => {
+                    let suffix = if self.options.is_dry_run { " (server dry run)" } else { "" };
+                    print(&escaped(&format!("{} applied{suffix}\n", describe(&applied.object))))?;
+                    return Ok(Some(applied));
+                }
+                Err(error) => error,
+            };
+            if self.options.is_dry_run && error.code() == Some(404) {
+                report(&escaped(&format!("warning: not checked: {error}")));
+                return Ok(None);
+            }
+            if !error.to_string().contains("failed calling webhook")
+                || started.elapsed() >= self.timeout
+            {
+                return Err(refused(&error));
+            }
+            if !std::mem::replace(&mut is_reported, true) {
+                report(&escaped(&format!(
+                    "trying again for up to {}s: {error}",
+                    self.timeout.as_secs()
+                )));
+            }
+            sleep(RETRY_INTERVAL);
+        }
+    }
+
+    fn await_all(&self, applier: &Applier, objects: Vec<Applied>) -> Result<(), CommandError> {
+        let (started, mut is_reported) = (Instant::now(), false);
+        for mut applied in objects {
+            let name = describe(&applied.object);
+            loop {
+                match readiness::of(&applied.object) {
+                    Readiness::Ready => break,
+                    Readiness::Failed(cause) => {
+                        return Err(CommandError::negative(format!(
+                            "{name} is not in force: {cause}"
+                        )));
+                    }
+                    Readiness::Pending if started.elapsed() >= self.timeout => {
+                        return Err(self.timed_out(&name, &applied.object));
+                    }
+                    Readiness::Pending => {}
+                }
+                if started.elapsed() >= QUIET_TIME && !std::mem::replace(&mut is_reported, true) {
+                    report(&escaped(&format!(
+                        "waiting up to {}s for {name}",
+                        self.timeout.as_secs()
+                    )));
+                }
+                applier.refresh(&mut applied)?;
+                if readiness::of(&applied.object) == Readiness::Pending {
+                    sleep(POLL_INTERVAL);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn timed_out(&self, name: &str, object: &Value) -> CommandError {
+        let hint = match object["kind"].as_str() {
+            Some("WorkloadNetworkPolicy") => self
+                .cluster
+                .agent_problem()
+                .unwrap_or_else(|| "check the agent with kubectl netenf status".to_owned()),
+            Some("CiliumNetworkPolicy") => {
+                "check cilium-operator; if this version writes no status, add --timeout 0s"
+                    .to_owned()
+            }
+            _ => "see why with kubectl describe, or wait longer with --timeout".to_owned(),
+        };
+        CommandError::failed(format!("{name} is not ready after {}s", self.timeout.as_secs()))
+            .with_hint(hint)
+    }
+}
+
+/// An object as `[NAMESPACE/]KIND/NAME`.
+pub(super) fn describe(object: &Value) -> String {
+    let (metadata, kind) = (&object["metadata"], object["kind"].as_str().map(str::to_lowercase));
+    let name = metadata["name"].as_str().or(metadata["generateName"].as_str());
+    [metadata["namespace"].as_str(), kind.as_deref(), name]
+        .into_iter()
+        .flatten()
+        .collect::<Vec<_>>()
+        .join("/")
+}
+
+fn refused(error: &ClientError) -> CommandError {
+    let hint = match error.code() {
+        Some(403) => "check your rights with kubectl auth can-i".to_owned(),
+        Some(404) => "add the manifest of its namespace or CRD".to_owned(),
+        Some(409) => "add --force-conflicts to replace what others set".to_owned(),
+        _ => error.next_step(),
+    };
+    CommandError::failed(error.to_string()).with_hint(hint)
+}
+
+/// Says how far the command got.
+fn stopped(error: CommandError, stage: Stage) -> CommandError {
+    error.with_hint(if stage <= Stage::Configuration {
+        "no workload was applied; the objects listed above stay, and the command can be repeated"
+    } else {
+        "the objects listed above stay, and the command can be repeated"
+    })
+}

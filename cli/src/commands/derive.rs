@@ -1,0 +1,254 @@
+//! `derive`: compiles manifests to policies or proposals.
+
+use std::path::PathBuf;
+
+use clap::ValueEnum;
+use netenf_client::ClientError;
+use netenf_derive::backend::{self, delivery};
+use netenf_derive::{Derivation, NoEnforcer};
+use netenf_objects::object::Detail;
+use serde_json::{Value, json};
+
+use crate::args::{DryRunArgs, GlobalArgs};
+use crate::error::{CommandError, Exit};
+use crate::output::{self, print};
+use crate::wiring::derivation::{DeriveArgs, Inputs, is_incomplete, summary};
+
+mod audit;
+mod explain;
+mod store;
+
+/// The value of `--against` for the cluster's own policies.
+const CLUSTER: &str = "cluster";
+
+/// Derive policies from manifests, before there is any traffic
+///
+/// Finds the connections that the manifests declare: addresses in variables, arguments, ConfigMaps
+/// and Secrets, routes, load balancers, webhooks, scrapes and intents. Each gets an egress rule for
+/// its client and an ingress rule for its server.
+///
+/// Prints NetworkPolicies, or CiliumNetworkPolicies for Cilium, with a default-deny policy for each
+/// namespace. With --dir or --save it stores proposals instead, together with what was learned.
+/// Exits with 1 if a document cannot be read; the others are still used.
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Examples:
+  # Print the policies; -f - reads the output of helm template or kubectl kustomize
+  kubectl netenf derive -f manifests --enforcer calico
+
+  # Show why each rule exists, and what the manifests leave open
+  kubectl netenf derive -f manifests --enforcer calico --explain
+
+  # Store proposals to review and monitor
+  kubectl netenf derive -f manifests --enforcer calico --dir policies
+
+  # In CI: do the policies in a folder block a declared connection?
+  kubectl netenf derive -f manifests --against ../main/policies --fail-on blocked")]
+pub(crate) struct Args {
+    #[command(flatten)]
+    input: DeriveArgs,
+    /// File or folder with the cluster's objects, which show its DNS, API server and other Services (repeatable)
+    #[arg(long, value_name = "PLACE")]
+    cluster_state: Vec<PathBuf>,
+    /// Read those objects from the cluster; this is the default if nothing else shows the enforcer
+    #[arg(long, conflicts_with = "cluster_state")]
+    from_cluster: bool,
+    /// Store proposals in the cluster
+    #[arg(long, conflicts_with_all = ["against", "cluster_state"])]
+    save: bool,
+    /// Print each connection with its evidence, and all findings, instead of objects
+    #[arg(long, conflicts_with = "against")]
+    explain: bool,
+    /// Compare the connections with the policies in a file or folder, or in the cluster
+    #[arg(long, value_name = "PLACE|cluster")]
+    against: Option<PathBuf>,
+    /// With --against, the differences for which the exit code is 1
+    #[arg(long, value_enum, requires = "against", default_value_t = audit::FailOn::Any, value_name = "WHAT")]
+    fail_on: audit::FailOn,
+    /// Kind of objects to print
+    #[arg(long, value_enum, default_value_t = Form::Native, value_name = "FORM")]
+    form: Form,
+    /// Annotate the objects so that this tool applies them before workloads and hooks
+    #[arg(long, value_enum, value_name = "TOOL", conflicts_with_all = ["against", "explain", "save"])]
+    order_for: Option<Tool>,
+    /// Print and store nothing, and exit with 3, if a document cannot be read
+    #[arg(long)]
+    strict: bool,
+    #[command(flatten)]
+    dry_run: DryRunArgs,
+    /// Output: yaml or json for objects, json for --explain and --against
+    #[arg(short, long, value_enum, value_name = "FORMAT")]
+    output: Option<Format>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Form {
+    #[value(help = "NetworkPolicy or CiliumNetworkPolicy, which the cluster enforces")]
+    Native,
+    #[value(help = "WorkloadNetworkPolicy in monitor mode, which the agent evaluates")]
+    Monitor,
+    #[value(help = "WorkloadNetworkPolicy in protect mode, which the agent enforces")]
+    Protect,
+    #[value(help = "WorkloadNetworkPolicyProposal, with evidence")]
+    Proposal,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Tool {
+    #[value(name = "argo-cd", alias = "argocd", help = "Sync waves, and copies for PreSync hooks")]
+    ArgoCd,
+    #[value(alias = "flux", help = "Copies for pre-install and pre-upgrade hooks, also in Flux")]
+    Helm,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Format {
+    Yaml,
+    Json,
+}
+
+/// Runs the command.
+pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    if args.save && global.folder().is_some() {
+        return Err(CommandError::usage(
+            "--save stores proposals in the cluster, and --dir in a folder",
+        )
+        .with_hint("use one of them, and check NETENF_DIR"));
+    }
+    let needs_cluster =
+        args.save || args.from_cluster || args.against.as_deref() == Some(CLUSTER.as_ref());
+    let mut live = needs_cluster.then(|| connect(global)).transpose()?;
+    let namespace =
+        live.as_ref().unwrap_or(global).namespace.clone().unwrap_or_else(|| "default".to_owned());
+    let mut inputs = args.input.read(&namespace, Detail::Declared)?;
+    inputs.read_state(&args.cluster_state, &namespace)?;
+    if let Some(cluster) = live.as_ref().and_then(|live| live.cluster.as_ref()) {
+        inputs.fetch(cluster, &namespace)?;
+    }
+    match args.input.derive(&inputs, args.against.as_ref().map(|_| audit::ANY_ENFORCER)) {
+        Ok(derivation) => return args.finish(global, live.as_ref(), &derivation, &inputs),
+        Err(NoEnforcer::NotFound) if live.is_none() && args.cluster_state.is_empty() => {}
+        Err(error) => return Err(error.into()),
+    }
+    let cluster = match netenf_client::Connection::open(&global.kube.options()) {
+        Err(ClientError::NoCluster) => return Err(NoEnforcer::NotFound.into()),
+        other => other?,
+    };
+    inputs.fetch(&cluster, &namespace).map_err(|error| {
+        error.with_hint("or name the network plugin with --enforcer, which needs no cluster")
+    })?;
+    live = Some(GlobalArgs { cluster: Some(cluster), dir: None, ..global.clone() });
+    args.finish(global, live.as_ref(), &args.input.derive(&inputs, None)?, &inputs)
+}
+
+/// The flags with the cluster of the kubeconfig instead of a folder.
+fn connect(global: &GlobalArgs) -> Result<GlobalArgs, CommandError> {
+    GlobalArgs { dir: None, ..global.clone() }.with_store()
+}
+
+// === impl Args ===
+
+impl Args {
+    /// Prints, stores or compares the result. `live` has the cluster, if it was read.
+    fn finish(
+        &self,
+        global: &GlobalArgs,
+        live: Option<&GlobalArgs>,
+        derivation: &Derivation<'_>,
+        inputs: &Inputs,
+    ) -> Result<Exit, CommandError> {
+        summary::report_errors(derivation);
+        if self.strict && is_incomplete(derivation) {
+            return Err(CommandError::failed(
+                "nothing was derived, since a document cannot be read",
+            )
+            .with_hint("correct it, or run without --strict to use the others"));
+        }
+        let is_json = self.output == Some(Format::Json);
+        if let Some(place) = &self.against {
+            return audit::run(
+                global,
+                live.filter(|_| place.as_os_str() == CLUSTER),
+                place,
+                derivation,
+                (self.fail_on, is_json),
+            );
+        }
+        let store = live.filter(|_| self.save).or(global.folder().map(|_| global));
+        let policies = match (store, self.form) {
+            (None, Form::Native) => derivation.policies(derivation.enforcer.language),
+            (None, Form::Monitor | Form::Protect) => {
+                derivation.policies(netenf_derive::Language::NetworkPolicy)
+            }
+            (Some(_), _) | (None, Form::Proposal) => derivation.proposals(),
+        };
+        let mut exit = if is_incomplete(derivation) { Exit::Negative } else { Exit::Done };
+        if let Some(store) = store {
+            exit = store::write(store, derivation, &policies, self.dry_run, self.explain, exit)?;
+        } else if !self.explain {
+            self.print_objects(derivation, &policies)?;
+        }
+        if self.explain {
+            print(&if is_json {
+                explain::json(derivation, &policies)?
+            } else {
+                explain::text(derivation, &policies)
+            })?;
+        } else {
+            summary::report_findings(derivation);
+            summary::report_uncovered(&policies);
+        }
+        if store.is_none() && self.form != Form::Proposal {
+            summary::report_assumed_dns(derivation);
+        }
+        summary::report_counts(derivation, inputs);
+        Ok(exit)
+    }
+
+    fn print_objects(
+        &self,
+        derivation: &Derivation<'_>,
+        policies: &[netenf_derive::Policy<'_>],
+    ) -> Result<(), CommandError> {
+        let language = derivation.enforcer.language;
+        let mut objects: Vec<Value> = match self.form {
+            Form::Native => {
+                policies.iter().map(|policy| backend::native(policy, language)).collect()
+            }
+            Form::Monitor => backend::for_agent(policies, netenf_api::Mode::Monitor),
+            Form::Protect => backend::for_agent(policies, netenf_api::Mode::Protect),
+            Form::Proposal => policies
+                .iter()
+                .filter_map(|it| backend::proposal::object(derivation, it))
+                .map(|it| json!(it))
+                .collect(),
+        };
+        match self.form {
+            Form::Native => objects.extend(
+                derivation
+                    .denied_namespaces()
+                    .map(|it| backend::default_deny(derivation, it, language)),
+            ),
+            Form::Protect => objects.extend(store::default_deny_policies(derivation)),
+            Form::Monitor | Form::Proposal => store::report_left_out(derivation, policies),
+        }
+        match self.order_for {
+            Some(Tool::ArgoCd) => {
+                delivery::annotate(derivation, policies, &mut objects, delivery::Tool::ArgoCd);
+            }
+            Some(Tool::Helm) => {
+                delivery::annotate(derivation, policies, &mut objects, delivery::Tool::Helm);
+            }
+            None => {}
+        }
+        print(&match self.output {
+            Some(Format::Json) => {
+                output::json(&json!({"apiVersion": "v1", "kind": "List", "items": objects}))?
+            }
+            Some(Format::Yaml) | None => objects
+                .iter()
+                .map(output::yaml_value)
+                .collect::<Result<Vec<_>, _>>()?
+                .join(output::YAML_SEPARATOR),
+        })
+    }
+}

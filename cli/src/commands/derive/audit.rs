@@ -1,0 +1,113 @@
+//! `derive --against`: compares existing policies with the declared connections.
+
+use std::path::Path;
+
+use clap::ValueEnum;
+use netenf_analysis::reachability::AllowedTransports;
+use netenf_derive::audit::{Audit, Undeclared, audit};
+use netenf_derive::{Derivation, Enforcer};
+use serde_json::{Value, json};
+
+use super::explain;
+use crate::args::GlobalArgs;
+use crate::error::{CommandError, Exit};
+use crate::output::{self, escaped, pluralize, print, report};
+use crate::wiring::derivation::is_incomplete;
+use crate::wiring::policies::PolicyInput;
+
+/// A comparison writes no policy, so it needs no network plugin.
+pub(super) const ANY_ENFORCER: Enforcer = Enforcer::OTHER;
+
+/// Values of `--fail-on`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(super) enum FailOn {
+    /// Declared connections that are blocked, and allowed ones that are not declared
+    Any,
+    /// Only declared connections that are blocked
+    Blocked,
+}
+
+/// Compares with the policies of `cluster`, or else with those in `place`.
+pub(super) fn run(
+    global: &GlobalArgs,
+    cluster: Option<&GlobalArgs>,
+    place: &Path,
+    derivation: &Derivation<'_>,
+    (fail_on, is_json): (FailOn, bool),
+) -> Result<Exit, CommandError> {
+    let policies = match cluster {
+        Some(cluster) => PolicyInput::default().read(cluster)?,
+        None => {
+            let input = PolicyInput { filename: vec![place.to_owned()], ..PolicyInput::default() };
+            input.read(&GlobalArgs { dir: None, ..global.clone() })?
+        }
+    };
+    let audit = audit(derivation, &policies.interpreter());
+    print(&if is_json { output::json(&as_json(&audit))? } else { text(&audit) })?;
+    report(&format!(
+        "{} blocked, {} allowed but not declared, {} not checked",
+        pluralize(audit.blocked.len(), "declared connection"),
+        audit.undeclared.len(),
+        audit.unchecked.len()
+    ));
+    if !policies.ignored().is_empty() {
+        let ignored = pluralize(policies.ignored().len(), "object");
+        report(&format!("error: cannot evaluate {ignored}, so the result may be wrong"));
+        return Ok(Exit::Failed);
+    }
+    let differs =
+        !audit.blocked.is_empty() || (fail_on == FailOn::Any && !audit.undeclared.is_empty());
+    Ok(policies.fail_if_unreadable(if differs || is_incomplete(derivation) {
+        Exit::Negative
+    } else {
+        Exit::Done
+    }))
+}
+
+fn text(audit: &Audit<'_>) -> String {
+    let mut lines = Vec::new();
+    for (edge, directions) in &audit.blocked {
+        let directions: Vec<String> =
+            directions.iter().map(|it| it.as_str().to_lowercase()).collect();
+        lines.push(format!("blocked     {edge} (by {})", directions.join(" and ")));
+        lines.extend(
+            edge.evidence
+                .first()
+                .map(|evidence| format!("          {}", explain::evidence(evidence))),
+        );
+    }
+    for item in &audit.undeclared {
+        lines.push(format!(
+            "undeclared  {} -> {} {}",
+            item.source,
+            item.destination,
+            output::ports_text(&ports(item))
+        ));
+    }
+    lines.extend(audit.unchecked.iter().map(|edge| format!("unchecked   {edge}")));
+    lines.iter().map(|line| escaped(line).replace('\n', " ") + "\n").collect()
+}
+
+fn as_json(audit: &Audit<'_>) -> Value {
+    let blocked = audit.blocked.iter().map(|(edge, directions)| {
+        let mut value = explain::edge_json(edge);
+        value["deniedBy"] = json!(directions);
+        value
+    });
+    let undeclared = audit.undeclared.iter().map(|item| {
+        json!({
+            "source": item.source.to_string(),
+            "destination": item.destination.to_string(),
+            "ports": output::ports_json(&ports(item)),
+        })
+    });
+    json!({
+        "blocked": blocked.collect::<Value>(),
+        "undeclared": undeclared.collect::<Value>(),
+        "unchecked": audit.unchecked.iter().map(|edge| explain::edge_json(edge)).collect::<Value>(),
+    })
+}
+
+fn ports(item: &Undeclared) -> AllowedTransports {
+    AllowedTransports { any_pair: item.ports.clone(), every_pair: item.ports.clone() }
+}

@@ -1,0 +1,90 @@
+//! `derive --explain`: each connection with its evidence, and all findings.
+
+use std::collections::BTreeMap;
+
+use netenf_derive::{Derivation, Edge, Evidence, FindingKind, Policy, Uncovered};
+use serde_json::{Value, json};
+
+use crate::error::CommandError;
+use crate::output::{self, escaped};
+
+/// The most places that are printed for one connection.
+const MAX_PLACES: usize = 3;
+
+pub(super) fn text(derivation: &Derivation<'_>, policies: &[Policy<'_>]) -> String {
+    let uncovered = uncovered(policies);
+    let mut lines = Vec::new();
+    for edge in &derivation.edges {
+        lines.push(edge.to_string());
+        lines.extend(edge.evidence.iter().take(MAX_PLACES).map(evidence));
+        if let Some(more @ 1..) = edge.evidence.len().checked_sub(MAX_PLACES) {
+            lines.push(format!("  and {more} more"));
+        }
+        let item = uncovered.get(&std::ptr::from_ref(edge));
+        lines.extend(item.map(|item| format!("  no rule ({}): {}", item.reason, item.next_step())));
+    }
+    let mut kind: Option<FindingKind> = None;
+    for finding in &derivation.findings {
+        if kind.replace(finding.kind) != Some(finding.kind) {
+            lines.extend([String::new(), finding.kind.name().to_uppercase()]);
+        }
+        lines.push(format!("  {}: {}", finding.subject, finding.message));
+    }
+    if !derivation.skipped.is_empty() {
+        let kinds: Vec<String> =
+            derivation.skipped.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
+        lines.extend([String::new(), "SKIPPED".to_owned(), format!("  {}", kinds.join(", "))]);
+    }
+    lines.iter().map(|line| escaped(line).replace('\n', " ") + "\n").collect()
+}
+
+pub(super) fn json(
+    derivation: &Derivation<'_>,
+    policies: &[Policy<'_>],
+) -> Result<String, CommandError> {
+    let uncovered = uncovered(policies);
+    let edges = derivation.edges.iter().map(|edge| {
+        let mut value = edge_json(edge);
+        value["uncovered"] =
+            json!(uncovered.get(&std::ptr::from_ref(edge)).map(|item| item.reason));
+        value
+    });
+    output::json(&json!({
+        "enforcer": derivation.enforcer.name,
+        "edges": edges.collect::<Value>(),
+        "findings": derivation.findings,
+        "skipped": derivation.skipped,
+    }))
+}
+
+pub(super) fn edge_json(edge: &Edge) -> Value {
+    json!({
+        "source": edge.source.to_string(),
+        "destination": edge.destination.to_string(),
+        "port": edge.port.map(|port| port.first),
+        "endPort": edge.port.and_then(netenf_derive::Port::end),
+        "protocol": edge.port.map(|port| output::protocol_name(port.protocol)),
+        "hint": edge.is_hint(),
+        "evidence": edge.evidence,
+    })
+}
+
+/// One place, indented under its connection.
+pub(super) fn evidence(evidence: &Evidence) -> String {
+    let matched =
+        if evidence.matched.is_empty() { String::new() } else { format!(" {}", evidence.matched) };
+    format!(
+        "  {} {}{matched}: {}",
+        evidence.confidence.name(),
+        <&str>::from(evidence.rule),
+        evidence.place()
+    )
+}
+
+fn uncovered<'a>(policies: &'a [Policy<'a>]) -> BTreeMap<*const Edge, &'a Uncovered<'a>> {
+    policies
+        .iter()
+        .flat_map(|policy| &policy.uncovered)
+        .map(|item| (std::ptr::from_ref(item.edge), item))
+        .collect()
+}

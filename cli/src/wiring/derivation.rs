@@ -1,0 +1,234 @@
+//! Reads manifests and the cluster's objects, and derives policies from them.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use clap::ValueEnum;
+use clap::builder::{PossibleValuesParser, TypedValueParser as _};
+use netenf_client::Connection;
+use netenf_derive::{
+    Binding, Derivation, Documents, Enforcer, FindingKind, Hints, NoEnforcer, Options, Symbol,
+};
+use netenf_objects::object::Detail;
+
+use super::cluster_state::{GET_STATE, read_files};
+use crate::error::CommandError;
+
+pub(crate) mod summary;
+
+/// Heading of the flags that say who a symbol is.
+const PEERS: &str = "Peers that manifests do not describe (NAMESPACE/KEY=VALUE, namespace/NAME, CIDR, world; repeatable)";
+
+/// The flags that `derive` and `apply` share.
+#[derive(Debug, clap::Args)]
+pub(crate) struct DeriveArgs {
+    /// File or folder with manifests; - is standard input (repeatable)
+    #[arg(short = 'f', long = "filename", value_name = "PLACE", required = true)]
+    filename: Vec<PathBuf>,
+    /// The network plugin that enforces the policies; by default it is found among the objects
+    #[arg(long, value_name = "NAME", ignore_case = true)]
+    #[arg(value_parser = PossibleValuesParser::new(Enforcer::ALL.map(|it| it.name)).try_map(|name| Enforcer::named(&name).ok_or("unknown")))]
+    enforcer: Option<Enforcer>,
+    /// Directions that are denied for all pods of the managed namespaces
+    #[arg(long, value_enum, default_value_t = DefaultDeny::Both, value_name = "DIRECTIONS")]
+    default_deny: DefaultDeny,
+    /// Who may connect to a Service for which no client is declared
+    #[arg(long, alias = "permissiveness", value_enum, default_value_t = UnknownClients::Closed, value_name = "WHO")]
+    unknown_clients: UnknownClients,
+    /// Also write rules for connections that are guessed from names
+    #[arg(long)]
+    accept_hints: bool,
+    /// Namespaces that get policies; by default those of the workloads, without kube-system
+    #[arg(long, value_delimiter = ',', value_name = "NAMES", value_parser = parse_namespace)]
+    namespaces: Vec<String>,
+    /// DNS domain of the cluster
+    #[arg(long, default_value = "cluster.local", value_name = "DOMAIN")]
+    cluster_domain: String,
+    /// The cluster's DNS, such as kube-system/k8s-app=kube-dns:53
+    #[arg(long, value_name = "PEER[:PORT]", help_heading = PEERS)]
+    dns: Vec<Binding>,
+    /// The endpoints of the API server, such as 10.0.0.1:6443
+    #[arg(long, value_name = "PEER[:PORT]", help_heading = PEERS)]
+    api_server: Vec<Binding>,
+    /// Where the API server's requests to webhooks come from; by default anywhere
+    #[arg(long, value_name = "PEER", help_heading = PEERS)]
+    webhook_clients: Vec<Binding>,
+    /// The addresses of the nodes
+    #[arg(long, value_name = "PEER", help_heading = PEERS)]
+    nodes: Vec<Binding>,
+    /// What scrapes metrics
+    #[arg(long, value_name = "PEER", help_heading = PEERS)]
+    monitoring: Vec<Binding>,
+    /// What serves Ingresses, and routes whose controller is not found
+    #[arg(long, value_name = "PEER", help_heading = PEERS)]
+    ingress_controller: Vec<Binding>,
+    /// Who may use node ports
+    #[arg(long, value_name = "PEER", help_heading = PEERS)]
+    node_port_clients: Vec<Binding>,
+    /// Who may use internal load balancers
+    #[arg(long, value_name = "PEER", help_heading = PEERS)]
+    internal_clients: Vec<Binding>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum DefaultDeny {
+    /// Ingress and egress
+    Both,
+    /// Ingress; no egress policies are written
+    Ingress,
+    /// Egress; no ingress policies are written
+    Egress,
+    /// Neither; each workload still gets both of its policies
+    None,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum UnknownClients {
+    /// Nobody
+    #[value(alias = "strict")]
+    Closed,
+    /// The pods of its namespace
+    Namespace,
+    /// All pods
+    Cluster,
+}
+
+/// The objects that policies are derived from.
+#[derive(Debug, Default)]
+pub(crate) struct Inputs {
+    pub(crate) manifests: Documents,
+    cluster: Documents,
+    /// The resources of the cluster that the user may not list in all namespaces.
+    pub(crate) forbidden: Vec<&'static str>,
+}
+
+// === impl DeriveArgs ===
+
+impl DeriveArgs {
+    /// Reads the manifests. Objects without a namespace belong to `namespace`.
+    pub(crate) fn read(&self, namespace: &str, detail: Detail) -> Result<Inputs, CommandError> {
+        let mut inputs = Inputs::default();
+        for path in &self.filename {
+            require_rendered(path)?;
+            read_files(path, "--filename", &mut |name, text| {
+                inputs.manifests.read(name, text, detail, namespace)
+            })?;
+        }
+        if !inputs.manifests.objects.is_empty() {
+            return Ok(inputs);
+        }
+        let cause =
+            inputs.manifests.findings.first().map(|it| format!(": {}: {}", it.subject, it.message));
+        Err(CommandError::failed(format!(
+            "--filename has no Kubernetes objects{}",
+            cause.unwrap_or_default()
+        ))
+        .with_hint("give YAML or JSON files, or the output of helm template or kubectl kustomize"))
+    }
+
+    /// Derives the connections. Without `--enforcer`, `enforcer` replaces the search for one.
+    pub(crate) fn derive<'a>(
+        &self,
+        inputs: &'a Inputs,
+        enforcer: Option<Enforcer>,
+    ) -> Result<Derivation<'a>, NoEnforcer> {
+        let options = Options { enforcer: self.enforcer.or(enforcer), ..self.options() };
+        netenf_derive::derive(&inputs.manifests, &inputs.cluster.objects, &options)
+    }
+
+    fn options(&self) -> Options {
+        let bindings = [
+            (Symbol::Dns, &self.dns),
+            (Symbol::ApiServer, &self.api_server),
+            (Symbol::WebhookClients, &self.webhook_clients),
+            (Symbol::Nodes, &self.nodes),
+            (Symbol::Monitoring, &self.monitoring),
+            (Symbol::IngressController, &self.ingress_controller),
+            (Symbol::NodePortClients, &self.node_port_clients),
+            (Symbol::InternalClients, &self.internal_clients),
+        ];
+        Options {
+            enforcer: None,
+            default_deny: match self.default_deny {
+                DefaultDeny::Both => netenf_derive::DefaultDeny::Both,
+                DefaultDeny::Ingress => netenf_derive::DefaultDeny::Ingress,
+                DefaultDeny::Egress => netenf_derive::DefaultDeny::Egress,
+                DefaultDeny::None => netenf_derive::DefaultDeny::None,
+            },
+            unknown_clients: match self.unknown_clients {
+                UnknownClients::Closed => netenf_derive::UnknownClients::Closed,
+                UnknownClients::Namespace => netenf_derive::UnknownClients::Namespace,
+                UnknownClients::Cluster => netenf_derive::UnknownClients::Cluster,
+            },
+            hints: if self.accept_hints { Hints::Accept } else { Hints::List },
+            namespaces: self.namespaces.iter().cloned().collect(),
+            cluster_domain: self.cluster_domain.trim_matches('.').to_ascii_lowercase(),
+            bindings: BTreeMap::from(bindings.map(|(symbol, peers)| (symbol, peers.clone()))),
+        }
+    }
+}
+
+// === impl Inputs ===
+
+impl Inputs {
+    /// Adds the objects of `--cluster-state`.
+    pub(crate) fn read_state(
+        &mut self,
+        paths: &[PathBuf],
+        namespace: &str,
+    ) -> Result<(), CommandError> {
+        for path in paths {
+            read_files(path, "--cluster-state", &mut |name, text| {
+                self.cluster.read(name, text, Detail::Used, namespace)
+            })?;
+        }
+        self.manifests.findings.append(&mut self.cluster.findings);
+        if self.cluster.objects.is_empty() && !paths.is_empty() {
+            return Err(CommandError::failed("--cluster-state has no Kubernetes objects")
+                .with_hint(format!("give the output of {GET_STATE}")));
+        }
+        Ok(())
+    }
+
+    /// Adds the objects of a cluster, or those of `namespace` if the user may not list all.
+    pub(crate) fn fetch(
+        &mut self,
+        cluster: &Connection,
+        namespace: &str,
+    ) -> Result<(), CommandError> {
+        // Reading from memory does not fail.
+        let mut add = |list: &str| {
+            drop(self.cluster.read("the cluster", list.as_bytes(), Detail::Used, namespace));
+        };
+        self.forbidden = cluster.list_objects(Some(namespace), &mut add)?;
+        cluster.list_route_classes(&mut add)?;
+        Ok(())
+    }
+
+    /// Whether the cluster has a native policy of this name.
+    pub(crate) fn has_policy(&self, namespace: &str, name: &str) -> bool {
+        let mut policies =
+            self.cluster.objects.iter().filter(|it| it.kind().ends_with("NetworkPolicy"));
+        policies.any(|policy| (&*policy.namespace, policy.name()) == (namespace, name))
+    }
+}
+
+/// Whether a document could not be read, so that the result is incomplete.
+pub(crate) fn is_incomplete(derivation: &Derivation<'_>) -> bool {
+    derivation.findings.iter().any(|finding| finding.kind == FindingKind::Invalid)
+}
+
+/// The templates of a chart are no YAML.
+fn require_rendered(path: &Path) -> Result<(), CommandError> {
+    if !path.join("Chart.yaml").exists() {
+        return Ok(());
+    }
+    Err(CommandError::usage(format!("{} is a Helm chart", path.display()))
+        .with_hint(format!("pass the output of helm template {} to -f -", path.display())))
+}
+
+fn parse_namespace(text: &str) -> Result<String, &'static str> {
+    netenf_learn::name::is_namespace_name(text)
+        .then(|| text.to_owned())
+        .ok_or("not the name of a namespace")
+}

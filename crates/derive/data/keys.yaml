@@ -1,0 +1,57 @@
+# The words in names of variables, flags and keys. `DB_HOST`, `dbHost` and `--db-host` all are "db host".
+
+# A key that ends with one of these holds an address.
+address: [addr, addrs, address, addresses, broker, brokers, dsn, endpoint, endpoints, host, hosts, hostname, server, servers, upstream, uri, uris, url, urls]
+
+# These often do. They are not enough for a Service with a common name.
+weakAddress: [backend, connect, connection, h, ip, master, nodes, peers, proxy, seeds, service, services, svc, target, targets]
+
+commonNames: [admin, api, app, backend, cache, client, controller, data, database, default, main, manager, master, metrics, proxy, server, service, test, ui, web, webhook, worker]
+
+# The value of a key with one of these is never connected to.
+notDialed:
+# The workload's own address
+- adv
+- advertise
+- advertised
+- announce
+- bind
+- listen
+- listeners
+- external url
+- public url
+- root url
+- server name
+- servername
+# Lists of who may connect, or of what needs no proxy
+- allowed hosts
+- allow origin
+- allowed origins
+- cors
+- no proxy
+- noproxy
+- non proxy hosts
+- trusted
+- whitelist
+# Names in certificates and tokens
+- audience
+- audiences
+- common name
+- dns names
+- dnsnames
+- san
+- sans
+- alt names
+- principal
+# Where a browser is sent
+- callback url
+- redirect uri
+- redirect uris
+- redirect url
+# Text for people
+- description
+- example
+- runbook
+
+# Nor is the value of a key that ends with one of these.
+notDialedLast: [image, images, passwd, password, repository]

@@ -1,0 +1,261 @@
+//! Compares existing policies with what the manifests declare, by the verdicts of the policy engine.
+
+use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+
+use netenf_api::Direction;
+use netenf_learn::cluster_dns;
+use netenf_objects::NAMESPACE_NAME;
+use netenf_policy::connectivity::allowed_transports;
+use netenf_policy::{
+    Endpoint, Labels, PodEndpoint, Policies, Protocol, RuleDirection, TransportSet,
+};
+
+use crate::derivation::Derivation;
+use crate::edge::Edge;
+use crate::peer::{Peer, Symbol};
+use crate::port::Port;
+use crate::workload::{Origin, Workload};
+
+/// Stands for addresses outside the cluster; no real host has it (RFC 5737).
+const OUTSIDE: Endpoint = Endpoint::Address(std::net::IpAddr::V4(Ipv4Addr::new(203, 0, 113, 254)));
+
+/// The namespace of a pod that stands for those of any other namespace. It is not a valid name.
+const OTHER_NAMESPACE: &str = "_other";
+
+/// The differences between policies and declarations.
+#[derive(Debug, Clone, Default)]
+pub struct Audit<'a> {
+    /// Declared connections that the policies deny, and the directions that deny them.
+    pub blocked: Vec<(&'a Edge, Vec<Direction>)>,
+    /// What the policies allow and no manifest declares.
+    pub undeclared: Vec<Undeclared>,
+    /// Declared connections whose peer is unknown, so that they cannot be evaluated.
+    pub unchecked: Vec<&'a Edge>,
+}
+
+/// Connections that are allowed and not declared. What a wider source may do is not repeated for
+/// the workloads in it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Undeclared {
+    /// The client.
+    pub source: Peer,
+    /// The server.
+    pub destination: Peer,
+    /// The ports.
+    pub ports: TransportSet,
+}
+
+/// Compares `policies` with the connections of the manifests.
+pub fn audit<'a>(derivation: &'a Derivation<'a>, policies: &Policies<'_>) -> Audit<'a> {
+    let mut audit = Audit::default();
+    for edge in derivation.edges.iter().filter(|edge| derivation.is_accepted(edge)) {
+        match denials(derivation, policies, edge) {
+            None => audit.unchecked.push(edge),
+            Some(directions) if directions.is_empty() => {}
+            Some(directions) => audit.blocked.push((edge, directions)),
+        }
+    }
+    let declared = declared_ports(derivation);
+    let workloads =
+        derivation.workloads.values().filter(|it| it.is_managed && it.origin != Origin::Service);
+    for workload in workloads {
+        let own = Peer::Workload(workload.id.clone());
+        for direction in derivation.options.default_deny.directions() {
+            let allowed = match direction {
+                Direction::Ingress => allowed_ingress(derivation, policies, workload),
+                Direction::Egress => allowed_egress(derivation, policies, workload),
+            };
+            for (peer, ports) in allowed {
+                let pair = if *direction == Direction::Ingress {
+                    (peer, own.clone())
+                } else {
+                    (own.clone(), peer)
+                };
+                let ports =
+                    declared.get(&pair).map_or(ports.clone(), |known| ports.difference(known));
+                if has_ports(&ports) {
+                    audit.undeclared.push(Undeclared {
+                        source: pair.0,
+                        destination: pair.1,
+                        ports,
+                    });
+                }
+            }
+        }
+    }
+    audit
+}
+
+/// The directions in which `policies` deny some of an edge; `None` if one of its ends is unknown.
+pub fn denials(
+    derivation: &Derivation<'_>,
+    policies: &Policies<'_>,
+    edge: &Edge,
+) -> Option<Vec<Direction>> {
+    let (sources, servers) =
+        (endpoints(derivation, &edge.source)?, endpoints(derivation, &edge.destination)?);
+    let is_denied = |direction| {
+        let mut pairs =
+            sources.iter().flat_map(|source| servers.iter().map(move |server| (source, server)));
+        pairs.any(|(source, server)| {
+            let allowed = allowed(policies, direction, source, server);
+            let has = |port| !has_ports(&to_set(port).difference(&allowed));
+            match (edge.port, &edge.destination) {
+                (None, Peer::Symbol(Symbol::ApiServer)) => {
+                    ![443, 6443].into_iter().any(|it| has(Some(Port::tcp(it))))
+                }
+                (port, _) => !has(port),
+            }
+        })
+    };
+    // A rule for many pods at one end does not ask that each of them is open.
+    let ends = [
+        (Direction::Egress, RuleDirection::Egress, &edge.source),
+        (Direction::Ingress, RuleDirection::Ingress, &edge.destination),
+    ];
+    let denied =
+        ends.into_iter().filter(|(_, direction, own)| !is_group(own) && is_denied(*direction));
+    Some(denied.map(|(direction, ..)| direction).collect())
+}
+
+/// The pods of a workload as the policy engine sees them.
+pub fn pod(derivation: &Derivation<'_>, workload: &Workload<'_>) -> Endpoint {
+    let ports =
+        workload.ports.iter().map(|(name, port)| (name.as_str().into(), port.protocol, port.first));
+    Endpoint::Pod(PodEndpoint {
+        ports: ports.collect(),
+        ..any_pod(derivation, &workload.id.namespace, &workload.labels)
+    })
+}
+
+/// What stands for a peer; `None` if that is unknown.
+pub fn endpoints(derivation: &Derivation<'_>, peer: &Peer) -> Option<Vec<Endpoint>> {
+    let endpoints = |peer: &Peer| {
+        let pod_with = |namespace: &str, labels: &Labels| {
+            Endpoint::Pod(any_pod(derivation, &namespace.into(), labels))
+        };
+        Some(vec![match peer {
+            Peer::Workload(id) if derivation.workloads[id].is_host_network => {
+                return self::endpoints(derivation, &Peer::Symbol(Symbol::Nodes));
+            }
+            Peer::Workload(id) => pod(derivation, &derivation.workloads[id]),
+            Peer::Pods(namespace, labels) => pod_with(namespace, labels),
+            Peer::AllPods => pod_with(OTHER_NAMESPACE, &Labels::default()),
+            Peer::Block(block) => Endpoint::Address(block.addr()),
+            Peer::World
+            | Peer::DomainName(_)
+            | Peer::Symbol(Symbol::ApiServer | Symbol::WebhookClients) => OUTSIDE,
+            Peer::Symbol(Symbol::Dns) => {
+                pod_with(cluster_dns::NAMESPACE, &cluster_dns::most_usual_selector().labels)
+            }
+            Peer::Symbol(_) => return None,
+        }])
+    };
+    Some(derivation.bind(peer).into_iter().map(endpoints).collect::<Option<Vec<_>>>()?.concat())
+}
+
+fn any_pod(derivation: &Derivation<'_>, namespace: &Arc<str>, labels: &Labels) -> PodEndpoint {
+    let named = || Labels::from_iter([(NAMESPACE_NAME, &**namespace)]);
+    let namespace_labels =
+        derivation.namespace_labels.get(namespace).cloned().unwrap_or_else(named);
+    PodEndpoint {
+        namespace: Arc::clone(namespace),
+        namespace_labels,
+        labels: labels.clone(),
+        ..PodEndpoint::default()
+    }
+}
+
+/// Who may connect to a workload, from the widest source to single workloads.
+fn allowed_ingress(
+    derivation: &Derivation<'_>,
+    policies: &Policies<'_>,
+    workload: &Workload<'_>,
+) -> Vec<(Peer, TransportSet)> {
+    let server = pod(derivation, workload);
+    let own = policies.selecting(&server);
+    let from = |source: &Endpoint| allowed(&own, RuleDirection::Ingress, source, &server);
+    let from_namespace =
+        |name: &Arc<str>| from(&Endpoint::Pod(any_pod(derivation, name, &Labels::default())));
+    let (world, all_pods) = (from(&OUTSIDE), from_namespace(&OTHER_NAMESPACE.into()));
+    let mut found = vec![(Peer::AllPods, all_pods.difference(&world)), (Peer::World, world)];
+    for namespace in derivation.namespace_labels.keys() {
+        let ports = from_namespace(namespace);
+        found.push((
+            Peer::Pods(Arc::clone(namespace), Labels::default()),
+            ports.difference(&all_pods),
+        ));
+        let clients = crate::inventory::workloads_in(&derivation.workloads, namespace);
+        for client in clients.filter(|it| !it.is_host_network && it.origin != Origin::Service) {
+            let source = pod(derivation, client);
+            let ports = from(&source).difference(&ports);
+            if has_ports(&ports) {
+                let egress = allowed(policies, RuleDirection::Egress, &source, &server);
+                found.push((Peer::Workload(client.id.clone()), ports.intersection(&egress)));
+            }
+        }
+    }
+    found
+}
+
+/// Connections to other workloads are listed with their servers.
+fn allowed_egress(
+    derivation: &Derivation<'_>,
+    policies: &Policies<'_>,
+    workload: &Workload<'_>,
+) -> Vec<(Peer, TransportSet)> {
+    vec![(
+        Peer::World,
+        allowed(policies, RuleDirection::Egress, &pod(derivation, workload), &OUTSIDE),
+    )]
+}
+
+/// The declared ports of each pair. An edge also declares the workloads that its ends name.
+fn declared_ports(derivation: &Derivation<'_>) -> BTreeMap<(Peer, Peer), TransportSet> {
+    let peers = |peer: &Peer| -> Vec<Peer> {
+        let named =
+            derivation.workloads_of(peer).into_iter().map(|it| Peer::Workload(it.id.clone()));
+        let is_anywhere = *peer == Peer::Symbol(Symbol::WebhookClients)
+            && !derivation.is_bound(Symbol::WebhookClients);
+        named
+            .chain(derivation.bind(peer).into_iter().cloned())
+            .chain(is_anywhere.then_some(Peer::World))
+            .collect()
+    };
+    let mut declared: BTreeMap<(Peer, Peer), TransportSet> = BTreeMap::new();
+    for edge in derivation.edges.iter().filter(|edge| derivation.is_accepted(edge)) {
+        for source in peers(&edge.source) {
+            for server in peers(&edge.destination) {
+                let ports = declared.entry((source.clone(), server)).or_default();
+                *ports = ports.union(&to_set(edge.port));
+            }
+        }
+    }
+    declared
+}
+
+fn allowed(
+    policies: &Policies<'_>,
+    direction: RuleDirection,
+    source: &Endpoint,
+    server: &Endpoint,
+) -> TransportSet {
+    allowed_transports(&policies.transport_decisions(direction, source, server))
+}
+
+fn is_group(peer: &Peer) -> bool {
+    *peer == Peer::AllPods || peer.pods().is_some_and(|(_, selector)| selector.is_empty())
+}
+
+fn has_ports(set: &TransportSet) -> bool {
+    Protocol::ALL.into_iter().any(|protocol| set.ports(protocol).next().is_some())
+}
+
+fn to_set(port: Option<Port>) -> TransportSet {
+    let Some(port) = port else { return TransportSet::all() };
+    let mut set = TransportSet::default();
+    set.insert(port.protocol, port.first..=port.last);
+    set
+}

@@ -1,0 +1,104 @@
+//! Writes policies as Kubernetes objects.
+
+use std::sync::Arc;
+
+use netenf_api::metadata::{DERIVED_LABEL, UNCOVERED_ANNOTATION};
+use netenf_api::{Backend, Direction, GROUP, Mode, VERSION};
+use serde_json::{Value, json};
+
+use crate::derivation::Derivation;
+use crate::enforcer::Language;
+use crate::policy::Policy;
+use crate::port::Port;
+
+mod cilium;
+pub mod delivery;
+mod network_policy;
+pub mod proposal;
+
+/// The name of the policy that denies everything in a namespace.
+pub const DEFAULT_DENY: &str = "default-deny";
+
+/// The most ports in one rule; Cilium refuses more.
+const MAX_PORTS_PER_RULE: usize = 40;
+
+/// The most uncovered connections that the annotation of a policy lists.
+const MAX_LISTED: usize = 50;
+
+/// A policy as an object that a network plugin enforces. `policy` is one of
+/// [`Derivation::policies`] for the same language.
+pub fn native(policy: &Policy<'_>, language: Language) -> Value {
+    let spec = match language {
+        Language::NetworkPolicy => network_policy::spec(policy),
+        Language::Cilium => cilium::spec(policy),
+    };
+    let mut object = object(language, &policy.workload.id.namespace, &policy.name(), spec);
+    let lines =
+        policy.uncovered.iter().take(MAX_LISTED).map(|it| format!("{} ({})", it.edge, it.reason));
+    let lines: Vec<String> = lines.collect();
+    if !lines.is_empty() {
+        object["metadata"]["annotations"] = json!({ UNCOVERED_ANNOTATION: lines.join("\n") });
+    }
+    object
+}
+
+/// The policies as `WorkloadNetworkPolicies`. `policies` are those for [`Language::NetworkPolicy`].
+/// One that they cannot hold is a NetworkPolicy in protect mode, and is left out in monitor mode.
+pub fn for_agent(policies: &[Policy<'_>], mode: Mode) -> Vec<Value> {
+    let objects = policies.iter().filter_map(|policy| {
+        let mut object = native(policy, Language::NetworkPolicy);
+        let Some(target) = proposal::target(policy) else {
+            return (mode == Mode::Protect).then_some(object);
+        };
+        object["apiVersion"] = format!("{GROUP}/{VERSION}").into();
+        object["kind"] = "WorkloadNetworkPolicy".into();
+        object["spec"] = json!({
+            "backend": Backend::Kubernetes,
+            "mode": mode,
+            "targetRef": target,
+            "direction": policy.direction,
+            "kubernetes": object["spec"].take(),
+        });
+        Some(object)
+    });
+    objects.collect()
+}
+
+/// The policy that denies everything in a namespace that no other policy allows.
+pub fn default_deny(
+    derivation: &Derivation<'_>,
+    namespace: &Arc<str>,
+    language: Language,
+) -> Value {
+    let directions = derivation.options.default_deny.directions();
+    let spec = match language {
+        Language::NetworkPolicy => json!({"podSelector": {}, "policyTypes": directions}),
+        Language::Cilium => cilium::default_deny(directions),
+    };
+    object(language, namespace, DEFAULT_DENY, spec)
+}
+
+fn object(language: Language, namespace: &str, name: &str, spec: Value) -> Value {
+    let (version, kind) = match language {
+        Language::NetworkPolicy => ("networking.k8s.io/v1", "NetworkPolicy"),
+        Language::Cilium => ("cilium.io/v2", "CiliumNetworkPolicy"),
+    };
+    let metadata =
+        json!({"name": name, "namespace": namespace, "labels": { DERIVED_LABEL: "true" }});
+    let mut object = json!({"apiVersion": version, "kind": kind, "metadata": metadata});
+    object["spec"] = spec;
+    object
+}
+
+/// The field of the rules, and the prefix of the fields of their peers.
+const fn fields(direction: Direction) -> (&'static str, &'static str) {
+    match direction {
+        Direction::Ingress => ("ingress", "from"),
+        Direction::Egress => ("egress", "to"),
+    }
+}
+
+/// The ports of each rule for one peer; one rule without ports if all are allowed.
+fn chunks(ports: &[Port]) -> Vec<&[Port]> {
+    if ports.is_empty() { vec![ports] } else { ports.chunks(MAX_PORTS_PER_RULE).collect() }
+}

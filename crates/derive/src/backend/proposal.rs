@@ -1,0 +1,190 @@
+//! Policies as proposals, with their evidence, so that they are reviewed and monitored like learned
+//! ones.
+
+use netenf_api::{
+    PeerRef, Protocol, Provenance, RuleEvidence, TargetKind, TargetRef, UncoveredPeer,
+    WorkloadNetworkPolicyProposal,
+};
+use netenf_learn::cluster_dns;
+use netenf_policy::Selector;
+use netenf_proposals::merge::declared::{
+    ALL_PODS, Declared, DeclaredRule, item_id, merge_proposal,
+};
+use netenf_proposals::render;
+
+use super::network_policy;
+use crate::derivation::Derivation;
+use crate::edge::{Edge, Rule};
+use crate::peer::{Peer, Symbol};
+use crate::policy::{Allowed, Policy, Target, Uncovered};
+use crate::workload::Origin;
+
+/// The most places that the evidence of a rule names.
+const MAX_PLACES: usize = 4;
+
+/// The workload of a policy; `None` if a proposal cannot name it, as for the pods of operators.
+pub fn target(policy: &Policy<'_>) -> Option<TargetRef> {
+    let id = &policy.workload.id;
+    let kind: TargetKind =
+        id.kind.parse().ok().filter(|_| policy.workload.origin == Origin::Manifest)?;
+    Some(TargetRef { kind, name: id.name.to_string() })
+}
+
+/// A policy of [`Derivation::proposals`] as a new proposal, if it has a [`target`].
+pub fn object(
+    derivation: &Derivation<'_>,
+    policy: &Policy<'_>,
+) -> Option<WorkloadNetworkPolicyProposal> {
+    Some(merge_proposal(None, &declared(derivation, policy)?))
+}
+
+/// What a policy of [`Derivation::proposals`] declares, if it has a [`target`].
+pub fn declared(derivation: &Derivation<'_>, policy: &Policy<'_>) -> Option<Declared> {
+    Some(Declared {
+        namespace: policy.workload.id.namespace.to_string(),
+        name: policy.name(),
+        target: target(policy)?,
+        direction: policy.direction,
+        selector: render::selector(&policy.workload.selector),
+        rules: policy.allowed.iter().flat_map(rules).collect(),
+        uncovered: policy
+            .uncovered
+            .iter()
+            .map(|item| uncovered(derivation, policy, item))
+            .collect(),
+    })
+}
+
+fn rules(allowed: &Allowed<'_>) -> Vec<DeclaredRule> {
+    let Allowed { edge, peer, target } = allowed;
+    let provenance = match peer {
+        _ if edge.is_hint() => Provenance::Hint,
+        Peer::Symbol(Symbol::Dns | Symbol::ApiServer) => Provenance::Infrastructure,
+        _ => Provenance::Declared,
+    };
+    let mut reference = reference(peer);
+    let mut selector = None;
+    match target {
+        Target::Pods(namespace, pods) => {
+            reference.namespace = Some(namespace.to_string());
+            selector = Some(render::selector(pods));
+        }
+        Target::Block(block) => {
+            (reference.namespace, reference.address) = (None, Some(address(block)));
+        }
+        Target::AllPods | Target::Anywhere | Target::Entity(_) | Target::DomainName(_) => {}
+    }
+    let protocols =
+        edge.port.map_or(netenf_policy::Protocol::ALL.to_vec(), |port| vec![port.protocol]);
+    let rule = |protocol| DeclaredRule {
+        peer: network_policy::peer(target),
+        evidence: RuleEvidence {
+            end_port: edge.port.and_then(crate::Port::end),
+            selector: selector.clone(),
+            declared_by: places(edge),
+            ..RuleEvidence::new(
+                reference.clone(),
+                edge.port.map(|port| port.first),
+                render::protocol(protocol),
+                provenance,
+            )
+        },
+    };
+    protocols.into_iter().map(rule).collect()
+}
+
+fn uncovered(
+    derivation: &Derivation<'_>,
+    policy: &Policy<'_>,
+    item: &Uncovered<'_>,
+) -> UncoveredPeer {
+    let Uncovered { edge, peer, reason } = item;
+    let mut reference = reference(peer);
+    // With a selector, `allow` can add the rule.
+    let selector = match peer {
+        Peer::Workload(id) => Some(&derivation.workloads[id])
+            .filter(|it| !it.is_host_network)
+            .map(|it| it.selector.clone()),
+        Peer::Symbol(Symbol::Dns) => {
+            reference.namespace = Some(cluster_dns::NAMESPACE.to_owned());
+            Some(cluster_dns::most_usual_selector())
+        }
+        other => other.pods().map(|(_, selector)| selector),
+    };
+    let origin = if edge.is_hint() { "hint, guessed from" } else { "declared by" };
+    let identity = format!(
+        "{}/{} {peer} {:?}",
+        policy.workload.id.namespace,
+        policy.name(),
+        edge.port.map(|it| it.to_string())
+    );
+    UncoveredPeer {
+        id: item_id(&identity),
+        peer: reference,
+        port: edge.port.map(|port| port.first),
+        selector: selector.as_ref().filter(|it| !Selector::is_empty(it)).map(render::selector),
+        protocol: edge.port.map_or(Protocol::Tcp, |port| render::protocol(port.protocol)),
+        reason: *reason,
+        count: 0,
+        first_seen: None,
+        last_seen: None,
+        notes: places(edge).iter().take(1).map(|place| format!("{origin} {place}")).collect(),
+        accepted: false,
+    }
+}
+
+fn places(edge: &Edge) -> Vec<String> {
+    let place = |evidence: &crate::Evidence| match evidence.rule {
+        Rule::Dns | Rule::Replicas | Rule::Operand => {
+            format!("{} ({})", evidence.object, <&str>::from(evidence.rule))
+        }
+        _ => evidence.field(),
+    };
+    let mut places: Vec<String> = edge.evidence.iter().map(place).collect();
+    places.dedup();
+    places.truncate(MAX_PLACES);
+    places
+}
+
+/// The peer as learning describes it.
+fn reference(peer: &Peer) -> PeerRef {
+    let of_kind = |kind: &str| PeerRef { kind: Some(kind.to_owned()), ..PeerRef::default() };
+    match peer {
+        Peer::Workload(id) => PeerRef {
+            namespace: Some(id.namespace.to_string()),
+            name: Some(id.name.to_string()),
+            ..of_kind(&id.kind)
+        },
+        Peer::Pods(namespace, labels) if labels.is_empty() => PeerRef {
+            namespace: Some(namespace.to_string()),
+            name: Some(namespace.to_string()),
+            ..of_kind("Namespace")
+        },
+        Peer::Pods(namespace, labels) => {
+            let name = Some(crate::peer::describe_labels(labels));
+            PeerRef { namespace: Some(namespace.to_string()), name, ..of_kind("Pods") }
+        }
+        Peer::AllPods => of_kind(ALL_PODS),
+        Peer::World => of_kind("External"),
+        Peer::Block(block) => PeerRef { address: Some(address(block)), ..of_kind("External") },
+        Peer::DomainName(name) => PeerRef { names: vec![name.clone()], ..of_kind("External") },
+        Peer::Symbol(symbol) => of_kind(match symbol {
+            Symbol::Dns => "Dns",
+            Symbol::ApiServer | Symbol::WebhookClients => "ApiServer",
+            Symbol::Nodes => "Node",
+            Symbol::Monitoring => "Monitoring",
+            Symbol::IngressController => "IngressController",
+            Symbol::NodePortClients => "NodePort",
+            Symbol::InternalClients => "LoadBalancer",
+        }),
+    }
+}
+
+/// A network, or its only address.
+fn address(block: &ipnet::IpNet) -> String {
+    if block.prefix_len() == block.max_prefix_len() {
+        block.addr().to_string()
+    } else {
+        block.to_string()
+    }
+}

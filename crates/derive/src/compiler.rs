@@ -1,0 +1,250 @@
+//! Collects the edges and findings of all rules, and follows Services to their pods.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use netenf_policy::Protocol;
+
+use crate::edge::Evidence;
+use crate::finding::{Finding, FindingKind};
+use crate::inventory::Inventory;
+use crate::options::Options;
+use crate::peer::{Binding, Peer, Symbol, describe, describe_labels};
+use crate::port::Port;
+use crate::service::{PortChoice, Service, ServicePort};
+use crate::workload::{Origin, Workload};
+
+mod host;
+mod symbol;
+
+pub(crate) use host::Host;
+
+/// How many Services of type `ExternalName` are followed; more are a loop.
+const MAX_ALIASES: usize = 8;
+
+pub(crate) struct Compiler<'a, 'b> {
+    pub(crate) inventory: &'b Inventory<'a>,
+    pub(crate) options: &'b Options,
+    pub(crate) bindings: BTreeMap<Symbol, Vec<Binding>>,
+    pub(crate) edges: BTreeMap<(Peer, Peer, Option<Port>), BTreeSet<Evidence>>,
+    pub(crate) findings: BTreeSet<Finding>,
+}
+
+// === impl Compiler ===
+
+impl<'a, 'b> Compiler<'a, 'b> {
+    pub(crate) fn new(inventory: &'b Inventory<'a>, options: &'b Options) -> Self {
+        let bindings = symbol::bind(inventory, options);
+        Self { inventory, options, bindings, edges: BTreeMap::new(), findings: BTreeSet::new() }
+    }
+
+    /// Adds an edge. Without a port, DNS and the API server get their own.
+    pub(crate) fn add(
+        &mut self,
+        source: &Peer,
+        destination: &Peer,
+        port: Option<Port>,
+        evidence: &Evidence,
+    ) {
+        let bound = |symbol| self.bindings.get(&symbol).into_iter().flatten().map(|it| it.port);
+        let ports: BTreeSet<Option<Port>> = match (destination, port) {
+            (Peer::Symbol(Symbol::Dns), None) => {
+                let mut numbers: Vec<u16> =
+                    bound(Symbol::Dns).map(|it| it.map_or(53, |it| it.first)).collect();
+                numbers.extend(numbers.is_empty().then_some(53));
+                let both =
+                    |number| [Protocol::Udp, Protocol::Tcp].map(|it| Some(Port::new(it, number)));
+                numbers.into_iter().flat_map(both).collect()
+            }
+            (Peer::Symbol(Symbol::ApiServer), None)
+                if bound(Symbol::ApiServer).next().is_some() =>
+            {
+                bound(Symbol::ApiServer).map(|port| port.or(Some(Port::tcp(443)))).collect()
+            }
+            _ => BTreeSet::from([port]),
+        };
+        for port in ports {
+            let key = (source.clone(), destination.clone(), port);
+            self.edges.entry(key).or_default().insert(evidence.clone());
+        }
+    }
+
+    pub(crate) fn report(
+        &mut self,
+        kind: FindingKind,
+        subject: impl fmt::Display,
+        message: impl Into<String>,
+    ) {
+        self.findings.insert(Finding {
+            kind,
+            subject: subject.to_string(),
+            message: message.into(),
+        });
+    }
+
+    /// Adds the edges from `source` to what stands behind a Service.
+    pub(crate) fn connect(
+        &mut self,
+        source: &Peer,
+        service: &Service<'a>,
+        choice: PortChoice<'_>,
+        evidence: &Evidence,
+    ) {
+        for (destination, port) in self.servers(source, service, choice, evidence) {
+            self.add(source, &destination, port, evidence);
+        }
+    }
+
+    /// Like [`Self::connect`], for a Service that a field names.
+    pub(crate) fn connect_by_name(
+        &mut self,
+        source: &Peer,
+        (namespace, name): (&str, &str),
+        choice: PortChoice<'_>,
+        evidence: &Evidence,
+    ) {
+        let evidence = evidence.clone().matching(format!("{namespace}/service/{name}"));
+        match self.inventory.service(namespace, name) {
+            Some(service) => self.connect(source, service, choice, &evidence),
+            None => self.report_unknown_service(source, &evidence),
+        }
+    }
+
+    pub(crate) fn report_unknown_service(&mut self, source: &Peer, evidence: &Evidence) {
+        let message = format!(
+            "{} names a Service that is unknown ({}); add its manifest or the cluster's objects",
+            evidence.matched,
+            evidence.place()
+        );
+        self.report(FindingKind::Dangling, source, message);
+    }
+
+    /// The peers and pod ports behind a Service.
+    pub(crate) fn servers(
+        &mut self,
+        source: &Peer,
+        service: &Service<'a>,
+        choice: PortChoice<'_>,
+        evidence: &Evidence,
+    ) -> Vec<(Peer, Option<Port>)> {
+        let mut service = service;
+        for _ in 0..MAX_ALIASES {
+            let Some(alias) = service.external_name else {
+                return self.endpoints(source, service, choice, evidence);
+            };
+            let alias = alias.trim_end_matches('.').to_ascii_lowercase();
+            match self.resolve(&alias, "") {
+                Host::Service { service: next, .. } => service = next,
+                Host::Outside(peer) => {
+                    let ports = dialed_ports(service, choice, &[]);
+                    let ports = if ports.is_empty() {
+                        vec![None]
+                    } else {
+                        ports.into_iter().map(Some).collect()
+                    };
+                    return ports.into_iter().map(|port| (peer.clone(), port)).collect();
+                }
+                Host::ApiServer => return vec![(Peer::Symbol(Symbol::ApiServer), None)],
+                Host::UnknownService | Host::Other => break,
+            }
+        }
+        let message =
+            format!("the externalName of {} leads to no Service; correct it", service.describe());
+        self.report(FindingKind::Dangling, source, message);
+        Vec::new()
+    }
+
+    fn endpoints(
+        &mut self,
+        source: &Peer,
+        service: &Service<'a>,
+        choice: PortChoice<'_>,
+        evidence: &Evidence,
+    ) -> Vec<(Peer, Option<Port>)> {
+        let mut found = self.manual_endpoints(service, choice);
+        for backend in service.backends.iter().map(|id| &self.inventory.workloads[id]) {
+            let ports = if service.is_headless && !matches!(choice, PortChoice::Name(_)) {
+                dialed_ports(service, choice, &backend.ports)
+            } else {
+                service
+                    .chosen_ports(choice)
+                    .iter()
+                    .filter_map(|port| port.pod_port(backend))
+                    .collect()
+            };
+            found.extend(
+                ports.into_iter().map(|port| (Peer::Workload(backend.id.clone()), Some(port))),
+            );
+            self.report_unknown_backend(service, backend);
+        }
+        if found.is_empty() {
+            let cause = match service.chosen_ports(choice).first() {
+                _ if service.backends.is_empty() => "has no selector and no endpoints".to_owned(),
+                Some(port) => format!("has no backend with a port named {}", port.target),
+                None => "has no such port".to_owned(),
+            };
+            let message = format!(
+                "{}: {} {cause} ({})",
+                evidence.matched,
+                service.describe(),
+                evidence.place()
+            );
+            self.report(FindingKind::Dangling, source, message.trim_start_matches(": "));
+        }
+        found
+    }
+
+    fn manual_endpoints(
+        &self,
+        service: &Service<'a>,
+        choice: PortChoice<'_>,
+    ) -> Vec<(Peer, Option<Port>)> {
+        let pod = |name: &str| {
+            let mut workloads = self.inventory.workloads_in(&service.namespace);
+            let pod = workloads.find(|it| (&*it.id.kind, &*it.id.name) == ("Pod", name))?;
+            Some(Peer::Workload(pod.id.clone()))
+        };
+        let mut found = Vec::new();
+        for endpoints in &service.endpoints {
+            for port in
+                service.chosen_ports(choice).into_iter().filter_map(|port| endpoints.port(port))
+            {
+                let peers = endpoints.addresses.iter();
+                let peers =
+                    peers.map(|(block, name)| name.and_then(pod).unwrap_or(Peer::Block(*block)));
+                found.extend(peers.map(|peer| (peer, Some(port))));
+            }
+        }
+        found
+    }
+
+    fn report_unknown_backend(&mut self, service: &Service<'a>, backend: &Workload<'a>) {
+        if backend.origin == Origin::Service {
+            let labels = describe_labels(&service.selector);
+            let message = format!(
+                "no known workload has the labels {labels}; its rules select any pod that gets them"
+            );
+            self.report(FindingKind::NoBackend, describe(&backend.id), message);
+        }
+    }
+}
+
+/// The ports that a client reaches if no proxy translates them.
+fn dialed_ports(
+    service: &Service<'_>,
+    choice: PortChoice<'_>,
+    pod_ports: &[(String, Port)],
+) -> Vec<Port> {
+    let pod_ports = pod_ports.iter().map(|(_, port)| *port);
+    let listed = service.chosen_ports(choice).into_iter().map(|port: &ServicePort| port.port);
+    match choice {
+        PortChoice::Exact(port) => vec![port],
+        PortChoice::Name(_) => listed.collect(),
+        PortChoice::All => listed.chain(pod_ports).collect(),
+        PortChoice::Number(number) => {
+            let known: Vec<Port> =
+                listed.chain(pod_ports.filter(|port| port.first == number)).collect();
+            if known.is_empty() { vec![Port::tcp(number)] } else { known }
+        }
+    }
+}

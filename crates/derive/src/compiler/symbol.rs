@@ -1,0 +1,64 @@
+//! Finds the pods and addresses that symbols stand for.
+
+use std::collections::BTreeMap;
+
+use netenf_learn::ClusterLookup as _;
+
+use crate::inventory::Inventory;
+use crate::options::Options;
+use crate::peer::{Binding, Peer, Symbol};
+use crate::port::Port;
+use crate::workload::Workload;
+
+/// The address of `NodeLocal` `DNSCache` in its documentation.
+const NODE_LOCAL_DNS: [u8; 4] = [169, 254, 20, 10];
+
+/// The names of servers that scrape metrics, in the labels `app.kubernetes.io/name` and `app`.
+const SCRAPERS: [&str; 4] = ["prometheus", "prometheus-agent", "prometheus-server", "vmagent"];
+
+/// What the objects show, replaced by what the user says. Unknown symbols have no entry.
+pub(super) fn bind(inventory: &Inventory<'_>, options: &Options) -> BTreeMap<Symbol, Vec<Binding>> {
+    let without_port = |peer| Binding { peer, port: None };
+    let nodes = inventory.index.node_addresses(None).into_iter().map(|it| Peer::Block(it.into()));
+    let scrapers = inventory.workloads.values().filter(|workload| is_scraper(workload));
+    let api_server = inventory.index.api_server().into_iter().flat_map(|server| {
+        let port = Some(Port::tcp(server.port));
+        server.addresses.into_iter().map(move |it| Binding { peer: Peer::Block(it.into()), port })
+    });
+    let mut bindings = BTreeMap::from([
+        (Symbol::Dns, dns(inventory)),
+        (Symbol::ApiServer, api_server.collect()),
+        (Symbol::Nodes, nodes.map(without_port).collect()),
+        (
+            Symbol::Monitoring,
+            scrapers.map(|it| without_port(Peer::Workload(it.id.clone()))).collect(),
+        ),
+    ]);
+    bindings.extend(options.bindings.clone().into_iter().filter(|(_, peers)| !peers.is_empty()));
+    bindings.retain(|_, peers| !peers.is_empty());
+    bindings
+}
+
+fn dns(inventory: &Inventory<'_>) -> Vec<Binding> {
+    let Some(dns) = inventory.index.dns() else { return Vec::new() };
+    let pods = Peer::Pods(dns.namespace, dns.selector.labels);
+    let mut bindings = vec![Binding { peer: pods, port: Some(Port::tcp(dns.port)) }];
+    // The cache listens on the node, also at the address of the DNS Service.
+    if inventory
+        .workloads
+        .keys()
+        .any(|id| (&*id.kind, &*id.name) == ("DaemonSet", "node-local-dns"))
+    {
+        let addresses = dns.addresses.into_iter().chain([NODE_LOCAL_DNS.into()]);
+        bindings.extend(addresses.map(|it| Binding { peer: Peer::Block(it.into()), port: None }));
+    }
+    bindings
+}
+
+/// The chart of Prometheus gives all of its parts the same name, and each its own component.
+fn is_scraper(workload: &Workload<'_>) -> bool {
+    let value = |keys: [&str; 2]| keys.into_iter().find_map(|key| workload.labels.value(key));
+    value(["app.kubernetes.io/name", "app"]).is_some_and(|name| SCRAPERS.contains(&name))
+        && value(["app.kubernetes.io/component", "component"])
+            .is_none_or(|component| ["server", "prometheus", "monitoring"].contains(&component))
+}

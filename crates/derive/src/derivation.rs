@@ -1,0 +1,75 @@
+//! The result: workloads, edges and findings.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use netenf_policy::Labels;
+
+use crate::edge::Edge;
+use crate::enforcer::Enforcer;
+use crate::finding::Finding;
+use crate::inventory::workloads_in;
+use crate::options::{DefaultDeny, Hints, Options};
+use crate::peer::{Binding, Peer, Symbol, WorkloadId};
+use crate::workload::Workload;
+
+/// What the manifests declare. It is equal for the same objects in any order.
+#[derive(Debug, Clone)]
+pub struct Derivation<'a> {
+    /// What enforces the policies.
+    pub enforcer: Enforcer,
+    /// How it was derived.
+    pub options: Options,
+    /// The workloads of the manifests and of the cluster.
+    pub workloads: BTreeMap<WorkloadId, Workload<'a>>,
+    /// The namespaces that get policies.
+    pub managed_namespaces: BTreeSet<Arc<str>>,
+    /// The connections, sorted.
+    pub edges: Vec<Edge>,
+    /// What a person should check, the most severe first.
+    pub findings: Vec<Finding>,
+    /// The number of objects of each kind that no rule reads.
+    pub skipped: BTreeMap<String, usize>,
+    pub(crate) namespace_labels: BTreeMap<Arc<str>, Labels>,
+    pub(crate) bindings: BTreeMap<Symbol, Vec<Binding>>,
+}
+
+// === impl Derivation ===
+
+impl<'a> Derivation<'a> {
+    /// The namespaces that get a default-deny policy.
+    pub fn denied_namespaces(&self) -> impl Iterator<Item = &Arc<str>> {
+        self.managed_namespaces.iter().filter(|_| self.options.default_deny != DefaultDeny::None)
+    }
+
+    /// Whether the pods or addresses of a symbol are known.
+    pub fn is_bound(&self, symbol: Symbol) -> bool {
+        self.bindings.contains_key(&symbol)
+    }
+
+    /// Whether an edge gets rules: it is no hint, or hints are accepted.
+    pub fn is_accepted(&self, edge: &Edge) -> bool {
+        self.options.hints == Hints::Accept || !edge.is_hint()
+    }
+
+    /// The peers that a bound symbol stands for, or else the peer itself.
+    pub(crate) fn bind<'b>(&'b self, peer: &'b Peer) -> Vec<&'b Peer> {
+        let bound = if let Peer::Symbol(symbol) = peer { self.bindings.get(symbol) } else { None };
+        bound.map_or(vec![peer], |all| all.iter().map(|binding| &binding.peer).collect())
+    }
+
+    /// The workloads that a peer names. A whole namespace or all pods name none: such a rule opens
+    /// one end only.
+    pub(crate) fn workloads_of(&self, peer: &Peer) -> Vec<&Workload<'a>> {
+        let named = |peer: &Peer| match (peer, peer.pods()) {
+            (Peer::Workload(id), _) => vec![&self.workloads[id]],
+            (_, Some((namespace, selector))) if !selector.is_empty() => {
+                workloads_in(&self.workloads, namespace)
+                    .filter(|it| selector.matches(&it.labels))
+                    .collect()
+            }
+            _ => Vec::new(),
+        };
+        self.bind(peer).into_iter().flat_map(named).collect()
+    }
+}

@@ -1,0 +1,186 @@
+//! Declared connections, and why each of them exists.
+
+use std::fmt;
+use std::sync::Arc;
+
+use serde::Serialize;
+
+use crate::document::Document;
+use crate::peer::Peer;
+use crate::port::Port;
+
+/// A connection that the manifests declare.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Edge {
+    /// The client.
+    pub source: Peer,
+    /// The server.
+    pub destination: Peer,
+    /// The port of the server's pods; `None` for every port, or if a symbol's port is unknown.
+    pub port: Option<Port>,
+    /// Where it is declared, the most certain place first. Never empty.
+    pub evidence: Vec<Evidence>,
+}
+
+/// A place that declares a connection.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub struct Evidence {
+    /// How certain it is.
+    pub confidence: Confidence,
+    /// The rule that found it.
+    pub rule: Rule,
+    /// The object, as `KIND/NAME`.
+    pub object: String,
+    /// The field of the object.
+    pub path: String,
+    /// The variable, flag or key of the value; empty if it has none.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub key: String,
+    /// What matched, such as a host and its port. It is never the whole value.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub matched: String,
+    /// The file of the object.
+    pub file: Arc<str>,
+    /// The line on which the object begins.
+    pub line: usize,
+}
+
+/// How certain it is that a text means a connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub enum Confidence {
+    /// A field of an API, or a name with `.svc`.
+    #[serde(rename = "T1")]
+    Certain,
+    /// A short name with a scheme or a port.
+    #[serde(rename = "T2")]
+    Address,
+    /// A short name under a key such as `HOST`.
+    #[serde(rename = "T3")]
+    Name,
+    /// A guess. It gets no rule without consent.
+    #[serde(rename = "T4")]
+    Hint,
+}
+
+/// Why a connection is derived.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(into = "&str")]
+pub enum Rule {
+    /// A NetworkIntent or an annotation asks for it.
+    Intent,
+    /// The client reads the server's address.
+    Address,
+    /// The client resolves names.
+    Dns,
+    /// The client's ServiceAccount is bound to a role.
+    RoleBinding,
+    /// A Service is exposed by a load balancer or a node port.
+    Exposure,
+    /// An Ingress or a route sends requests to the server.
+    Route,
+    /// The replicas of a workload form a cluster.
+    Replicas,
+    /// Metrics are scraped.
+    Scrape,
+    /// The table of operands lists it.
+    Operand,
+    /// The server is a webhook or an aggregated API.
+    Webhook,
+    /// An injected proxy needs it.
+    Sidecar,
+    /// A Service without a declared client was opened on request.
+    UnknownClients,
+}
+
+// === impl Edge ===
+
+impl Edge {
+    /// Whether all of its evidence is guessed.
+    pub fn is_hint(&self) -> bool {
+        self.evidence.iter().all(|evidence| evidence.confidence == Confidence::Hint)
+    }
+
+    /// Whether `rule` found it.
+    pub fn has_rule(&self, rule: Rule) -> bool {
+        self.evidence.iter().any(|evidence| evidence.rule == rule)
+    }
+}
+
+impl fmt::Display for Edge {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let port = self.port.map(|port| format!(" {port}")).unwrap_or_default();
+        write!(formatter, "{} -> {}{port}", self.source, self.destination)
+    }
+}
+
+// === impl Evidence ===
+
+impl Evidence {
+    /// A field whose meaning an API defines.
+    pub(crate) fn new(rule: Rule, document: &Document, path: impl Into<String>) -> Self {
+        Self {
+            confidence: Confidence::Certain,
+            rule,
+            object: document.to_string(),
+            path: path.into(),
+            key: String::new(),
+            matched: String::new(),
+            file: Arc::clone(&document.file),
+            line: document.line,
+        }
+    }
+
+    pub(crate) fn matching(self, matched: impl Into<String>) -> Self {
+        Self { matched: matched.into(), ..self }
+    }
+
+    pub(crate) fn into_hint(self) -> Self {
+        Self { confidence: Confidence::Hint, ..self }
+    }
+
+    /// The object and the field, without the file.
+    pub fn field(&self) -> String {
+        let key = if self.key.is_empty() { String::new() } else { format!(" ({})", self.key) };
+        format!("{} {}{key}", self.object, self.path)
+    }
+
+    /// The field, the file and the line.
+    pub fn place(&self) -> String {
+        format!("{} in {}, line {}", self.field(), self.file, self.line)
+    }
+}
+
+// === impl Confidence ===
+
+impl Confidence {
+    /// The name in text output.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Certain => "T1",
+            Self::Address => "T2",
+            Self::Name => "T3",
+            Self::Hint => "T4 hint",
+        }
+    }
+}
+
+// === impl Rule ===
+
+impl From<Rule> for &'static str {
+    fn from(rule: Rule) -> Self {
+        match rule {
+            Rule::Intent => "intent",
+            Rule::Address => "address",
+            Rule::Dns => "dns",
+            Rule::RoleBinding => "role-binding",
+            Rule::Exposure => "exposure",
+            Rule::Route => "route",
+            Rule::Replicas => "replicas",
+            Rule::Scrape => "scrape",
+            Rule::Operand => "operand",
+            Rule::Webhook => "webhook",
+            Rule::Sidecar => "sidecar",
+            Rule::UnknownClients => "unknown-clients",
+        }
+    }
+}

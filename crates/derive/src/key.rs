@@ -1,0 +1,99 @@
+//! What the name of a variable, flag or key says about its value. The words stand in
+//! `data/keys.yaml`.
+
+use std::sync::LazyLock;
+
+use serde::Deserialize;
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+struct Words {
+    address: Vec<String>,
+    weak_address: Vec<String>,
+    not_dialed: Vec<String>,
+    not_dialed_last: Vec<String>,
+    common_names: Vec<String>,
+}
+
+#[expect(clippy::expect_used, reason = "every test reads the list")]
+static WORDS: LazyLock<Words> = LazyLock::new(|| {
+    serde_saphyr::from_str(include_str!("../data/keys.yaml")).expect("a valid list")
+});
+
+/// A name as lower-case words: `dbHost`, `DB_HOST` and `--db-host` are the same.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Key(Vec<String>);
+
+// === impl Key ===
+
+impl Key {
+    pub(crate) fn new(name: &str) -> Self {
+        let mut spaced = String::with_capacity(name.len() + 4);
+        let mut previous = ' ';
+        for character in name.chars() {
+            if previous.is_ascii_lowercase() && character.is_ascii_uppercase() {
+                spaced.push(' ');
+            }
+            spaced.push(character.to_ascii_lowercase());
+            previous = character;
+        }
+        let words =
+            spaced.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
+        Self(words.map(str::to_owned).collect())
+    }
+
+    pub(crate) fn words(&self) -> &[String] {
+        &self.0
+    }
+
+    /// Whether the value is not something that its reader connects to.
+    pub(crate) fn is_not_dialed(&self) -> bool {
+        let text = format!(" {} ", self.0.join(" "));
+        let has_phrase = |phrase: &String| {
+            text.match_indices(phrase.as_str()).any(|(at, _)| {
+                text[..at].ends_with(' ') && text[at + phrase.len()..].starts_with(' ')
+            })
+        };
+        WORDS.not_dialed.iter().any(has_phrase)
+            || self.0.last().is_some_and(|last| WORDS.not_dialed_last.contains(last))
+    }
+
+    /// Whether the value is an address. Numbers may follow the deciding word, as in `HOST_2`.
+    pub(crate) fn is_address(&self) -> bool {
+        self.last_word()
+            .is_some_and(|word| is_address_word(word) || WORDS.weak_address.contains(word))
+    }
+
+    /// Whether a value that is just `name` means the Service of this name. A short or common name
+    /// needs a key that leaves no doubt, or that repeats it.
+    pub(crate) fn means_service(&self, name: &str) -> bool {
+        let is_common = name.len() <= 2 || WORDS.common_names.iter().any(|common| common == name);
+        self.is_address()
+            && (!is_common
+                || self.0.iter().any(|word| word == name)
+                || self.last_word().is_some_and(|word| is_address_word(word)))
+    }
+
+    /// Whether this is the key of the port for the host under `host`: `DB_PORT` for `DB_HOST`.
+    pub(crate) fn is_port_of(&self, host: &Self) -> bool {
+        let (Some((last, prefix)), Some((_, other))) = (self.0.split_last(), host.0.split_last())
+        else {
+            return false;
+        };
+        // Words may be joined, as in `PGHOST` and `PGPORT`.
+        let joined = host.0.last().and_then(|word| word.strip_suffix("host")).unwrap_or_default();
+        prefix == other && last.strip_suffix("port") == Some(joined)
+    }
+
+    fn last_word(&self) -> Option<&String> {
+        self.0.iter().rfind(|word| !word.bytes().all(|byte| byte.is_ascii_digit()))
+    }
+}
+
+/// Whether a word always names an address, also at the end of another as in `PGHOST`.
+pub(crate) fn is_address_word(word: &str) -> bool {
+    WORDS.address.iter().any(|known| word.ends_with(known.as_str()))
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,49 @@
+//! Derives network policies from Kubernetes manifests.
+//!
+//! ```text
+//! documents -> inventory    workloads, Services, and the pods that operators create
+//!           -> rules        edges with evidence: per workload, per instance, per cluster
+//!           -> policy       both ends of each edge, for each workload and direction
+//!           -> backend      NetworkPolicies, CiliumNetworkPolicies or proposals
+//! ```
+//!
+//! Nothing is guessed silently: what cannot be resolved is a [`Finding`], and a guess is an edge
+//! with [`Confidence::Hint`] that gets no rule without consent. The order of the documents does not
+//! matter. The value of a Secret is never copied: evidence has only its key and the host in it.
+//!
+//! The crate is pure: no client, no clock, no I/O.
+
+mod address;
+pub mod audit;
+pub mod backend;
+mod compiler;
+mod derivation;
+mod document;
+mod edge;
+mod enforcer;
+mod finding;
+mod inventory;
+mod json;
+mod key;
+mod operand;
+mod options;
+pub mod order;
+mod peer;
+mod policy;
+mod port;
+mod rules;
+mod service;
+mod setting;
+mod workload;
+
+pub use derivation::Derivation;
+pub use document::{Document, Documents};
+pub use edge::{Confidence, Edge, Evidence, Rule};
+pub use enforcer::{Enforcer, Language, NoEnforcer};
+pub use finding::{Finding, FindingKind};
+pub use options::{DefaultDeny, Hints, Options, UnknownClients};
+pub use peer::{Binding, InvalidPeer, Peer, Symbol, WorkloadId};
+pub use policy::{Policy, Uncovered};
+pub use port::Port;
+pub use rules::derive;
+pub use workload::{Origin, Workload};

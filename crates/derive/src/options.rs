@@ -1,0 +1,90 @@
+//! The choices that manifests do not make.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use netenf_api::Direction;
+
+use crate::enforcer::Enforcer;
+use crate::peer::{Binding, Symbol};
+
+/// How policies are derived.
+#[derive(Debug, Clone)]
+pub struct Options {
+    /// What enforces them; without it, it has to be among the objects.
+    pub enforcer: Option<Enforcer>,
+    /// The directions that are denied by default.
+    pub default_deny: DefaultDeny,
+    /// Who may connect to a Service without a declared client.
+    pub unknown_clients: UnknownClients,
+    /// What is done with guesses.
+    pub hints: Hints,
+    /// The namespaces that get policies; if empty, those of the manifests without the system's.
+    pub namespaces: BTreeSet<String>,
+    /// The DNS domain of the cluster.
+    pub cluster_domain: String,
+    /// Who the symbols are. They replace what the objects show.
+    pub bindings: BTreeMap<Symbol, Vec<Binding>>,
+}
+
+/// The directions that are denied for all pods of a namespace.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum DefaultDeny {
+    /// Ingress and egress.
+    #[default]
+    Both,
+    /// Ingress. There are no egress policies.
+    Ingress,
+    /// Egress. There are no ingress policies.
+    Egress,
+    /// Neither. Each workload still has policies for both directions.
+    None,
+}
+
+/// Who may connect to a Service without a declared client.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum UnknownClients {
+    /// Nobody.
+    #[default]
+    Closed,
+    /// The pods of its namespace.
+    Namespace,
+    /// All pods.
+    Cluster,
+}
+
+/// What is done with edges that are guesses.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Hints {
+    /// They are listed as uncovered.
+    #[default]
+    List,
+    /// They get rules.
+    Accept,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            enforcer: None,
+            default_deny: DefaultDeny::default(),
+            unknown_clients: UnknownClients::default(),
+            hints: Hints::default(),
+            namespaces: BTreeSet::new(),
+            cluster_domain: "cluster.local".to_owned(),
+            bindings: BTreeMap::new(),
+        }
+    }
+}
+
+// === impl DefaultDeny ===
+
+impl DefaultDeny {
+    /// The directions for which policies are written.
+    pub const fn directions(self) -> &'static [Direction] {
+        match self {
+            Self::Both | Self::None => &[Direction::Ingress, Direction::Egress],
+            Self::Ingress => &[Direction::Ingress],
+            Self::Egress => &[Direction::Egress],
+        }
+    }
+}

@@ -1,0 +1,272 @@
+//! Assembles edges into one policy for each workload and direction.
+//!
+//! Each edge gives its client an egress rule and its server an ingress rule, for the same port.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use ipnet::IpNet;
+use netenf_api::{Direction, UncoveredReason};
+use netenf_learn::{self as learn, cluster_dns};
+use netenf_policy::Selector;
+
+use crate::derivation::Derivation;
+use crate::edge::Edge;
+use crate::enforcer::Language;
+use crate::peer::{Peer, Symbol};
+use crate::port::Port;
+use crate::workload::{Origin, Workload};
+
+/// The connections of one workload in one direction.
+#[derive(Debug, Clone)]
+pub struct Policy<'a> {
+    /// The workload.
+    pub workload: &'a Workload<'a>,
+    /// The direction.
+    pub direction: Direction,
+    /// The connections that get no rule.
+    pub uncovered: Vec<Uncovered<'a>>,
+    pub(crate) allowed: Vec<Allowed<'a>>,
+}
+
+/// A declared connection that gets no rule.
+#[derive(Debug, Clone)]
+pub struct Uncovered<'a> {
+    /// The connection.
+    pub edge: &'a Edge,
+    /// Its other end.
+    pub peer: &'a Peer,
+    /// Why it has no rule.
+    pub reason: UncoveredReason,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Allowed<'a> {
+    pub(crate) edge: &'a Edge,
+    pub(crate) peer: &'a Peer,
+    pub(crate) target: Target,
+}
+
+/// The peer of a rule.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Target {
+    Pods(Arc<str>, Selector),
+    AllPods,
+    Block(IpNet),
+    /// A rule without peers.
+    Anywhere,
+    /// One of Cilium's entities.
+    Entity(&'static str),
+    DomainName(String),
+}
+
+/// What the policies are written as.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Form {
+    Native(Language),
+    /// Proposals hold the rules of a NetworkPolicy, and can list an unknown DNS for review.
+    Proposal,
+}
+
+const NODE_ENTITIES: [Target; 2] = [Target::Entity("host"), Target::Entity("remote-node")];
+
+// === impl Derivation ===
+
+impl<'a> Derivation<'a> {
+    /// The policies as objects of `language` can express them. If the cluster's DNS is unknown,
+    /// they allow its usual pods, since without DNS nothing works.
+    pub fn policies(&'a self, language: Language) -> Vec<Policy<'a>> {
+        self.assemble(Form::Native(language))
+    }
+
+    /// The policies as proposals can express them.
+    pub fn proposals(&'a self) -> Vec<Policy<'a>> {
+        self.assemble(Form::Proposal)
+    }
+
+    fn assemble(&'a self, form: Form) -> Vec<Policy<'a>> {
+        let mut policies = BTreeMap::new();
+        for workload in self.workloads.values().filter(|workload| workload.is_managed) {
+            for &direction in self.options.default_deny.directions() {
+                let policy =
+                    Policy { workload, direction, uncovered: Vec::new(), allowed: Vec::new() };
+                policies.insert((&workload.id, direction), policy);
+            }
+        }
+        for edge in &self.edges {
+            let ends = [
+                (Direction::Egress, &edge.source, &edge.destination),
+                (Direction::Ingress, &edge.destination, &edge.source),
+            ];
+            for (direction, own, peer) in ends {
+                for workload in self.workloads_of(own) {
+                    if let Some(policy) = policies.get_mut(&(&workload.id, direction)) {
+                        self.add(policy, edge, peer, form);
+                    }
+                }
+            }
+        }
+        // Pods that are known only through a Service are left alone until something connects to them.
+        let is_needed = |policy: &Policy<'_>| {
+            policy.workload.origin != Origin::Service
+                || !policy.allowed.is_empty()
+                || !policy.uncovered.is_empty()
+        };
+        policies.into_values().filter(is_needed).collect()
+    }
+
+    fn add(&'a self, policy: &mut Policy<'a>, edge: &'a Edge, peer: &'a Peer, form: Form) {
+        let keeps_symbol =
+            matches!(peer, Peer::Symbol(Symbol::Dns | Symbol::ApiServer | Symbol::Nodes));
+        for peer in if keeps_symbol { vec![peer] } else { self.bind(peer) } {
+            let targets = if self.is_accepted(edge) {
+                self.targets(peer, form)
+            } else {
+                Err(UncoveredReason::Ambiguous)
+            };
+            match targets {
+                Ok(targets) => policy.allowed.extend(targets.into_iter().map(|target| Allowed {
+                    edge,
+                    peer,
+                    target,
+                })),
+                Err(reason) => policy.uncovered.push(Uncovered { edge, peer, reason }),
+            }
+        }
+    }
+
+    fn targets(&self, peer: &Peer, form: Form) -> Result<Vec<Target>, UncoveredReason> {
+        let is_cilium = form == Form::Native(Language::Cilium);
+        Ok(match peer {
+            Peer::Workload(id) => match &self.workloads[id] {
+                workload if workload.is_host_network => {
+                    return self
+                        .symbol_targets(Symbol::Nodes, form)
+                        .map_err(|_| UncoveredReason::HostNetwork);
+                }
+                workload if workload.selector.is_empty() => {
+                    return Err(UncoveredReason::NoSelector);
+                }
+                workload => vec![Target::Pods(id.namespace.clone(), workload.selector.clone())],
+            },
+            Peer::Pods(namespace, labels) => {
+                vec![Target::Pods(namespace.clone(), Selector::of_labels(labels.clone()))]
+            }
+            Peer::AllPods => vec![Target::AllPods],
+            Peer::World if is_cilium => vec![Target::Entity("world")],
+            Peer::World => vec![
+                Target::Block(IpNet::V4(ipnet::Ipv4Net::default())),
+                Target::Block(IpNet::V6(ipnet::Ipv6Net::default())),
+            ],
+            Peer::Block(block) => vec![Target::Block(*block)],
+            Peer::DomainName(name) if is_cilium => vec![Target::DomainName(name.clone())],
+            Peer::DomainName(_) => return Err(UncoveredReason::External),
+            Peer::Symbol(symbol) => return self.symbol_targets(*symbol, form),
+        })
+    }
+
+    fn symbol_targets(&self, symbol: Symbol, form: Form) -> Result<Vec<Target>, UncoveredReason> {
+        let is_cilium = form == Form::Native(Language::Cilium);
+        let is_given = self.options.bindings.get(&symbol).is_some_and(|peers| !peers.is_empty());
+        let api_server = Target::Entity("kube-apiserver");
+        match (symbol, self.bindings.get(&symbol)) {
+            (Symbol::ApiServer, _) if is_cilium => Ok(vec![api_server]),
+            (Symbol::Nodes, _) if is_cilium => Ok(NODE_ENTITIES.to_vec()),
+            (Symbol::WebhookClients, None) if is_cilium => {
+                Ok([&[api_server], &NODE_ENTITIES[..]].concat())
+            }
+            // The requests may come from any address of the control plane or of a node's tunnel.
+            (Symbol::WebhookClients, None) => Ok(vec![Target::Anywhere]),
+            (Symbol::Dns, None) if form != Form::Proposal => Ok(vec![Target::Pods(
+                cluster_dns::NAMESPACE.into(),
+                cluster_dns::most_usual_selector(),
+            )]),
+            (_, Some(bindings))
+                if is_given || self.enforcer.blocks_match_nodes || !self.is_on_nodes(symbol) =>
+            {
+                let peers = bindings
+                    .iter()
+                    .map(|binding| &binding.peer)
+                    .filter(|peer| !matches!(peer, Peer::Symbol(_)));
+                let targets: Result<Vec<_>, _> =
+                    peers.map(|peer| self.targets(peer, form)).collect();
+                Some(targets?.concat()).filter(|targets| !targets.is_empty()).ok_or(reason(symbol))
+            }
+            (_, Some(_) | None) => Err(reason(symbol)),
+        }
+    }
+
+    fn is_on_nodes(&self, symbol: Symbol) -> bool {
+        let (own, nodes) = (Peer::Symbol(symbol), Peer::Symbol(Symbol::Nodes));
+        self.bind(&own).iter().any(|peer| self.bind(&nodes).contains(peer))
+    }
+}
+
+const fn reason(symbol: Symbol) -> UncoveredReason {
+    match symbol {
+        Symbol::Dns => UncoveredReason::Dns,
+        Symbol::ApiServer | Symbol::WebhookClients => UncoveredReason::ApiServer,
+        Symbol::Nodes => UncoveredReason::Node,
+        Symbol::Monitoring => UncoveredReason::Monitoring,
+        Symbol::IngressController => UncoveredReason::UnknownOwner,
+        Symbol::NodePortClients => UncoveredReason::NodePort,
+        Symbol::InternalClients => UncoveredReason::External,
+    }
+}
+
+// === impl Policy ===
+
+impl Policy<'_> {
+    /// The name of its object, which learning would give it too.
+    pub fn name(&self) -> String {
+        let direction = match self.direction {
+            Direction::Ingress => learn::Direction::Ingress,
+            Direction::Egress => learn::Direction::Egress,
+        };
+        learn::name::policy_name(&self.workload.id, direction)
+    }
+
+    /// The ports of each peer; none if all are allowed. A port within a range is left out.
+    pub(crate) fn rules(&self) -> BTreeMap<&Target, Vec<Port>> {
+        let mut rules: BTreeMap<&Target, BTreeSet<Option<Port>>> = BTreeMap::new();
+        for Allowed { edge, target, .. } in &self.allowed {
+            let ports = match (edge.port, &edge.destination) {
+                (None, Peer::Symbol(Symbol::ApiServer)) => {
+                    vec![Some(Port::tcp(443)), Some(Port::tcp(6443))]
+                }
+                (port, _) => vec![port],
+            };
+            rules.entry(target).or_default().extend(ports);
+        }
+        let widest = |ports: BTreeSet<Option<Port>>| {
+            let is_within = |port: Port| {
+                ports.iter().any(|other| other.is_none_or(|it| it != port && it.contains(port)))
+            };
+            ports.iter().flatten().copied().filter(|port| !is_within(*port)).collect()
+        };
+        rules.into_iter().map(|(target, ports)| (target, widest(ports))).collect()
+    }
+}
+
+// === impl Uncovered ===
+
+impl Uncovered<'_> {
+    /// What a person can do to get a rule.
+    pub fn next_step(&self) -> String {
+        match (self.reason, self.peer) {
+            (UncoveredReason::Ambiguous, _) => {
+                "this is a guess; accept all with --accept-hints, or declare it in an intent"
+                    .to_owned()
+            }
+            (_, Peer::Symbol(symbol)) => format!("say who this is with {}", symbol.flag()),
+            (UncoveredReason::HostNetwork, _) => {
+                format!("it uses the network of its nodes; name them with {}", Symbol::Nodes.flag())
+            }
+            (UncoveredReason::NoSelector, _) => "add a label to its pods".to_owned(),
+            _ => {
+                "a NetworkPolicy cannot name a domain; declare its network, or world, in an intent"
+                    .to_owned()
+            }
+        }
+    }
+}

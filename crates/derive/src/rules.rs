@@ -1,0 +1,133 @@
+//! The rules that turn objects into edges, in three phases.
+
+use std::collections::BTreeMap;
+
+use crate::compiler::Compiler;
+use crate::derivation::Derivation;
+use crate::document::{Document, Documents};
+use crate::edge::Edge;
+use crate::enforcer::{Enforcer, NoEnforcer};
+use crate::inventory::Inventory;
+use crate::options::Options;
+
+mod connection;
+mod coverage;
+mod dns;
+mod exposure;
+mod hint;
+mod ingress_controller;
+mod intent;
+mod operand;
+mod replicas;
+mod role_binding;
+mod route;
+mod scrape;
+mod sidecar;
+mod unknown_clients;
+mod webhook;
+
+/// The kinds that rules read, besides workloads and the custom resources of the operand table.
+const USED_KINDS: [&str; 19] = [
+    "APIService",
+    "ClusterRoleBinding",
+    "ConfigMap",
+    "CustomResourceDefinition",
+    "EndpointSlice",
+    "Endpoints",
+    "Gateway",
+    "GatewayClass",
+    "IngressClass",
+    "MutatingWebhookConfiguration",
+    "Namespace",
+    "NetworkIntent",
+    "OperandTable",
+    "ReferenceGrant",
+    "RoleBinding",
+    "Secret",
+    "Service",
+    "ServiceAccount",
+    "ValidatingWebhookConfiguration",
+];
+
+/// Derives the connections of `manifests`. The objects of `cluster` get no policies; they show the
+/// Services, DNS and network plugin that exist already.
+pub fn derive<'a>(
+    manifests: &'a Documents,
+    cluster: &'a [Document],
+    options: &Options,
+) -> Result<Derivation<'a>, NoEnforcer> {
+    let inventory = Inventory::new(&manifests.objects, cluster, options);
+    let enforcer = options.enforcer.map_or_else(|| Enforcer::find(&inventory.index), Ok)?;
+    let mut compiler = Compiler::new(&inventory, options);
+    workload_phase(&mut compiler);
+    instance_phase(&mut compiler);
+    cluster_phase(&mut compiler);
+    coverage::report(&mut compiler, enforcer);
+
+    let Compiler { edges, bindings, mut findings, .. } = compiler;
+    let skipped = skipped_kinds(&inventory);
+    findings.extend(inventory.findings.into_iter().chain(manifests.findings.iter().cloned()));
+    let edges = edges.into_iter().map(|((source, destination, port), evidence)| Edge {
+        source,
+        destination,
+        port,
+        evidence: evidence.into_iter().collect(),
+    });
+    Ok(Derivation {
+        enforcer,
+        options: options.clone(),
+        workloads: inventory.workloads,
+        managed_namespaces: inventory.managed,
+        namespace_labels: inventory.namespaces,
+        edges: edges.collect(),
+        bindings,
+        findings: findings.into_iter().collect(),
+        skipped,
+    })
+}
+
+/// What one workload declares in its pod template.
+fn workload_phase(compiler: &mut Compiler<'_, '_>) {
+    for workload in compiler.inventory.declared_workloads() {
+        connection::add(compiler, workload);
+        dns::add(compiler, workload);
+        replicas::add(compiler, workload);
+        intent::add_annotations(compiler, workload);
+        sidecar::add(compiler, workload);
+    }
+}
+
+/// What the other objects of an application declare about its workloads.
+fn instance_phase(compiler: &mut Compiler<'_, '_>) {
+    role_binding::add(compiler);
+    exposure::add(compiler);
+    route::add(compiler);
+    webhook::add(compiler);
+    operand::add(compiler);
+}
+
+/// What needs all applications together.
+fn cluster_phase(compiler: &mut Compiler<'_, '_>) {
+    scrape::add(compiler);
+    intent::add_documents(compiler);
+    dns::admit_clients(compiler);
+    unknown_clients::add(compiler);
+    connection::report_unread(compiler);
+}
+
+/// Whether a rule reads the object.
+fn is_used(inventory: &Inventory<'_>, document: &Document) -> bool {
+    USED_KINDS.contains(&document.kind())
+        || route::is_route(document)
+        || scrape::is_monitor(document)
+        || inventory.operands.find(document).is_some()
+        || inventory.workloads_in(&document.namespace).any(|it| std::ptr::eq(it.document, document))
+}
+
+fn skipped_kinds(inventory: &Inventory<'_>) -> BTreeMap<String, usize> {
+    let mut skipped = BTreeMap::new();
+    for document in inventory.manifests().filter(|document| !is_used(inventory, document)) {
+        *skipped.entry(document.kind().to_owned()).or_default() += 1;
+    }
+    skipped
+}

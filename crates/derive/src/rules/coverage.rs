@@ -1,0 +1,113 @@
+//! Reports where the policies select too much or too little.
+
+use std::collections::BTreeSet;
+
+use netenf_policy::Protocol;
+
+use crate::compiler::Compiler;
+use crate::edge::Confidence;
+use crate::enforcer::Enforcer;
+use crate::finding::{Finding, FindingKind};
+use crate::inventory::Inventory;
+use crate::options::DefaultDeny;
+use crate::peer::{Peer, describe};
+use crate::workload::{Origin, Workload};
+
+pub(super) fn report(compiler: &mut Compiler<'_, '_>, enforcer: Enforcer) {
+    let inventory = compiler.inventory;
+    for workload in inventory.workloads.values().filter(|it| !it.is_host_network) {
+        if let Some((kind, message)) =
+            check_workload(inventory, workload, compiler.options.default_deny)
+        {
+            compiler.report(kind, describe(&workload.id), message);
+        }
+    }
+    let findings = check_edges(compiler, enforcer);
+    compiler.findings.extend(findings);
+}
+
+fn check_workload(
+    inventory: &Inventory<'_>,
+    workload: &Workload<'_>,
+    default_deny: DefaultDeny,
+) -> Option<(FindingKind, String)> {
+    let is_in_managed_namespace = inventory.managed.contains(&workload.id.namespace);
+    let others =
+        || inventory.workloads_in(&workload.id.namespace).filter(|other| other.id != workload.id);
+    if workload.is_managed {
+        let also = others()
+            .filter(|it| it.origin != Origin::Service && workload.selector.matches(&it.labels));
+        let also: Vec<String> = also.map(|other| describe(&other.id)).collect();
+        let message =
+            format!("its selector also matches {}, which its rules then apply to", also.join(", "));
+        return (!also.is_empty()).then_some((FindingKind::Broad, message));
+    }
+    let (kind, message) = match workload.origin {
+        Origin::Manifest | Origin::Operand if !is_in_managed_namespace => (
+            FindingKind::Foreign,
+            "it gets no policies, since its namespace is not managed; name it in --namespaces",
+        ),
+        Origin::Manifest | Origin::Operand => (
+            FindingKind::NoSelector,
+            "its pods have no lasting label, so it gets no rules; add one to the template",
+        ),
+        Origin::Cluster
+            if is_in_managed_namespace
+                && workload.is_running
+                && default_deny != DefaultDeny::None
+                && !others().any(|it| it.is_managed && it.selector.matches(&workload.labels)) =>
+        {
+            (
+                FindingKind::Isolated,
+                "it runs in the cluster and is not in the manifests, so default-deny blocks it unless other policies allow its traffic",
+            )
+        }
+        Origin::Cluster | Origin::Service => return None,
+    };
+    Some((kind, message.to_owned()))
+}
+
+fn check_edges(compiler: &Compiler<'_, '_>, enforcer: Enforcer) -> BTreeSet<Finding> {
+    let mut findings = BTreeSet::new();
+    let workload = |peer: &Peer| {
+        if let Peer::Workload(id) = peer { compiler.inventory.workloads.get(id) } else { None }
+    };
+    let is_foreign =
+        |peer| workload(peer).is_some_and(|it| it.origin == Origin::Cluster && !it.is_host_network);
+    let is_managed = |peer| workload(peer).is_some_and(|it| it.is_managed);
+    for ((source, server, port), evidence) in &compiler.edges {
+        if evidence.iter().all(|it| it.confidence == Confidence::Hint) {
+            continue;
+        }
+        let mut report = |kind, subject: &Peer, message| {
+            findings.insert(Finding { kind, subject: subject.to_string(), message })
+        };
+        if is_managed(source) && is_foreign(server) {
+            report(
+                FindingKind::Foreign,
+                server,
+                format!("if it has policies, ask its owner to admit {source}"),
+            );
+        } else if is_foreign(source) && is_managed(server) {
+            report(
+                FindingKind::Foreign,
+                source,
+                format!("if it has policies, ask its owner to allow egress to {server}"),
+            );
+        }
+        let missing = match port {
+            Some(port) if port.protocol == Protocol::Sctp && !enforcer.has_sctp => "SCTP",
+            Some(port) if port.end().is_some() && !enforcer.has_port_ranges => "port ranges",
+            _ => continue,
+        };
+        report(
+            FindingKind::Unsupported,
+            source,
+            format!(
+                "{} does not enforce {missing} by default, which the rule for {server} has",
+                enforcer.name
+            ),
+        );
+    }
+    findings
+}

@@ -1,0 +1,70 @@
+//! Load balancers and node ports bring clients from outside the cluster.
+
+use crate::compiler::Compiler;
+use crate::edge::{Evidence, Rule};
+use crate::finding::FindingKind;
+use crate::json::Fields as _;
+use crate::peer::{Peer, Symbol, parse_block};
+use crate::service::{PortChoice, Service};
+use crate::workload::Origin;
+
+/// The annotations with which cloud providers create an internal load balancer, and their values.
+const INTERNAL: [(&str, &str); 8] = [
+    ("cloud.google.com/load-balancer-type", "internal"),
+    ("networking.gke.io/load-balancer-type", "internal"),
+    ("service.beta.kubernetes.io/alibaba-cloud-loadbalancer-address-type", "intranet"),
+    ("service.beta.kubernetes.io/aws-load-balancer-internal", "true"),
+    ("service.beta.kubernetes.io/aws-load-balancer-internal", "0.0.0.0/0"),
+    ("service.beta.kubernetes.io/aws-load-balancer-scheme", "internal"),
+    ("service.beta.kubernetes.io/azure-load-balancer-internal", "true"),
+    ("service.beta.kubernetes.io/oci-load-balancer-internal", "true"),
+];
+
+pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
+    for service in compiler.inventory.all_services().filter(|it| it.origin == Origin::Manifest) {
+        let Some(type_) = service.document.value.text("spec.type") else { continue };
+        let clients = match type_ {
+            "LoadBalancer" => load_balancer_clients(compiler, service),
+            "NodePort" => vec![Peer::Symbol(Symbol::NodePortClients)],
+            _ => continue,
+        };
+        let evidence = Evidence::new(Rule::Exposure, service.document, "spec.type").matching(type_);
+        for client in clients {
+            compiler.connect(&client, service, PortChoice::All, &evidence);
+        }
+    }
+}
+
+fn load_balancer_clients(compiler: &mut Compiler<'_, '_>, service: &Service<'_>) -> Vec<Peer> {
+    let (document, spec) = (service.document, &service.document.value["spec"]);
+    let annotated = document.annotation("service.beta.kubernetes.io/load-balancer-source-ranges");
+    let mut ranges: Vec<&str> = spec.texts("loadBalancerSourceRanges").collect();
+    if ranges.is_empty() {
+        ranges.extend(annotated.into_iter().flat_map(|text| text.split(',')));
+    }
+    let has = |(name, value): &(&str, &str)| {
+        document.annotation(name).is_some_and(|it| it.eq_ignore_ascii_case(value))
+    };
+    let is_internal = INTERNAL.iter().any(has)
+        || spec.text("loadBalancerClass").is_some_and(|it| it.contains("internal"));
+    if ranges.is_empty() {
+        return vec![if is_internal { Peer::Symbol(Symbol::InternalClients) } else { Peer::World }];
+    }
+    if spec["externalTrafficPolicy"] != "Local" {
+        let message = "nodes may replace the addresses of its source ranges with their own; \
+                       set externalTrafficPolicy: Local, or declare nodes in an intent";
+        compiler.report(FindingKind::Unsupported, service.describe(), message);
+    }
+    let mut clients = Vec::new();
+    for range in ranges {
+        match parse_block(range.trim()) {
+            Some(block) => clients.push(Peer::Block(block)),
+            None => {
+                let message =
+                    format!("{document} has the source range {range:?}, which is no CIDR");
+                compiler.report(FindingKind::Invalid, document.place(), message);
+            }
+        }
+    }
+    clients
+}

@@ -1,0 +1,135 @@
+//! Finds the pods that serve a route. `data/ingress-controllers.yaml` has their labels.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::route::{GATEWAY_API, RouteApi};
+use crate::compiler::Compiler;
+use crate::document::Document;
+use crate::json::Fields as _;
+use crate::peer::{Peer, Symbol};
+use crate::workload::{Origin, Workload};
+
+const UNKNOWN: Peer = Peer::Symbol(Symbol::IngressController);
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Controller {
+    /// Its names in classes, and the usual names of its classes.
+    names: Vec<String>,
+    /// Its pods have one of these sets of labels. `{gateway}` is the name of the Gateway.
+    pods: Vec<BTreeMap<String, String>>,
+}
+
+#[expect(clippy::expect_used, reason = "tests read the table")]
+static CONTROLLERS: LazyLock<Vec<Controller>> = LazyLock::new(|| {
+    serde_saphyr::from_str(include_str!("../../data/ingress-controllers.yaml"))
+        .expect("a valid table")
+});
+
+/// The pods that serve a route; none if it applies only inside a mesh.
+pub(super) fn find(compiler: &Compiler<'_, '_>, api: RouteApi, route: &Document) -> Vec<Peer> {
+    match api {
+        RouteApi::Ingress if compiler.bindings.contains_key(&Symbol::IngressController) => {
+            vec![UNKNOWN]
+        }
+        RouteApi::Ingress => by_name(compiler, ingress_controller(compiler, route), ""),
+        RouteApi::OpenShift => by_name(compiler, "openshift", ""),
+        RouteApi::Traefik => by_name(compiler, "traefik", ""),
+        RouteApi::Contour => by_name(compiler, "contour", ""),
+        RouteApi::Gateway => {
+            let parents = route.value.items("spec.parentRefs").iter();
+            let gateways =
+                parents.filter(|parent| parent.text("kind").is_none_or(|kind| kind == "Gateway"));
+            gateways.flat_map(|parent| gateway_pods(compiler, route, parent)).collect()
+        }
+        RouteApi::Istio => {
+            let gateways = route.value.texts("spec.gateways").filter(|name| *name != "mesh");
+            gateways.flat_map(|name| istio_gateway_pods(compiler, route, name)).collect()
+        }
+    }
+}
+
+/// The controller of the class of an Ingress, or else the name of the class.
+fn ingress_controller<'a>(compiler: &Compiler<'a, '_>, ingress: &'a Document) -> &'a str {
+    let name = ingress
+        .value
+        .text("spec.ingressClassName")
+        .or(ingress.annotation("kubernetes.io/ingress.class"));
+    let class = compiler.inventory.known("IngressClass").find(|class| match name {
+        Some(name) => class.name() == name,
+        None => class.annotation("ingressclass.kubernetes.io/is-default-class") == Some("true"),
+    });
+    class.and_then(|class| class.value.text("spec.controller")).or(name).unwrap_or_default()
+}
+
+fn gateway_pods(compiler: &Compiler<'_, '_>, route: &Document, parent: &Value) -> Vec<Peer> {
+    let inventory = compiler.inventory;
+    let (namespace, name) = (
+        parent.text("namespace").unwrap_or(&route.namespace),
+        parent.text("name").unwrap_or_default(),
+    );
+    let is_own = |workload: &Workload<'_>| {
+        *workload.id.namespace == *namespace
+            && workload.labels.value("gateway.networking.k8s.io/gateway-name") == Some(name)
+    };
+    if inventory.workloads.values().any(is_own) {
+        return matching(compiler, is_own);
+    }
+    let gateway = find_gateway(compiler, GATEWAY_API, namespace, name);
+    let class = gateway.and_then(|it| it.value.text("spec.gatewayClassName")).unwrap_or_default();
+    let object = inventory.known("GatewayClass").find(|object| object.name() == class);
+    by_name(
+        compiler,
+        object.and_then(|it| it.value.text("spec.controllerName")).unwrap_or(class),
+        name,
+    )
+}
+
+fn istio_gateway_pods(compiler: &Compiler<'_, '_>, route: &Document, name: &str) -> Vec<Peer> {
+    let (namespace, name) = name.split_once('/').unwrap_or((&route.namespace, name));
+    let gateway = find_gateway(compiler, "networking.istio.io", namespace, name);
+    let selector = gateway.map(|it| it.value.labels("spec.selector")).unwrap_or_default();
+    matching(compiler, |workload| !selector.is_empty() && workload.labels.contains_all(&selector))
+}
+
+fn find_gateway<'a>(
+    compiler: &Compiler<'a, '_>,
+    group: &str,
+    namespace: &str,
+    name: &str,
+) -> Option<&'a Document> {
+    let mut gateways = compiler.inventory.known("Gateway");
+    gateways.find(|it| (it.group(), &*it.namespace, it.name()) == (group, namespace, name))
+}
+
+fn by_name(compiler: &Compiler<'_, '_>, name: &str, gateway: &str) -> Vec<Peer> {
+    let controllers = CONTROLLERS.iter().filter(|it| it.names.iter().any(|own| own == name));
+    let label_sets: Vec<_> = controllers.flat_map(|controller| &controller.pods).collect();
+    matching(compiler, |workload| {
+        let has = |(key, value): (&String, &String)| {
+            workload
+                .labels
+                .value(key)
+                .is_some_and(|own| value == "*" || own == value.replace("{gateway}", gateway))
+        };
+        let is_job = matches!(&*workload.id.kind, "Job" | "CronJob");
+        let component = workload.labels.value("app.kubernetes.io/component");
+        !is_job
+            && component != Some("default-backend")
+            && label_sets.iter().any(|labels| labels.iter().all(has))
+    })
+}
+
+fn matching(compiler: &Compiler<'_, '_>, is_wanted: impl Fn(&Workload<'_>) -> bool) -> Vec<Peer> {
+    let workloads = compiler
+        .inventory
+        .workloads
+        .values()
+        .filter(|it| it.origin != Origin::Service && is_wanted(it));
+    let found: Vec<Peer> = workloads.map(|workload| Peer::Workload(workload.id.clone())).collect();
+    if found.is_empty() { vec![UNKNOWN] } else { found }
+}

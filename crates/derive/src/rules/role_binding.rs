@@ -1,0 +1,97 @@
+//! A workload whose ServiceAccount is bound to a role connects to the API server.
+
+use serde_json::Value;
+
+use crate::compiler::Compiler;
+use crate::document::Document;
+use crate::edge::{Confidence, Evidence, Rule};
+use crate::finding::FindingKind;
+use crate::inventory::Inventory;
+use crate::json::Fields as _;
+use crate::peer::{Peer, Symbol};
+use crate::workload::{Origin, Workload};
+
+pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
+    let inventory = compiler.inventory;
+    for workload in inventory.declared_workloads().filter(|it| it.origin == Origin::Manifest) {
+        let pod = &workload.template()["spec"];
+        let account =
+            pod.text("serviceAccountName").or(pod.text("serviceAccount")).unwrap_or("default");
+        let object = inventory.find("ServiceAccount", &workload.document.namespace, account);
+        if !has_token(pod, object) || add_account(compiler, workload, account) {
+            continue;
+        }
+        let (kind, cause) = if object.is_none() && account != "default" {
+            (FindingKind::Unreadable, "and its roles are not in the manifests")
+        } else {
+            (FindingKind::UnusedToken, "is bound to no role")
+        };
+        let message = format!(
+            "ServiceAccount {account} {cause}, so the API server gets no rule; declare apiserver in an intent if it is needed"
+        );
+        compiler.report(kind, Peer::Workload(workload.id.clone()), message);
+    }
+}
+
+/// Adds the edge if the account is bound, and returns whether it is.
+pub(super) fn add_account(
+    compiler: &mut Compiler<'_, '_>,
+    workload: &Workload<'_>,
+    account: &str,
+) -> bool {
+    let mut bindings = bindings(compiler.inventory, &workload.id.namespace, account);
+    if bindings.iter().any(|evidence| evidence.confidence != Confidence::Hint) {
+        bindings.retain(|evidence| evidence.confidence != Confidence::Hint);
+    }
+    for evidence in &bindings {
+        compiler.add(
+            &Peer::Workload(workload.id.clone()),
+            &Peer::Symbol(Symbol::ApiServer),
+            None,
+            evidence,
+        );
+    }
+    !bindings.is_empty()
+}
+
+fn bindings(inventory: &Inventory<'_>, namespace: &str, account: &str) -> Vec<Evidence> {
+    let mut found = Vec::new();
+    for binding in inventory.of_kind("RoleBinding").chain(inventory.of_kind("ClusterRoleBinding")) {
+        for (index, subject) in binding.value.items("subjects").iter().enumerate() {
+            let Some(is_by_name) = names(subject, binding, namespace, account) else { continue };
+            let evidence = Evidence::new(Rule::RoleBinding, binding, format!("subjects[{index}]"));
+            let evidence = evidence.matching(subject.text("name").unwrap_or_default());
+            found.push(if is_by_name { evidence } else { evidence.into_hint() });
+        }
+    }
+    found
+}
+
+/// Whether a subject includes the account: true by its name or namespace, false as one of all
+/// accounts, which says little about a single one.
+fn names(subject: &Value, binding: &Document, namespace: &str, account: &str) -> Option<bool> {
+    let name = subject.text("name")?;
+    let is_own = match subject.text("kind")? {
+        "ServiceAccount" => {
+            name == account && subject.text("namespace").unwrap_or(&binding.namespace) == namespace
+        }
+        "User" => name == format!("system:serviceaccount:{namespace}:{account}"),
+        "Group" if matches!(name, "system:serviceaccounts" | "system:authenticated") => {
+            return Some(false);
+        }
+        "Group" => name.strip_prefix("system:serviceaccounts:") == Some(namespace),
+        _ => false,
+    };
+    is_own.then_some(true)
+}
+
+/// Whether the pod gets a token for the API server. One with an audience is for somebody else.
+fn has_token(pod: &Value, account: Option<&Document>) -> bool {
+    const MOUNT: &str = "automountServiceAccountToken";
+    let is_mounted = pod[MOUNT].as_bool().or_else(|| account?.value[MOUNT].as_bool());
+    let projected = pod.all("volumes[].projected.sources[].serviceAccountToken");
+    is_mounted != Some(false)
+        || projected.iter().any(|(_, token)| {
+            token.text("audience").is_none_or(|it| it.contains("kubernetes.default"))
+        })
+}

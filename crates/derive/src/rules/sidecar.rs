@@ -1,0 +1,58 @@
+//! The proxies that a mesh injects connect to its control plane.
+
+use netenf_policy::Labels;
+
+use crate::compiler::Compiler;
+use crate::edge::{Evidence, Rule};
+use crate::finding::FindingKind;
+use crate::json::Fields as _;
+use crate::peer::Peer;
+use crate::port::Port;
+use crate::workload::Workload;
+
+/// The port on which istiod serves configuration and certificates.
+const ISTIOD_PORT: u16 = 15012;
+
+const INJECT: &str = "sidecar.istio.io/inject";
+
+pub(super) fn add(compiler: &mut Compiler<'_, '_>, workload: &Workload<'_>) {
+    if !workload.is_managed || workload.template_path.is_none() {
+        return;
+    }
+    let (inventory, source) = (compiler.inventory, Peer::Workload(workload.id.clone()));
+    let namespace = &inventory.namespaces[&workload.id.namespace];
+    let annotations = workload.template().labels("metadata.annotations");
+    if has_istio_sidecar(&workload.labels, &annotations, namespace) {
+        let evidence = Evidence::new(Rule::Sidecar, workload.document, workload.path("metadata"))
+            .matching("istio");
+        let known =
+            inventory.workloads.values().filter(|it| it.labels.value("app") == Some("istiod"));
+        let mut servers: Vec<Peer> = known.map(|it| Peer::Workload(it.id.clone())).collect();
+        if servers.is_empty() {
+            servers.push(Peer::Pods("istio-system".into(), Labels::from_iter([("app", "istiod")])));
+        }
+        for server in servers.iter().filter(|server| **server != source) {
+            compiler.add(&source, server, Some(Port::tcp(ISTIOD_PORT)), &evidence);
+        }
+    }
+    let is_ambient =
+        [&workload.labels, namespace].iter().find_map(|it| it.value("istio.io/dataplane-mode"));
+    let tunnel = match (is_ambient, annotations.value("linkerd.io/inject")) {
+        (Some("ambient"), _) => "Istio's ambient mode sends its traffic to port 15008",
+        (_, Some("enabled" | "ingress")) => "Linkerd sends its traffic to port 4143",
+        _ => return,
+    };
+    let message = format!("{tunnel}, which gets no rule; declare it in an intent");
+    compiler.report(FindingKind::Unsupported, source, message);
+}
+
+/// Decides as the injection webhook of Istio does.
+fn has_istio_sidecar(labels: &Labels, annotations: &Labels, namespace: &Labels) -> bool {
+    let injection = namespace.value("istio-injection");
+    let is_wanted = injection == Some("enabled")
+        || labels.value(INJECT) == Some("true")
+        || [namespace, labels].iter().any(|it| it.value("istio.io/rev").is_some());
+    is_wanted
+        && injection != Some("disabled")
+        && labels.value(INJECT).or(annotations.value(INJECT)) != Some("false")
+}

@@ -1,0 +1,131 @@
+//! The objects for each enforcer and delivery tool.
+
+use netenf_derive::backend::delivery::{self, Tool};
+use netenf_derive::{Enforcer, Language, Options};
+use rstest::rstest;
+use serde_json::{Value, json};
+
+use crate::manifest::*;
+
+fn with_intents(from: &str, to: &str) -> String {
+    let annotations = format!(
+        "annotations: {{networkenforcer.kubewarden.io/intent-from: '{from}', networkenforcer.kubewarden.io/intent-to: '{to}'}}"
+    );
+    with_metadata(&deployment("web", ""), &annotations)
+}
+
+fn cilium(manifests: &str) -> Vec<Value> {
+    let options = Options { enforcer: Enforcer::named("cilium"), ..Options::default() };
+    with(manifests, "", &options, |it| objects(it, it.enforcer.language))
+        .into_iter()
+        .map(|it| it["spec"].clone())
+        .collect()
+}
+
+#[test]
+fn cilium_gets_entities_names_and_the_dns_proxy() {
+    let tcp = |port: &str| json!({"port": port, "protocol": "TCP"});
+    let on =
+        |ports: &[&str]| json!([{"ports": ports.iter().map(|port| tcp(port)).collect::<Vec<_>>()}]);
+    let web = json!({"matchLabels": {"app": "web"}});
+    assert_eq!(
+        cilium(&with_intents(
+            "world:80 apiserver:9443",
+            "apiserver pay.example.com:443 *.example.org:443 192.0.2.0/24"
+        )),
+        [
+            json!({"endpointSelector": web, "ingress": [
+                {"fromEntities": ["host"], "toPorts": on(&["9443"])},
+                {"fromEntities": ["kube-apiserver"], "toPorts": on(&["9443"])},
+                {"fromEntities": ["remote-node"], "toPorts": on(&["9443"])},
+                {"fromEntities": ["world"], "toPorts": on(&["80"])},
+            ]}),
+            json!({"endpointSelector": web, "egress": [
+                {
+                    "toEndpoints": [{"matchLabels": {"k8s-app": "kube-dns", "k8s:io.kubernetes.pod.namespace": "kube-system"}}],
+                    "toPorts": [{"ports": [tcp("53"), {"port": "53", "protocol": "UDP"}], "rules": {"dns": [{"matchPattern": "*"}]}}],
+                },
+                {"toCIDR": ["192.0.2.0/24"]},
+                {"toEntities": ["kube-apiserver"], "toPorts": on(&["443", "6443"])},
+                {"toFQDNs": [{"matchPattern": "*.example.org"}], "toPorts": on(&["443"])},
+                {"toFQDNs": [{"matchName": "pay.example.com"}], "toPorts": on(&["443"])},
+            ]}),
+            json!({"endpointSelector": {}, "ingress": [{}], "egress": [{}]}),
+        ]
+    );
+}
+
+#[test]
+fn cilium_needs_no_dns_proxy_without_names() {
+    let specs = cilium(&deployment("web", ""));
+    assert_eq!(
+        (&specs[0]["ingress"], &specs[1]["egress"][0]["toPorts"][0]["rules"]),
+        (&json!([{}]), &Value::Null)
+    );
+}
+
+#[test]
+fn a_rule_has_at_most_forty_ports() {
+    let peers: String = (1..=41).map(|port| format!("192.0.2.1:{port} ")).collect();
+    let rules = cilium(&with_intents(&peers, "")).remove(0)["ingress"].take();
+    let lengths = rules
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|rule| rule["toPorts"][0]["ports"].as_array().unwrap().len());
+    assert_eq!(lengths.collect::<Vec<_>>(), [40, 1]);
+}
+
+#[rstest]
+#[case("weave", "world:80-90", true)]
+#[case("calico", "world:80-90", false)]
+#[case("cilium", "world:80/SCTP", true)]
+#[case("antrea", "world:80/SCTP", false)]
+fn what_the_enforcer_lacks_is_reported(
+    #[case] enforcer: &str,
+    #[case] peer: &str,
+    #[case] expected: bool,
+) {
+    let options = Options { enforcer: Enforcer::named(enforcer), ..Options::default() };
+    assert_eq!(
+        with(&with_intents("", peer), "", &options, summary).ends_with("!unsupported"),
+        expected
+    );
+}
+
+#[test]
+fn a_policy_lists_what_it_has_no_rule_for() {
+    let objects = with(&with_intents("", "pay.example.com:443"), "", &CALICO, |it| {
+        objects(it, Language::NetworkPolicy)
+    });
+    let expected = json!({"networkenforcer.kubewarden.io/uncovered": "shop/deployment/web -> pay.example.com 443/TCP (External)"});
+    assert_eq!(objects[1]["metadata"]["annotations"], expected);
+}
+
+#[rstest]
+#[case(Tool::Helm, "helm.sh/hook", "pre-install,pre-upgrade", Value::Null)]
+#[case(Tool::ArgoCd, "argocd.argoproj.io/hook", "PreSync", json!("-1000"))]
+fn both_ends_of_a_hook_get_copies_that_come_first(
+    #[case] tool: Tool,
+    #[case] key: &str,
+    #[case] hook: &str,
+    #[case] wave: Value,
+) {
+    let job = with_metadata(
+        &workload("Job", "migrate", "args: ['db:5432']", ""),
+        "annotations: {helm.sh/hook: pre-upgrade}",
+    );
+    let objects = with(&(job + &web("X", "db:80") + &DB), "", &CALICO, |it| {
+        let mut objects = objects(it, Language::NetworkPolicy);
+        delivery::annotate(it, &it.policies(Language::NetworkPolicy), &mut objects, tool);
+        objects
+    });
+    let hooks: Vec<&Value> =
+        objects.iter().filter(|it| it["metadata"]["annotations"][key] == hook).collect();
+    assert_eq!(
+        hooks.iter().map(|it| &it["metadata"]["name"]).collect::<Vec<_>>(),
+        ["deployment-db-ingress-hook", "job-migrate-egress-hook"]
+    );
+    assert_eq!(hooks[0]["spec"], objects[0]["spec"], "the copy admits the other clients too");
+    assert_eq!(objects[0]["metadata"]["annotations"]["argocd.argoproj.io/sync-wave"], wave);
+}

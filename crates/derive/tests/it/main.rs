@@ -1,0 +1,15 @@
+//! Derives policies from manifests in YAML. `manifest` is a helper; the other modules are tests.
+#![expect(clippy::panic, clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
+
+mod audit;
+mod backends;
+mod connections;
+mod exposure;
+mod infrastructure;
+mod intents;
+mod manifest;
+mod operands;
+mod order;
+mod properties;
+mod proposals;
+mod score;

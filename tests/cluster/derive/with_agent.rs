@@ -1,0 +1,89 @@
+//! Derived proposals and policies with an agent.
+
+use rustix::process::Signal;
+use serde_json::json;
+
+use super::Shop;
+use crate::agent::{Agent, account};
+use crate::namespace::{Environment, PROPOSAL};
+use crate::plane;
+
+const GATE: &str = "networkenforcer.kubewarden.io/policy-ready";
+
+#[test]
+fn workloads_and_gated_pods_wait_for_the_agent() {
+    let plane = plane();
+    let (account, shop) = (account(&plane), Shop::new(plane.admin(), "shop"));
+    shop.kubectl.run("create clusterrole gates --verb=patch --resource=pods");
+    shop.kubectl.run(
+        "create clusterrolebinding gates --clusterrole=gates --serviceaccount=netenf:netenf-agent",
+    );
+    let apply = "apply --enforcer calico --settle 0s --scheduling-gates";
+    shop.expect(
+        &format!("{apply} --timeout 1s"),
+        3,
+        &["deployment-db-ingress is not ready after 1s", "no workload was applied"],
+    );
+
+    shop.kubectl.wait("pods can be created", |it| it.get("serviceaccount/default").is_some());
+    for (name, policy) in [("waits", "missing"), ("web", "deployment-web-egress")] {
+        shop.kubectl.apply(&json!({
+            "apiVersion": "v1", "kind": "Pod",
+            "metadata": {"name": name, "labels": {"app": "web"}, "annotations": {"networkenforcer.kubewarden.io/wait-for": policy}},
+            "spec": {"schedulingGates": [{"name": GATE}, {"name": "example.com/quota"}], "containers": [{"name": "c", "image": "web"}]},
+        }));
+    }
+    let gates = |name: &str| {
+        shop.kubectl.run(&format!("get pod/{name} -o=jsonpath={{.spec.schedulingGates[*].name}}"))
+    };
+    let agent = Agent::start_alone(&account, &["--scheduling-gates"]);
+    shop.kubectl.wait("the gate is removed", |_| gates("web") == "example.com/quota");
+
+    agent.signal(Signal::STOP);
+    shop.replace("world:8080", "world:8081");
+    let command = shop.start(apply);
+    command.expect("waiting up to 120s for shop/workloadnetworkpolicy/deployment-web-ingress");
+    assert_eq!(shop.names("deployments"), "");
+    agent.signal(Signal::CONT);
+    command.ends(0, &["deployment/web applied"]);
+    assert!(
+        shop.kubectl
+            .get("networkpolicy/deployment-web-ingress")
+            .unwrap()
+            .to_string()
+            .contains("8081")
+    );
+    assert_eq!(
+        shop.kubectl.get("deployment/web").unwrap()["spec"]["template"]["spec"]["schedulingGates"],
+        json!([{"name": GATE}])
+    );
+    assert_eq!(gates("waits"), format!("{GATE} example.com/quota"));
+}
+
+#[test]
+fn saved_proposals_join_what_the_agent_learns() {
+    let Environment { plane, feed, agent, .. } = Environment::start();
+    let namespace = crate::namespace::Namespace::new(plane.admin(), "shop", (&feed, &agent));
+    let shop = Shop::new(plane.admin(), "shop");
+    shop.expect(
+        "derive --enforcer calico --save",
+        0,
+        &["deployment-web-egress created", "left out 1 object"],
+    );
+    namespace.learn("db:5432");
+    namespace.learn("cache:6379");
+    let evidence = || {
+        let rules = shop.kubectl.get(PROPOSAL).unwrap()["status"]["rules"].take();
+        let pods =
+            rules.as_array().unwrap().iter().filter(|rule| rule["peer"]["kind"] == "Deployment");
+        pods.map(|it| format!("{} {} {}", it["port"], it["provenance"], it["declaredBy"]))
+            .collect::<Vec<_>>()
+    };
+    assert_eq!(
+        evidence(),
+        [r#"6379 "observed" null"#, r#"5432 "observed" ["secret/settings stringData.url (url)"]"#]
+    );
+    shop.replace("postgres://shop:example-password@db/shop", "none");
+    shop.expect("derive --enforcer calico --save", 0, &["deployment-web-egress updated"]);
+    assert_eq!(evidence(), [r#"6379 "observed" null"#, r#"5432 "observed" null"#]);
+}
