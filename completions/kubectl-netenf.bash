@@ -1065,7 +1065,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "running isolated uncovered" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "running replaced isolated uncovered" -- "${cur}"))
                     return 0
                     ;;
                 --settle)

@@ -187,7 +187,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l nodes -d 'The addresses of the nodes' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l monitoring -d 'What scrapes metrics' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l ingress-controller -d 'What serves Ingresses, and routes whose controller is not found' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l node-port-clients -d 'Who may use node ports' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l node-port-clients -d 'Who may use node ports, host ports and external IPs' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l internal-clients -d 'Who may use internal load balancers' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l cluster-state -d 'File or folder with the cluster\'s objects, which show its DNS, API server and other Services (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l against -d 'Compare the connections with the policies in a file or folder, or in the cluster' -r -F
@@ -272,11 +272,12 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l nodes -d 'The addresses of the nodes' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l monitoring -d 'What scrapes metrics' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l ingress-controller -d 'What serves Ingresses, and routes whose controller is not found' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l node-port-clients -d 'Who may use node ports' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l node-port-clients -d 'Who may use node ports, host ports and external IPs' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l internal-clients -d 'Who may use internal load balancers' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l form -d 'Kind of policies; by default native for Cilium and without an agent, otherwise protect' -r -f -a "native\t'NetworkPolicy or CiliumNetworkPolicy'
 protect\t'WorkloadNetworkPolicy in protect mode, which the agent enforces and acknowledges'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l accept -d 'Apply although these checks fail' -r -f -a "running\t'Workloads that run already get their first policies, which deny all that is not declared'
+replaced\t'A policy of the same name has rules that the derived one lacks'
 isolated\t'Default-deny blocks pods that get no rules'
 uncovered\t'Declared or guessed connections have no rule'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l settle -d 'Time that nodes get to program the policies, which no API reports' -r

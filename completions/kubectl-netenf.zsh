@@ -157,7 +157,7 @@ cluster\:"All pods"))' \
 '*--nodes=[The addresses of the nodes]:PEER:_default' \
 '*--monitoring=[What scrapes metrics]:PEER:_default' \
 '*--ingress-controller=[What serves Ingresses, and routes whose controller is not found]:PEER:_default' \
-'*--node-port-clients=[Who may use node ports]:PEER:_default' \
+'*--node-port-clients=[Who may use node ports, host ports and external IPs]:PEER:_default' \
 '*--internal-clients=[Who may use internal load balancers]:PEER:_default' \
 '*--cluster-state=[File or folder with the cluster'\''s objects, which show its DNS, API server and other Services (repeatable)]:PLACE:_files' \
 '--against=[Compare the connections with the policies in a file or folder, or in the cluster]:PLACE|cluster:_files' \
@@ -237,11 +237,12 @@ cluster\:"All pods"))' \
 '*--nodes=[The addresses of the nodes]:PEER:_default' \
 '*--monitoring=[What scrapes metrics]:PEER:_default' \
 '*--ingress-controller=[What serves Ingresses, and routes whose controller is not found]:PEER:_default' \
-'*--node-port-clients=[Who may use node ports]:PEER:_default' \
+'*--node-port-clients=[Who may use node ports, host ports and external IPs]:PEER:_default' \
 '*--internal-clients=[Who may use internal load balancers]:PEER:_default' \
 '--form=[Kind of policies; by default native for Cilium and without an agent, otherwise protect]:FORM:((native\:"NetworkPolicy or CiliumNetworkPolicy"
 protect\:"WorkloadNetworkPolicy in protect mode, which the agent enforces and acknowledges"))' \
 '*--accept=[Apply although these checks fail]:CHECKS:((running\:"Workloads that run already get their first policies, which deny all that is not declared"
+replaced\:"A policy of the same name has rules that the derived one lacks"
 isolated\:"Default-deny blocks pods that get no rules"
 uncovered\:"Declared or guessed connections have no rule"))' \
 '--settle=[Time that nodes get to program the policies, which no API reports]:TIME:_default' \

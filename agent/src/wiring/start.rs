@@ -322,6 +322,7 @@ fn elect(
         pod: identity.clone(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         grpc_port: arguments.grpc_bind_address.0.port(),
+        removes_gates: arguments.scheduling_gates,
     });
     let config = ElectionConfig {
         namespace: agent_namespace(arguments, client),

@@ -30,7 +30,8 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_mins(2);
 /// namespaces. No workload is applied before all policies are in force.
 ///
 /// Nothing is applied if that would block traffic whose effect was not shown: of workloads that run
-/// already, of pods that are not in the manifests, or of declared connections without a rule.
+/// already, of rules that would be removed, of pods that are not in the manifests, or of declared
+/// connections without a rule.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Print the order
@@ -98,15 +99,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     summary::report_uncovered(&policies);
     summary::report_assumed_dns(&derivation);
     summary::report_counts(&derivation, &inputs);
-    for document in inputs
-        .manifests
-        .objects
-        .iter()
-        .filter(|it| !order::is_applied(it) && it.annotation("helm.sh/hook").is_some())
-    {
-        report(&escaped(&format!(
-            "note: {document} is left out, since it is no hook for an installation"
-        )));
+    for document in inputs.manifests.objects.iter().filter(|it| order::is_other_hook(it)) {
+        report(&escaped(&format!("note: {document} is left out, since it is not an install hook")));
     }
     let objects = match form {
         Form::Native => policies.iter().map(|policy| backend::native(policy, language)).collect(),
@@ -116,7 +110,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     if args.scheduling_gates {
         order::add_scheduling_gates(&mut plan);
     }
-    let checked = check::run(&derivation, &policies, &inputs, namespace, &args.accept);
+    let checked = check::run(&derivation, (&policies, language), &inputs, namespace, &args.accept);
     if args.dry_run.mode == Some(DryRun::Client) {
         print(&text(&plan))?;
         return checked.map(|()| Exit::Done);
@@ -141,6 +135,10 @@ impl Args {
                 "the agent removes scheduling gates only for its own policies",
             )
             .with_hint("use --form protect, or leave out --scheduling-gates")),
+            _ if self.scheduling_gates && !cluster.leader()?.removes_gates => {
+                Err(CommandError::negative("nothing was applied: the agent does not remove scheduling gates, so no pod would start")
+                    .with_hint("upgrade the chart with controller.schedulingGates=true"))
+            }
             Some(form) => Ok(form),
             None if self.scheduling_gates || (!prefers_native && cluster.leader().is_ok()) => {
                 Ok(Form::Protect)

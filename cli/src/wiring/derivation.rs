@@ -7,7 +7,8 @@ use clap::ValueEnum;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
 use netenf_client::Connection;
 use netenf_derive::{
-    Binding, Derivation, Documents, Enforcer, FindingKind, Hints, NoEnforcer, Options, Symbol,
+    Binding, Derivation, Document, Documents, Enforcer, FindingKind, Hints, NoEnforcer, Options,
+    Symbol,
 };
 use netenf_objects::object::Detail;
 
@@ -62,7 +63,7 @@ pub(crate) struct DeriveArgs {
     /// What serves Ingresses, and routes whose controller is not found
     #[arg(long, value_name = "PEER", help_heading = PEERS)]
     ingress_controller: Vec<Binding>,
-    /// Who may use node ports
+    /// Who may use node ports, host ports and external IPs
     #[arg(long, value_name = "PEER", help_heading = PEERS)]
     node_port_clients: Vec<Binding>,
     /// Who may use internal load balancers
@@ -205,11 +206,17 @@ impl Inputs {
         Ok(())
     }
 
-    /// Whether the cluster has a native policy of this name.
-    pub(crate) fn has_policy(&self, namespace: &str, name: &str) -> bool {
-        let mut policies =
-            self.cluster.objects.iter().filter(|it| it.kind().ends_with("NetworkPolicy"));
-        policies.any(|policy| (&*policy.namespace, policy.name()) == (namespace, name))
+    /// The native policies of this name in the cluster and in the manifests.
+    pub(crate) fn policies<'a>(
+        &'a self,
+        namespace: &'a str,
+        name: &'a str,
+    ) -> [Option<&'a Document>; 2] {
+        let is_named = |it: &&Document| {
+            matches!(it.kind(), "NetworkPolicy" | "CiliumNetworkPolicy")
+                && (&*it.namespace, it.name()) == (namespace, name)
+        };
+        [&self.cluster, &self.manifests].map(|documents| documents.objects.iter().find(is_named))
     }
 }
 

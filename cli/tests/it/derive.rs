@@ -78,7 +78,7 @@ fn declared_and_learned_rules_join_in_any_order(
     for command in commands {
         environment.run_ok(command);
     }
-    let runs = ["get -n shop", "diff -n shop"]
+    let runs = ["get statefulset/db -n shop", "diff -n shop"]
         .map(|command| environment.run(&format!("{command} --dir policies")).stdout);
     insta::allow_duplicates!(assert_snapshot!("joined", runs.concat()));
     let before = environment.files("policies");

@@ -18,4 +18,7 @@ pub struct LeaderDetails {
     pub version: String,
     /// The loopback port of its gRPC service; `None` if that is turned off.
     pub grpc_port: Option<u16>,
+    /// Whether it removes our scheduling gate from pods.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub removes_gates: bool,
 }

@@ -4,7 +4,7 @@
 address: [addr, addrs, address, addresses, broker, brokers, dsn, endpoint, endpoints, host, hosts, hostname, server, servers, upstream, uri, uris, url, urls]
 
 # These often do. They are not enough for a Service with a common name.
-weakAddress: [backend, connect, connection, h, ip, master, nodes, peers, proxy, seeds, service, services, svc, target, targets]
+weakAddress: [backend, connect, connection, curl, h, ip, master, nodes, peers, proxy, seeds, service, services, source, svc, target, targets, wget]
 
 commonNames: [admin, api, app, backend, cache, client, controller, data, database, default, main, manager, master, metrics, proxy, server, service, test, ui, web, webhook, worker]
 
@@ -15,14 +15,11 @@ notDialed:
 - advertise
 - advertised
 - announce
-- bind
 - listen
 - listeners
 - external url
 - public url
 - root url
-- server name
-- servername
 # Lists of who may connect, or of what needs no proxy
 - allowed hosts
 - allow origin
@@ -44,7 +41,6 @@ notDialed:
 - alt names
 - principal
 # Where a browser is sent
-- callback url
 - redirect uri
 - redirect uris
 - redirect url
@@ -54,4 +50,7 @@ notDialed:
 - runbook
 
 # Nor is the value of a key that ends with one of these.
-notDialedLast: [image, images, passwd, password, repository]
+notDialedLast: [image, images, pass, passwd, password, pw, pwd]
+
+# The value of a key with one of these is connected to in some programs, so it is a hint.
+doubtful: [bind, callback, server name, servername]

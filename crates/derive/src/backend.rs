@@ -15,6 +15,9 @@ mod cilium;
 pub mod delivery;
 mod network_policy;
 pub mod proposal;
+mod replacement;
+
+pub use replacement::removes_rules;
 
 /// The name of the policy that denies everything in a namespace.
 pub const DEFAULT_DENY: &str = "default-deny";

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use netenf_api::GROUP;
-use netenf_learn::label;
 use netenf_learn::name::{is_namespace_name, is_object_name};
 use netenf_objects::object::parse_object;
 use netenf_objects::{Index, NAMESPACE_NAME};
@@ -18,6 +17,8 @@ use crate::options::Options;
 use crate::peer::WorkloadId;
 use crate::service::{ManualEndpoints, Service};
 use crate::workload::{Origin, Workload};
+
+mod workloads;
 
 /// They get policies only if they are named.
 const SYSTEM_NAMESPACES: [&str; 3] = ["kube-system", "kube-public", "kube-node-lease"];
@@ -81,8 +82,8 @@ impl<'a> Inventory<'a> {
         for document in manifests {
             inventory.add_manifest(document);
         }
-        inventory.add_objects();
-        inventory.narrow_selectors();
+        inventory.add_workloads();
+        inventory.add_services();
         inventory.add_namespaces(options);
         inventory.link_services();
         for workload in inventory.workloads.values_mut() {
@@ -181,66 +182,17 @@ impl<'a> Inventory<'a> {
         None
     }
 
-    fn add_objects(&mut self) {
-        let manifests: Vec<&Document> = self.manifests().collect();
-        for document in &manifests {
-            for (pods, workload) in
-                self.operands.find(document).iter().flat_map(|it| it.workloads(document))
+    fn add_services(&mut self) {
+        let cluster = self.cluster.values().map(|document| (*document, Origin::Cluster));
+        let all: Vec<_> =
+            self.of_kind("Service").map(|it| (it, Origin::Manifest)).chain(cluster).collect();
+        for (document, origin) in all.into_iter().filter(|(document, _)| document.is("", "Service"))
+        {
+            if origin == Origin::Manifest
+                || self.service(&document.namespace, document.name()).is_none()
             {
-                for service in pods.services(&workload) {
-                    insert_service(&mut self.services, service);
-                }
-                self.workloads.insert(workload.id.clone(), workload);
+                insert_service(&mut self.services, Service::read(document, origin));
             }
-        }
-        let manifests = manifests.into_iter().map(|document| (document, Origin::Manifest));
-        let cluster: Vec<_> =
-            self.cluster.values().map(|document| (*document, Origin::Cluster)).collect();
-        for (document, origin) in manifests.chain(cluster) {
-            if document.is("", "Service") {
-                let known = self.service(&document.namespace, document.name());
-                if known.is_none() || origin == Origin::Manifest {
-                    insert_service(&mut self.services, Service::read(document, origin));
-                }
-            } else if document.is(GROUP, "NetworkIntent") {
-                let labels = document.value.labels("spec.podLabels");
-                if !labels.is_empty() {
-                    self.add_workload(Workload::of_labels(document, Origin::Operand, labels));
-                }
-            } else if let Some(workload) = Workload::read(document, origin) {
-                self.add_workload(workload);
-            }
-        }
-    }
-
-    fn add_workload(&mut self, workload: Workload<'a>) {
-        let is_same = |known: &&Workload<'_>| {
-            known.id == workload.id
-                || (known.origin == Origin::Operand && known.selector.matches(&workload.labels))
-        };
-        let is_live = workload.origin == Origin::Cluster;
-        let known = self.workloads_in(&workload.id.namespace).filter(|_| is_live).find(is_same);
-        let id = known.map_or(&workload.id, |known| &known.id).clone();
-        self.workloads.entry(id).or_insert(workload).is_running |= is_live;
-    }
-
-    /// Adds lasting labels of the template to a selector that also matches other workloads.
-    fn narrow_selectors(&mut self) {
-        let mut narrowed = Vec::new();
-        for workload in self.workloads.values().filter(|it| !it.selector.is_empty()) {
-            let mut selector = workload.selector.clone();
-            for other in self.workloads_in(&workload.id.namespace) {
-                if selector.matches(&other.labels) && workload.template_path.is_some() {
-                    let own = label::stable(&workload.labels);
-                    let differing =
-                        own.iter().find(|(key, value)| other.labels.value(key) != Some(value));
-                    selector.labels = selector.labels.iter().chain(differing).collect();
-                }
-            }
-            narrowed.push((workload.id.clone(), selector));
-        }
-        for (id, selector) in narrowed {
-            self.workloads.entry(id).and_modify(|workload| workload.selector = selector);
         }
     }
 

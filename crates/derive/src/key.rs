@@ -12,6 +12,7 @@ struct Words {
     weak_address: Vec<String>,
     not_dialed: Vec<String>,
     not_dialed_last: Vec<String>,
+    doubtful: Vec<String>,
     common_names: Vec<String>,
 }
 
@@ -48,20 +49,25 @@ impl Key {
 
     /// Whether the value is not something that its reader connects to.
     pub(crate) fn is_not_dialed(&self) -> bool {
-        let text = format!(" {} ", self.0.join(" "));
-        let has_phrase = |phrase: &String| {
-            text.match_indices(phrase.as_str()).any(|(at, _)| {
-                text[..at].ends_with(' ') && text[at + phrase.len()..].starts_with(' ')
-            })
-        };
-        WORDS.not_dialed.iter().any(has_phrase)
+        self.has_phrase(&WORDS.not_dialed)
             || self.0.last().is_some_and(|last| WORDS.not_dialed_last.contains(last))
+    }
+
+    /// Whether only some programs connect to the value.
+    pub(crate) fn is_doubtful(&self) -> bool {
+        self.has_phrase(&WORDS.doubtful)
+    }
+
+    /// Whether the value can be nothing but an address.
+    pub(crate) fn is_certainly_address(&self) -> bool {
+        self.last_word().is_some_and(|word| is_address_word(word))
     }
 
     /// Whether the value is an address. Numbers may follow the deciding word, as in `HOST_2`.
     pub(crate) fn is_address(&self) -> bool {
-        self.last_word()
-            .is_some_and(|word| is_address_word(word) || WORDS.weak_address.contains(word))
+        self.is_certainly_address()
+            || self.last_word().is_some_and(|word| WORDS.weak_address.contains(word))
+            || self.0.iter().any(|word| word == "connection")
     }
 
     /// Whether a value that is just `name` means the Service of this name. A short or common name
@@ -69,9 +75,7 @@ impl Key {
     pub(crate) fn means_service(&self, name: &str) -> bool {
         let is_common = name.len() <= 2 || WORDS.common_names.iter().any(|common| common == name);
         self.is_address()
-            && (!is_common
-                || self.0.iter().any(|word| word == name)
-                || self.last_word().is_some_and(|word| is_address_word(word)))
+            && (!is_common || self.0.iter().any(|word| word == name) || self.is_certainly_address())
     }
 
     /// Whether this is the key of the port for the host under `host`: `DB_PORT` for `DB_HOST`.
@@ -83,6 +87,14 @@ impl Key {
         // Words may be joined, as in `PGHOST` and `PGPORT`.
         let joined = host.0.last().and_then(|word| word.strip_suffix("host")).unwrap_or_default();
         prefix == other && last.strip_suffix("port") == Some(joined)
+    }
+
+    fn has_phrase(&self, phrases: &[String]) -> bool {
+        let starts = |phrase: &str, words: &[String]| {
+            let mut words = words.iter();
+            phrase.split(' ').all(|part| words.next().is_some_and(|word| word == part))
+        };
+        (0..self.0.len()).any(|start| phrases.iter().any(|phrase| starts(phrase, &self.0[start..])))
     }
 
     fn last_word(&self) -> Option<&String> {

@@ -25,13 +25,13 @@ pub enum Stage {
     FirstDefaultDeny,
     /// The policies of workloads.
     Policies,
-    /// What workloads need, such as Services, ConfigMaps and roles.
+    /// What workloads need, such as Services, ConfigMaps, roles and certificates.
     Configuration,
     /// Workloads whose servers were applied before. The number counts from 1.
     Workloads(usize),
     /// Webhooks and aggregated APIs, which would refuse requests before their pods exist.
     Extensions,
-    /// Custom resources, which may need those.
+    /// Objects of the new CRDs, which may need those.
     CustomResources,
     /// Default-deny for namespaces with running pods, whose rules exist by now.
     LastDefaultDeny,
@@ -75,14 +75,18 @@ pub fn plan(
         let own = wave.into_iter().filter(|workload| workload.origin == Origin::Manifest);
         waves.extend(own.map(|workload| (workload.id.clone(), number)));
     }
+    let definitions = manifests.iter().filter(|it| it.kind() == "CustomResourceDefinition");
+    let new_groups: BTreeSet<&str> =
+        definitions.filter_map(|it| it.value.text("spec.group")).collect();
     for document in manifests.iter().filter(|document| is_applied(document)) {
         let id = WorkloadId {
             namespace: document.namespace.clone(),
             kind: document.kind().into(),
             name: document.name().into(),
         };
-        let stage =
-            waves.get(&id).map_or_else(|| stage(document), |number| Stage::Workloads(*number));
+        let stage = waves
+            .get(&id)
+            .map_or_else(|| stage(document, &new_groups), |number| Stage::Workloads(*number));
         add(stage, &document.namespace, document.value.clone());
     }
     plan.entry(Stage::Configuration).and_modify(|objects| {
@@ -123,12 +127,24 @@ pub fn add_scheduling_gates(plan: &mut Plan) {
     }
 }
 
-/// Whether the cluster gets the object. Intents are only read here, and hooks for tests, rollbacks
-/// and deletions would do harm at another time.
-pub fn is_applied(document: &Document) -> bool {
-    let hook = document.annotation("helm.sh/hook");
-    hook.is_none_or(|hook| hook.contains("install") || hook.contains("upgrade"))
-        && !(document.is(GROUP, "NetworkIntent") || document.is(GROUP, "OperandTable"))
+/// Whether the object is a hook for a test, a failure, a rollback or a deletion, which would do harm
+/// in an installation.
+pub fn is_other_hook(document: &Document) -> bool {
+    let lacks = |annotation, events: &[&str]| {
+        document
+            .annotation(annotation)
+            .is_some_and(|list| !list.split(',').any(|it| events.contains(&it.trim())))
+    };
+    lacks(
+        "helm.sh/hook",
+        &["crd-install", "pre-install", "post-install", "pre-upgrade", "post-upgrade"],
+    ) || lacks("argocd.argoproj.io/hook", &["PreSync", "Sync", "PostSync"])
+}
+
+fn is_applied(document: &Document) -> bool {
+    !(is_other_hook(document)
+        || document.is(GROUP, "NetworkIntent")
+        || document.is(GROUP, "OperandTable"))
 }
 
 /// The workloads of the manifests in groups, servers before their clients. Workloads that need each
@@ -185,15 +201,15 @@ fn reachable<'a>(
     found
 }
 
-fn stage(document: &Document) -> Stage {
-    let is_built_in = !document.group().contains('.') || document.group().ends_with(".k8s.io");
+/// `new_groups` are the API groups whose CRDs are among the manifests.
+fn stage(document: &Document, new_groups: &BTreeSet<&str>) -> Stage {
     match document.kind() {
         "Namespace" | "CustomResourceDefinition" => Stage::Definitions,
         "NetworkPolicy" | "CiliumNetworkPolicy" | "WorkloadNetworkPolicy" => Stage::Policies,
         "APIService" | "MutatingWebhookConfiguration" | "ValidatingWebhookConfiguration" => {
             Stage::Extensions
         }
-        _ if is_built_in => Stage::Configuration,
-        _ => Stage::CustomResources,
+        _ if new_groups.contains(document.group()) => Stage::CustomResources,
+        _ => Stage::Configuration,
     }
 }

@@ -47,7 +47,7 @@ pub enum Symbol {
     Monitoring,
     /// What serves Ingresses and routes.
     IngressController,
-    /// The clients of node ports.
+    /// The clients of node ports, host ports and external IPs.
     NodePortClients,
     /// The clients of internal load balancers.
     InternalClients,

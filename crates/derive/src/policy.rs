@@ -11,7 +11,7 @@ use netenf_learn::{self as learn, cluster_dns};
 use netenf_policy::Selector;
 
 use crate::derivation::Derivation;
-use crate::edge::Edge;
+use crate::edge::{Edge, Rule};
 use crate::enforcer::Language;
 use crate::peer::{Peer, Symbol};
 use crate::port::Port;
@@ -99,7 +99,9 @@ impl<'a> Derivation<'a> {
                 (Direction::Ingress, &edge.destination, &edge.source),
             ];
             for (direction, own, peer) in ends {
-                for workload in self.workloads_of(own) {
+                let is_opened =
+                    direction == Direction::Egress && edge.has_rule(Rule::UnknownClients);
+                for workload in if is_opened { self.members(own) } else { self.workloads_of(own) } {
                     if let Some(policy) = policies.get_mut(&(&workload.id, direction)) {
                         self.add(policy, edge, peer, form);
                     }
@@ -113,6 +115,18 @@ impl<'a> Derivation<'a> {
                 || !policy.uncovered.is_empty()
         };
         policies.into_values().filter(is_needed).collect()
+    }
+
+    /// The workloads of a whole namespace, or all.
+    fn members(&self, group: &Peer) -> Vec<&Workload<'a>> {
+        let is_member = |it: &&Workload<'_>| {
+            group.pods().is_none_or(|(namespace, _)| it.id.namespace == *namespace)
+        };
+        self.workloads
+            .values()
+            .filter(|it| it.origin != Origin::Service)
+            .filter(is_member)
+            .collect()
     }
 
     fn add(&'a self, policy: &mut Policy<'a>, edge: &'a Edge, peer: &'a Peer, form: Form) {

@@ -9,9 +9,11 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::Value;
 
+use crate::address::is_known_command;
 use crate::document::Document;
 use crate::inventory::Inventory;
 use crate::json::{Fields as _, to_text};
+use crate::key::Key;
 use crate::workload::Workload;
 
 mod variable;
@@ -114,35 +116,53 @@ fn decode(text: &str) -> Option<String> {
     String::from_utf8(BASE64_STANDARD.decode(text).ok()?).ok()
 }
 
+// === impl Setting ===
+
+impl Setting<'_> {
+    pub(crate) fn is_secret(&self) -> bool {
+        self.document.kind() == "Secret"
+    }
+}
+
 // === impl Settings ===
 
 impl<'a> Settings<'a, '_> {
     fn add_variables(&mut self, container: &'a Value, path: &str) {
-        let mut variables: Vec<Setting<'a>> = Vec::new();
+        // A later variable replaces an earlier one of the same name.
+        let mut variables = BTreeMap::new();
         for (field, source) in container.all("envFrom[]") {
             let prefix = source.text("prefix").unwrap_or_default();
             let path = format!("{path}.{field}");
             let mut values = self.read_object("ConfigMap", &source["configMapRef"], "name", &path);
             values.extend(self.read_object("Secret", &source["secretRef"], "name", &path));
             for value in values {
-                let key = format!("{prefix}{}", value.key);
-                self.variables.insert(key.clone(), value.text.clone());
-                variables.push(Setting { key, ..value });
+                let name = format!("{prefix}{}", value.key);
+                variables.insert(name.clone(), self.define(name, value));
             }
         }
         for (field, entry) in container.all("env[]") {
-            let key = entry.text("name").unwrap_or_default();
-            let Some(value) = self.read_variable(entry, format!("{path}.{field}")) else {
-                continue;
-            };
-            self.variables.insert(key.to_owned(), value.text.clone());
-            variables.push(Setting { key: key.to_owned(), ..value });
+            let name = entry.text("name").unwrap_or_default().to_owned();
+            if let Some(value) = self.read_variable(entry, format!("{path}.{field}")) {
+                variables.insert(name.clone(), self.define(name, value));
+            }
         }
-        // A later variable replaces an earlier one of the same name.
-        variables.retain(|variable| self.variables.get(&variable.key) == Some(&variable.text));
-        self.found.extend(
-            variables.into_iter().map(|it| Setting { is_file: it.text.contains('\n'), ..it }),
-        );
+        self.found.extend(variables.into_values());
+    }
+
+    /// Makes a value a variable. That of a Secret is put into other texts only as a host or port.
+    fn define(&mut self, name: String, value: Setting<'a>) -> Setting<'a> {
+        if !value.is_secret()
+            || Key::new(&name).is_address()
+            || name.to_lowercase().ends_with("port")
+        {
+            self.variables.insert(name.clone(), value.text.clone());
+        }
+        let is_password = value.is_secret() && Key::new(&value.key).is_not_dialed();
+        Setting {
+            key: if is_password { value.key.clone() } else { name },
+            is_file: value.text.contains('\n'),
+            ..value
+        }
     }
 
     fn read_variable(&mut self, entry: &'a Value, path: String) -> Option<Setting<'a>> {
@@ -182,8 +202,7 @@ impl<'a> Settings<'a, '_> {
         for line in [line].into_iter().chain(probes) {
             let words: Vec<String> =
                 line.iter().map(|(_, word)| to_text(word).unwrap_or_default()).collect();
-            // Such commands take the host and the port as two arguments.
-            if let Some((field, _)) = line.first().filter(|_| words[0].ends_with("nc")) {
+            if let Some((field, _)) = line.first().filter(|_| is_known_command(&words[0])) {
                 self.found.push(self.own_setting(format!("{path}.{field}"), "", &words.join(" ")));
                 continue;
             }

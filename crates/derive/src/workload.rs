@@ -71,9 +71,9 @@ impl<'a> Workload<'a> {
         }
     }
 
-    /// Reads an object with a pod template; `None` for others, and for those that a workload owns.
+    /// Reads an object with a pod template; `None` for others.
     pub(crate) fn read(document: &'a Document, origin: Origin) -> Option<Self> {
-        let path = template_path(document).filter(|_| !has_workload_owner(document))?;
+        let path = template_path(document)?;
         let template = document.value.at(path);
         let mut labels = template.labels("metadata.labels");
         let mut selector = selector(document, &labels);
@@ -146,22 +146,6 @@ fn template_path(document: &Document) -> Option<&'static str> {
     let is_custom = document.group().contains('.');
     (if is_custom { template.at("spec.containers").is_array() } else { template.is_object() })
         .then_some(path)
-}
-
-fn has_workload_owner(document: &Document) -> bool {
-    const OWNERS: [&str; 9] = [
-        "CronJob",
-        "DaemonSet",
-        "Deployment",
-        "DeploymentConfig",
-        "Job",
-        "Node",
-        "ReplicaSet",
-        "ReplicationController",
-        "StatefulSet",
-    ];
-    let owners = document.value.items("metadata.ownerReferences");
-    owners.iter().any(|owner| owner.text("kind").is_some_and(|kind| OWNERS.contains(&kind)))
 }
 
 /// The selector of the object, which cannot change. Without one, the labels that stay the same in

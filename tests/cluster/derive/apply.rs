@@ -106,8 +106,16 @@ fn running_workloads_need_consent_and_get_default_deny_last() {
     );
 
     shop.kubectl.run("delete deployment debug");
-    shop.replace("pay.example.com:443", "");
+    shop.replace("pay.example.com:443", "192.0.2.0/24");
     shop.expect(APPLY, 0, &[]);
+    shop.expect(
+        &format!("{APPLY} --default-deny ingress"),
+        1,
+        &["lose rules or select other pods: apply-running/default-deny;"],
+    );
+    shop.replace("world:8080", "world:8081");
+    shop.expect(APPLY, 1, &["apply-running/deployment-web-ingress; rename"]);
+    shop.expect(&format!("{APPLY} --accept replaced"), 0, &[]);
     shop.expect("derive --against cluster", 0, &["0 declared connections blocked, 0 allowed"]);
     shop.kubectl.run("delete networkpolicy deployment-db-ingress");
     shop.expect("derive --against cluster", 1, &["deployment/db 5432/TCP (by ingress)"]);

@@ -1,6 +1,9 @@
 //! Derived proposals and policies with an agent.
 
-use rustix::process::Signal;
+use std::sync::Mutex;
+use std::sync::mpsc::channel;
+
+use netenf_testkit::control_plane::proxy::{Action, Proxy};
 use serde_json::json;
 
 use super::Shop;
@@ -13,17 +16,23 @@ const GATE: &str = "networkenforcer.kubewarden.io/policy-ready";
 #[test]
 fn workloads_and_gated_pods_wait_for_the_agent() {
     let plane = plane();
-    let (account, shop) = (account(&plane), Shop::new(plane.admin(), "shop"));
+    let (proxy, shop) = (Proxy::start(&plane).unwrap(), Shop::new(plane.admin(), "shop"));
+    let account = proxy.client(&account(&plane)).unwrap();
     shop.kubectl.run("create clusterrole gates --verb=patch --resource=pods");
     shop.kubectl.run(
         "create clusterrolebinding gates --clusterrole=gates --serviceaccount=netenf:netenf-agent",
     );
     let apply = "apply --enforcer calico --settle 0s --scheduling-gates";
+    let protect = "apply --enforcer calico --settle 0s --form protect --timeout 1s";
     shop.expect(
-        &format!("{apply} --timeout 1s"),
+        protect,
         3,
         &["deployment-db-ingress is not ready after 1s", "no workload was applied"],
     );
+    let agent = Agent::start(&account, "without-gates");
+    shop.kubectl.wait("the agent leads", |_| agent.leads());
+    shop.expect(apply, 1, &["the agent does not remove scheduling gates"]);
+    agent.stop();
 
     shop.kubectl.wait("pods can be created", |it| it.get("serviceaccount/default").is_some());
     for (name, policy) in [("waits", "missing"), ("web", "deployment-web-egress")] {
@@ -36,15 +45,23 @@ fn workloads_and_gated_pods_wait_for_the_agent() {
     let gates = |name: &str| {
         shop.kubectl.run(&format!("get pod/{name} -o=jsonpath={{.spec.schedulingGates[*].name}}"))
     };
-    let agent = Agent::start_alone(&account, &["--scheduling-gates"]);
+    let _agent = Agent::start_with(&account, "with-gates", &["--scheduling-gates"]);
     shop.kubectl.wait("the gate is removed", |_| gates("web") == "example.com/quota");
 
-    agent.signal(Signal::STOP);
-    shop.replace("world:8080", "world:8081");
+    // The agent's next native policy is held back, and the agent keeps its Lease.
+    let (release, released) = channel::<()>();
+    let released = Mutex::new(released);
+    proxy.decide(move |request, _| {
+        if request.is_write() && request.is_about("networkpolicies") {
+            released.lock().unwrap().recv().unwrap_err();
+        }
+        Action::Pass
+    });
+    shop.replace("world:8080", "world:8080 world:8081");
     let command = shop.start(apply);
     command.expect("waiting up to 120s for shop/workloadnetworkpolicy/deployment-web-ingress");
     assert_eq!(shop.names("deployments"), "");
-    agent.signal(Signal::CONT);
+    drop(release);
     command.ends(0, &["deployment/web applied"]);
     assert!(
         shop.kubectl

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use clap::ValueEnum;
-use netenf_derive::{Derivation, FindingKind, Peer, Policy};
+use netenf_derive::{Derivation, FindingKind, Language, Peer, Policy, backend};
 
 use crate::error::CommandError;
 use crate::wiring::derivation::Inputs;
@@ -16,6 +16,8 @@ const MAX_EXAMPLES: usize = 5;
 pub(super) enum Check {
     /// Workloads that run already get their first policies, which deny all that is not declared
     Running,
+    /// A policy of the same name has rules that the derived one lacks
+    Replaced,
     /// Default-deny blocks pods that get no rules
     Isolated,
     /// Declared or guessed connections have no rule
@@ -25,7 +27,7 @@ pub(super) enum Check {
 /// Fails if a check fails that is not accepted. `namespace` is the one that the user may always list.
 pub(super) fn run(
     derivation: &Derivation<'_>,
-    policies: &[Policy<'_>],
+    (policies, language): (&[Policy<'_>], Language),
     inputs: &Inputs,
     namespace: &str,
     accepted: &[Check],
@@ -36,18 +38,20 @@ pub(super) fn run(
         return Err(CommandError::negative("nothing was applied: you may not list pods in all namespaces, so it is unknown what runs")
             .with_hint("apply the manifests of one namespace at a time, with -n"));
     }
-    let is_new =
-        |policy: &&Policy<'_>| !inputs.has_policy(&policy.workload.id.namespace, &policy.name());
+    let is_new = |policy: &&Policy<'_>| {
+        inputs.policies(&policy.workload.id.namespace, &policy.name())[0].is_none()
+    };
     let running = policies.iter().filter(|it| it.workload.is_running).filter(is_new);
     let isolated = derivation
         .findings
         .iter()
         .filter(|it| matches!(it.kind, FindingKind::Isolated | FindingKind::NoSelector));
-    let failures: [(Check, BTreeSet<String>); 3] = [
+    let failures: [(Check, BTreeSet<String>); 4] = [
         (
             Check::Running,
             running.map(|it| Peer::Workload(it.workload.id.clone()).to_string()).collect(),
         ),
+        (Check::Replaced, replaced(derivation, policies, language, inputs)),
         (Check::Isolated, isolated.map(|finding| finding.subject.clone()).collect()),
         (
             Check::Uncovered,
@@ -68,11 +72,41 @@ pub(super) fn run(
         .fold(error, |error, (check, found)| error.with_hint(check.hint(&examples(&found)))))
 }
 
+/// The existing policies that a derived one would change by more than adding rules.
+fn replaced(
+    derivation: &Derivation<'_>,
+    policies: &[Policy<'_>],
+    language: Language,
+    inputs: &Inputs,
+) -> BTreeSet<String> {
+    let default_deny =
+        derivation.denied_namespaces().map(|it| backend::default_deny(derivation, it, language));
+    let mut replaced = BTreeSet::new();
+    for new in policies.iter().map(|policy| backend::native(policy, language)).chain(default_deny) {
+        let [namespace, name] =
+            ["namespace", "name"].map(|field| new["metadata"][field].as_str().unwrap_or_default());
+        let mut existing = inputs
+            .policies(namespace, name)
+            .into_iter()
+            .flatten()
+            .filter(|old| new["kind"] == old.kind());
+        if existing.any(|old| backend::removes_rules(&old.value["spec"], &new["spec"])) {
+            replaced.insert(format!("{namespace}/{name}"));
+        }
+    }
+    replaced
+}
+
+// === impl Check ===
+
 impl Check {
     fn hint(self, examples: &str) -> String {
         match self {
             Self::Running => format!(
                 "these run already: {examples}; monitor them first with derive --save and promote, or add --accept running"
+            ),
+            Self::Replaced => format!(
+                "these would lose rules or select other pods: {examples}; rename your own, or add --accept replaced"
             ),
             Self::Isolated => format!(
                 "these get no rules: {examples}; add their manifests, use --default-deny none, or add --accept isolated"

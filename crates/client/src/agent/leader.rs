@@ -29,6 +29,8 @@ pub struct Leader {
     pub pod: String,
     /// Its version, if it publishes it.
     pub version: Option<String>,
+    /// Whether it removes our scheduling gate from pods.
+    pub removes_gates: bool,
     /// The port of its gRPC service; `None` if that is turned off.
     pub(crate) port: Option<u16>,
 }
@@ -128,6 +130,7 @@ fn holder(lease: &Lease, now: Timestamp) -> Option<Leader> {
         namespace: lease.namespace()?,
         pod,
         port: details.as_ref().map_or(Some(DEFAULT_PORT), |details| details.grpc_port),
+        removes_gates: details.as_ref().is_some_and(|details| details.removes_gates),
         version: details.map(|details| details.version),
     })
 }

@@ -46,6 +46,17 @@ fn found(text: &str) -> String {
     "http://[2001:db8::1]:8080/ [2001:db8::2]:53",
     "http://[2001:db8::1]:8080 [2001:db8::2]:53"
 )]
+#[case::at_after_a_port("http://api:8080/users/@me", "http://api:8080")]
+#[case::directives("[OUTPUT]\n  Host kafka\n  Port 9092\nserver started on time", "kafka+9092")]
+#[case::port_of_another_key("db_host: pg\nhttp_port: 80\ndb_port: 5433", "pg+5433")]
+#[case::distant_port("host: pg\n\n\n\n\n\nport: 80", "pg")]
+#[case::xml("<db><host>pg</host><port>5433</port></db>", "pg+5433")]
+#[case::upstream("upstream api { server app; }\nproxy_pass http://api;", "app")]
+#[case::redis("replicaof redis 6379\nsentinel monitor m primary 6379 2", "redis:6379 primary:6379")]
+#[case::properties(r"url=jdbc\:postgresql\://db\:5432/x", "postgresql://db:5432")]
+#[case::default_in_code(r#"os.environ.get("DB_HOST", "db")"#, "db")]
+#[case::sql_server("Server=tcp:sql.example.com,14330;Encrypt=true", "sql.example.com+14330")]
+#[case::wget("wget -qO- kafka/health; echo a/b", "kafka+80")]
 #[case::image("redis:7.2 redis:7-alpine docker.io/library/redis:7", "")]
 #[case::path("/var/lib/db.shop.svc", "")]
 #[case::longer_word("my_db:5432", "")]
@@ -56,11 +67,16 @@ fn finds_the_addresses(#[case] text: &str, #[case] expected: &str) {
     assert_eq!(found(text), expected);
 }
 
+#[test]
+fn reads_a_line_of_more_than_a_megabyte() {
+    assert_eq!(scan("", &"http://api:80,".repeat(100_000)).len(), 100_000);
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn no_part_of_a_password_is_taken_for_a_host(password in "[a-z0-9]{1,4}[a-z0-9:/?@#.,;=-]{0,12}") {
+    fn no_part_of_a_password_is_taken_for_a_host(password in "[a-z0-9]{1,4}[a-z0-9:/?@#.,;= \"-]{0,12}") {
         prop_assert_eq!(found(&format!("postgres://app:{password}@db:5432/shop")), "postgres://db:5432");
     }
 

@@ -28,6 +28,12 @@ const LOCAL_ENDINGS: [&str; 17] = [
     "yml",
 ];
 
+/// With another ending of more than two letters, `a.b` is more likely the Service `a` in `b`.
+const TOP_DOMAINS: [&str; 22] = [
+    "app", "aws", "biz", "cloud", "com", "corp", "dev", "edu", "goog", "gov", "home", "info",
+    "internal", "intranet", "lan", "local", "net", "online", "org", "site", "tech", "xyz",
+];
+
 /// What a host name or address means.
 pub(crate) enum Host<'a, 'b> {
     Service {
@@ -74,10 +80,13 @@ impl<'a, 'b> Compiler<'a, 'b> {
             (None, [_, second]) if self.inventory.namespaces.contains_key(*second) => {
                 Host::UnknownService
             }
-            (None, [.., last]) if is_domain_name(host) && !LOCAL_ENDINGS.contains(last) => {
-                Host::Outside(Peer::DomainName(host.to_owned()))
+            (None, [.., last]) if !is_domain_name(host) || LOCAL_ENDINGS.contains(last) => {
+                Host::Other
             }
-            (None, _) => Host::Other,
+            (None, [_, last]) if last.len() > 2 && !TOP_DOMAINS.contains(last) => {
+                Host::UnknownService
+            }
+            (None, _) => Host::Outside(Peer::DomainName(host.to_owned())),
         }
     }
 

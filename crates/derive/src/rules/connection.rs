@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use netenf_policy::Protocol;
 use serde_json::Value;
 
-use super::hint;
+use super::{hint, route};
 use crate::address::{self, Address};
 use crate::compiler::{Compiler, Host};
 use crate::document::Document;
@@ -45,6 +46,7 @@ pub(super) fn add<'a>(compiler: &mut Compiler<'a, '_>, workload: &Workload<'a>) 
         for setting in &settings.found {
             add_setting(compiler, Reader { workload, siblings: &settings.found }, setting);
         }
+        route::add_streams(compiler, workload, &settings.found);
         missing.append(&mut settings.missing);
     }
     let (optional, required): (Vec<_>, Vec<_>) = missing.into_iter().partition(|it| it.is_optional);
@@ -61,11 +63,7 @@ pub(super) fn add_setting<'a>(
     for mut address in dialed_addresses(setting) {
         let mut aliases = reader.workload.template().items("spec.hostAliases").iter();
         let alias = aliases.find(|alias| alias.texts("hostnames").any(|name| name == address.host));
-        let evidence = Evidence {
-            key: address.key.clone(),
-            ..Evidence::new(Rule::Address, setting.document, &setting.path)
-                .matching(address.describe())
-        };
+        let evidence = evidence(setting, &address);
         if let Some(alias) = alias.and_then(|alias| alias.text("ip")) {
             alias.clone_into(&mut address.host);
         }
@@ -152,11 +150,26 @@ fn dialed_addresses(setting: &Setting<'_>) -> Vec<Address> {
     let mut addresses = address::scan(&setting.key, &setting.text);
     addresses.retain(|address| {
         let key = Key::new(&address.key);
-        let has_shape =
-            address.port.is_some() || address.scheme.is_some() || address.host.contains(".svc");
-        (has_shape || key.is_address()) && !key.is_not_dialed()
+        (address.has_shape() || address.host.contains(".svc") || key.is_address())
+            && !key.is_not_dialed()
     });
     addresses
+}
+
+/// Of a Secret's value, it has only the host and the port.
+fn evidence(setting: &Setting<'_>, address: &Address) -> Evidence {
+    let (key, matched) = if setting.is_secret() {
+        (&setting.key, Address { scheme: None, ..address.clone() }.describe())
+    } else {
+        (&address.key, address.describe())
+    };
+    let confidence = if address.has_shape() { Confidence::Address } else { Confidence::Name };
+    Evidence {
+        key: key.clone(),
+        matched,
+        confidence,
+        ..Evidence::new(Rule::Address, setting.document, &setting.path)
+    }
 }
 
 fn sibling_port(settings: &[Setting<'_>], host: &Key) -> Option<u16> {
@@ -175,37 +188,87 @@ fn add_address<'a>(
     mut evidence: Evidence,
 ) {
     let (source, key) = (Peer::Workload(workload.id.clone()), Key::new(&address.key));
-    let has_shape = address.port.is_some() || address.scheme.is_some();
     let is_named = address.is_value && key.is_address();
-    evidence.confidence = if has_shape { Confidence::Address } else { Confidence::Name };
+    let is_url = address.default_port().is_some();
     match compiler.resolve(&address.host, &workload.id.namespace) {
         Host::Service { service, is_qualified } => {
-            if is_qualified {
-                evidence.confidence = Confidence::Certain;
-            } else if !(has_shape || (address.is_value && key.means_service(&address.host))) {
+            let is_meant = is_qualified
+                || address.has_shape()
+                || (address.is_value && key.means_service(&address.host));
+            if key.is_doubtful() || !is_meant {
                 evidence.confidence = Confidence::Hint;
+            } else if is_qualified {
+                evidence.confidence = Confidence::Certain;
             }
             add_service(compiler, workload, service, address, &evidence);
         }
         Host::ApiServer => compiler.add(&source, &Peer::Symbol(Symbol::ApiServer), None, &evidence),
+        // Any other part of a Secret may be a password that looks like an address.
+        _ if setting.is_secret() && !is_named && !is_url => {}
         // Files are full of links that nothing connects to.
-        Host::Outside(peer) if is_named || (has_shape && !setting.is_file) => {
-            let port = address.port.or(address.default_port()).or(address.sibling_port);
-            let is_certain =
-                port.is_some() && !setting.is_file && (is_named || address.port.is_some());
-            let evidence = if is_certain { evidence } else { evidence.into_hint() };
-            compiler.add(&source, &peer, Some(Port::tcp(port.unwrap_or(443))), &evidence);
-        }
-        Host::UnknownService if has_shape || is_named => {
-            compiler.report_unknown_service(&source, &evidence);
-        }
-        Host::Other
-            if is_named && has_shape && is_short_name(&address.host) && !setting.is_file =>
+        Host::Outside(peer)
+            if is_named || address.port.is_some() || (address.has_shape() && !setting.is_file) =>
         {
-            compiler.report_unknown_service(&source, &evidence);
+            let is_certain = !setting.is_file
+                && !key.is_doubtful()
+                && (key.is_certainly_address() || address.port.is_some());
+            add_outside(
+                compiler,
+                &source,
+                &peer,
+                address,
+                &if is_certain { evidence } else { evidence.into_hint() },
+            );
+        }
+        Host::UnknownService if address.has_shape() || is_named => {
+            report_unknown(compiler, &source, setting, evidence)
+        }
+        Host::Other if is_short_name(&address.host) && !key.is_doubtful() => {
+            let has_port = address.has_shape() || address.sibling_port.is_some();
+            if is_url
+                || (address.port.is_some() && !setting.is_file)
+                || (address.is_value
+                    && key.is_certainly_address()
+                    && (has_port || !setting.is_file))
+            {
+                report_unknown(compiler, &source, setting, evidence);
+            }
         }
         Host::Outside(_) | Host::UnknownService | Host::Other => {}
     }
+}
+
+fn add_outside(
+    compiler: &mut Compiler<'_, '_>,
+    source: &Peer,
+    peer: &Peer,
+    address: &Address,
+    evidence: &Evidence,
+) {
+    match address.port.or(address.default_port()).or(address.sibling_port) {
+        Some(port) => {
+            compiler.add(source, peer, Some(Port::new(address.protocol(), port)), evidence)
+        }
+        None => {
+            let message = format!(
+                "{} has no port and gets no rule ({}); declare it in an intent",
+                evidence.matched,
+                evidence.place()
+            );
+            compiler.report(FindingKind::Undeclared, source, message);
+        }
+    }
+}
+
+/// What resolves to nothing may be no host at all, so it is not quoted from a Secret.
+fn report_unknown(
+    compiler: &mut Compiler<'_, '_>,
+    source: &Peer,
+    setting: &Setting<'_>,
+    evidence: Evidence,
+) {
+    let evidence = if setting.is_secret() { evidence.matching("an address") } else { evidence };
+    compiler.report_unknown_service(source, &evidence);
 }
 
 fn add_service<'a>(
@@ -223,7 +286,23 @@ fn add_service<'a>(
     };
     let implied =
         [address.sibling_port, address.default_port()].into_iter().flatten().find(has_port);
-    let choice = address.port.or(implied).map_or(PortChoice::All, PortChoice::Number);
+    let choice = match address.port.or(implied) {
+        Some(number) if address.protocol() == Protocol::Udp => {
+            PortChoice::Exact(Port::new(Protocol::Udp, number))
+        }
+        number => number.map_or(PortChoice::All, PortChoice::Number),
+    };
+    if let Some(port) =
+        address.sibling_port.filter(|port| address.port.is_none() && !has_port(port))
+    {
+        let message = format!(
+            "{} has no port {port}, which stands beside {} ({})",
+            service.describe(),
+            evidence.matched,
+            evidence.place()
+        );
+        compiler.report(FindingKind::Dangling, &source, message);
+    }
     let is_own = service.backends == [workload.id.clone()];
     if choice == PortChoice::All
         && service.ports.len() > 1
@@ -247,7 +326,8 @@ fn add_service<'a>(
 }
 
 fn is_short_name(host: &str) -> bool {
-    host != "localhost"
+    !["auto", "default", "disabled", "false", "localhost", "none", "null", "true"].contains(&host)
+        && host.len() > 1
         && !host.contains(['.', ':'])
         && host.starts_with(|c: char| c.is_ascii_lowercase())
 }

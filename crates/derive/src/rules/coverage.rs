@@ -6,12 +6,20 @@ use netenf_policy::Protocol;
 
 use crate::compiler::Compiler;
 use crate::edge::Confidence;
-use crate::enforcer::Enforcer;
+use crate::enforcer::{Enforcer, Language};
 use crate::finding::{Finding, FindingKind};
 use crate::inventory::Inventory;
 use crate::options::DefaultDeny;
-use crate::peer::{Peer, describe};
+use crate::peer::{Peer, Symbol, describe};
 use crate::workload::{Origin, Workload};
+
+/// Kinds that describe pods or connections in a way that no rule reads, and the next step.
+const UNSUPPORTED: [(&str, &str); 4] = [
+    ("ClusterServiceVersion", "add the Deployments and roles that OLM creates"),
+    ("HelmChart", "add the output of helm template"),
+    ("HelmRelease", "add the output of helm template"),
+    ("ServiceEntry", "declare the clients of its hosts in an intent"),
+];
 
 pub(super) fn report(compiler: &mut Compiler<'_, '_>, enforcer: Enforcer) {
     let inventory = compiler.inventory;
@@ -21,6 +29,26 @@ pub(super) fn report(compiler: &mut Compiler<'_, '_>, enforcer: Enforcer) {
         {
             compiler.report(kind, describe(&workload.id), message);
         }
+    }
+    for (kind, next_step) in UNSUPPORTED {
+        for document in inventory.of_kind(kind) {
+            let message = format!("no rule is derived from a {kind}; {next_step}");
+            compiler.report(
+                FindingKind::Unsupported,
+                format!("{}/{document}", document.namespace),
+                message,
+            );
+        }
+    }
+    if !enforcer.blocks_match_nodes
+        && enforcer.language == Language::NetworkPolicy
+        && compiler.options.bindings.get(&Symbol::Nodes).is_some_and(|it| !it.is_empty())
+    {
+        let message = format!(
+            "{} does not match nodes by their addresses, so these rules may have no effect",
+            enforcer.name
+        );
+        compiler.report(FindingKind::Unsupported, Symbol::Nodes.flag(), message);
     }
     let findings = check_edges(compiler, enforcer);
     compiler.findings.extend(findings);
@@ -93,6 +121,19 @@ fn check_edges(compiler: &Compiler<'_, '_>, enforcer: Enforcer) -> BTreeSet<Find
                 FindingKind::Foreign,
                 source,
                 format!("if it has policies, ask its owner to allow egress to {server}"),
+            );
+        }
+        let is_anywhere = *source == Peer::Symbol(Symbol::WebhookClients)
+            && !compiler.bindings.contains_key(&Symbol::WebhookClients);
+        if let Some(port) = port.filter(|_| {
+            is_anywhere && is_managed(server) && enforcer.language == Language::NetworkPolicy
+        }) {
+            report(
+                FindingKind::Broad,
+                server,
+                format!(
+                    "{port} is open to every source, for the API server; narrow it with --webhook-clients"
+                ),
             );
         }
         let missing = match port {

@@ -5,6 +5,7 @@ use crate::edge::{Evidence, Rule};
 use crate::finding::FindingKind;
 use crate::json::Fields as _;
 use crate::peer::{Peer, Symbol, parse_block};
+use crate::port::Port;
 use crate::service::{PortChoice, Service};
 use crate::workload::Origin;
 
@@ -21,11 +22,29 @@ const INTERNAL: [(&str, &str); 8] = [
 ];
 
 pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
+    for workload in compiler.inventory.declared_workloads().filter(|it| !it.is_host_network) {
+        let ports = workload.template().all("spec.containers[].ports[]");
+        for (path, entry) in ports.into_iter().filter(|(_, entry)| entry.port("hostPort").is_some())
+        {
+            let evidence = Evidence::new(Rule::Exposure, workload.document, workload.path(&path))
+                .matching("hostPort");
+            let (client, server) =
+                (Peer::Symbol(Symbol::NodePortClients), Peer::Workload(workload.id.clone()));
+            if let Some(port) = Port::of_entry(entry, "containerPort") {
+                compiler.add(&client, &server, Some(port), &evidence);
+            }
+        }
+    }
     for service in compiler.inventory.all_services().filter(|it| it.origin == Origin::Manifest) {
-        let Some(type_) = service.document.value.text("spec.type") else { continue };
+        let (client, value) = (Peer::Symbol(Symbol::NodePortClients), &service.document.value);
+        if !value.items("spec.externalIPs").is_empty() {
+            let evidence = Evidence::new(Rule::Exposure, service.document, "spec.externalIPs");
+            compiler.connect(&client, service, PortChoice::All, &evidence);
+        }
+        let Some(type_) = value.text("spec.type") else { continue };
         let clients = match type_ {
             "LoadBalancer" => load_balancer_clients(compiler, service),
-            "NodePort" => vec![Peer::Symbol(Symbol::NodePortClients)],
+            "NodePort" => vec![client],
             _ => continue,
         };
         let evidence = Evidence::new(Rule::Exposure, service.document, "spec.type").matching(type_);

@@ -32,6 +32,14 @@ pub(super) fn add_annotations(compiler: &mut Compiler<'_, '_>, workload: &Worklo
     let of_pods =
         (workload.template().at("metadata.annotations"), workload.path("metadata.annotations"));
     for (annotations, path) in [own, of_pods] {
+        let names = annotations.as_object().into_iter().flatten().map(|(name, _)| name.as_str());
+        let known = [INTENT_FROM_ANNOTATION, INTENT_TO_ANNOTATION];
+        for name in names
+            .filter(|it| it.starts_with(GROUP) && it.contains("/intent") && !known.contains(it))
+        {
+            let message = format!("the annotation {name} is unknown; write {}", known.join(" or "));
+            compiler.report(FindingKind::Invalid, workload.document.place(), message);
+        }
         for (name, direction) in [
             (INTENT_FROM_ANNOTATION, Direction::Ingress),
             (INTENT_TO_ANNOTATION, Direction::Egress),
@@ -39,7 +47,7 @@ pub(super) fn add_annotations(compiler: &mut Compiler<'_, '_>, workload: &Worklo
             for peer in split_list(annotations[name].as_str().unwrap_or_default()) {
                 let evidence =
                     Evidence::new(Rule::Intent, workload.document, format!("{path}.{name}"));
-                add_peer(compiler, workload, direction, peer, evidence);
+                add_peer(compiler, workload, direction, &peer, evidence);
             }
         }
     }
@@ -106,7 +114,7 @@ fn try_add_peer(
     let (own, (name, port)) = (Peer::Workload(workload.id.clone()), split_port(text));
     let (namespace, kind, object) = split_reference(name, &workload.id.namespace);
     let service = match compiler.resolve(name, namespace) {
-        Host::Service { service, is_qualified: true } => Some(service),
+        Host::Service { service, .. } if name.contains('.') => Some(service),
         _ if matches!(kind, "svc" | "service") => Some(
             compiler
                 .inventory
@@ -128,7 +136,9 @@ fn try_add_peer(
         (Some(service), _) => service.backends.iter().cloned().map(Peer::Workload).collect(),
         (None, Ok(binding)) => vec![binding.peer],
         (None, Err(error)) if kind.is_empty() || name.contains('=') => {
-            return Err(error.to_string());
+            return Err(format!(
+                "{error}; an intent can also name [NAMESPACE/]svc/NAME or KIND/NAME"
+            ));
         }
         (None, Err(_)) => {
             vec![Peer::Workload(find_workload(compiler, name, &workload.id.namespace)?.id.clone())]
@@ -138,6 +148,10 @@ fn try_add_peer(
         match (direction, peer) {
             (Direction::Ingress, Peer::DomainName(name)) => {
                 return Err(format!("{name} is a domain name, which cannot be a client"));
+            }
+            (Direction::Ingress, Peer::Symbol(Symbol::ApiServer)) if port.is_none() => {
+                return Err("apiserver needs a port as a client, since it may come from anywhere"
+                    .to_owned());
             }
             (Direction::Ingress, peer) => {
                 let peer = if peer == Peer::Symbol(Symbol::ApiServer) {
@@ -204,9 +218,19 @@ fn split_reference<'a>(text: &'a str, namespace: &'a str) -> (&'a str, &'a str, 
 }
 
 /// Splits at spaces and commas. The commas between labels belong to their peer.
-fn split_list(text: &str) -> Vec<&str> {
-    let words = text.split_whitespace().map(|word| word.trim_matches(','));
-    let peers =
-        words.flat_map(|word| word.splitn(if word.contains('=') { 1 } else { usize::MAX }, ','));
-    peers.filter(|peer| !peer.is_empty()).collect()
+fn split_list(text: &str) -> Vec<String> {
+    let mut peers: Vec<String> = Vec::new();
+    for word in text.split_whitespace() {
+        let first = peers.len();
+        for part in word.split(',').filter(|part| !part.is_empty()) {
+            // The prefix of a label has a dot, and a namespace has none.
+            let is_label = part.contains('=')
+                && part.split_once('/').is_none_or(|(prefix, _)| prefix.contains('.'));
+            match peers[first..].last_mut().filter(|_| is_label) {
+                Some(peer) => peer.extend([",", part]),
+                None => peers.push(part.to_owned()),
+            }
+        }
+    }
+    peers
 }

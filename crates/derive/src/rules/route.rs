@@ -11,6 +11,8 @@ use crate::finding::FindingKind;
 use crate::json::{Fields as _, to_text};
 use crate::peer::Peer;
 use crate::service::PortChoice;
+use crate::setting::{self, Setting};
+use crate::workload::Workload;
 
 pub(super) const GATEWAY_API: &str = "gateway.networking.k8s.io";
 
@@ -55,6 +57,34 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
                 );
             }
             add_hosts(compiler, client, route);
+        }
+    }
+}
+
+/// ingress-nginx forwards TCP and UDP to the Services in ConfigMaps that its flags name.
+pub(super) fn add_streams<'a>(
+    compiler: &mut Compiler<'a, '_>,
+    workload: &Workload<'a>,
+    settings: &[Setting<'a>],
+) {
+    let client = Peer::Workload(workload.id.clone());
+    for flag in settings.iter().filter(|it| it.key.ends_with("-services-configmap")) {
+        let mut maps = compiler.inventory.of_kind("ConfigMap");
+        let map = maps.find(|it| format!("{}/{}", it.namespace, it.name()) == flag.text);
+        for entry in map.map(setting::values).unwrap_or_default() {
+            let mut parts = entry.text.split(['/', ':']);
+            let (Some(namespace), Some(name), Some(port)) =
+                (parts.next(), parts.next(), parts.next())
+            else {
+                continue;
+            };
+            let port = port.parse().map_or(PortChoice::Name(port), PortChoice::Number);
+            compiler.connect_by_name(
+                &client,
+                (namespace, name),
+                port,
+                &Evidence::new(Rule::Route, entry.document, &entry.path),
+            );
         }
     }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use netenf_policy::{Labels, Protocol};
 use serde_json::Value;
 
+use super::connection::{self, Reader};
 use crate::compiler::Compiler;
 use crate::document::Document;
 use crate::edge::{Evidence, Rule};
@@ -23,10 +24,27 @@ struct MonitorKind {
     kind: &'static str,
     /// The kinds of servers that select it, each with the prefix of its two selectors.
     servers: &'static [(&'static str, &'static str)],
-    selects_services: bool,
+    targets: Targets,
 }
 
-const MONITORS: [MonitorKind; 4] = [
+enum Targets {
+    Services,
+    Pods,
+    /// The addresses in this field.
+    Addresses(&'static str),
+}
+
+const MONITORS: [MonitorKind; 6] = [
+    MonitorKind {
+        kind: "Probe",
+        servers: &[("Prometheus", "probe"), ("PrometheusAgent", "probe")],
+        targets: Targets::Addresses("spec.prober.url"),
+    },
+    MonitorKind {
+        kind: "ScrapeConfig",
+        servers: &[("Prometheus", "scrapeConfig"), ("PrometheusAgent", "scrapeConfig")],
+        targets: Targets::Addresses("spec.staticConfigs[].targets"),
+    },
     MonitorKind {
         kind: "ServiceMonitor",
         servers: &[
@@ -34,7 +52,7 @@ const MONITORS: [MonitorKind; 4] = [
             ("PrometheusAgent", "serviceMonitor"),
             ("VMAgent", "serviceScrape"),
         ],
-        selects_services: true,
+        targets: Targets::Services,
     },
     MonitorKind {
         kind: "PodMonitor",
@@ -43,17 +61,17 @@ const MONITORS: [MonitorKind; 4] = [
             ("PrometheusAgent", "podMonitor"),
             ("VMAgent", "podScrape"),
         ],
-        selects_services: false,
+        targets: Targets::Pods,
     },
     MonitorKind {
         kind: "VMServiceScrape",
         servers: &[("VMAgent", "serviceScrape")],
-        selects_services: true,
+        targets: Targets::Services,
     },
     MonitorKind {
         kind: "VMPodScrape",
         servers: &[("VMAgent", "podScrape")],
-        selects_services: false,
+        targets: Targets::Pods,
     },
 ];
 
@@ -66,10 +84,10 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
     for kind in &MONITORS {
         for monitor in inventory.of_kind(kind.kind) {
             for server in servers(inventory, kind, monitor) {
-                if kind.selects_services {
-                    add_services(compiler, &server, monitor);
-                } else {
-                    add_pods(compiler, &server, monitor);
+                match kind.targets {
+                    Targets::Services => add_services(compiler, &server, monitor),
+                    Targets::Pods => add_pods(compiler, &server, monitor),
+                    Targets::Addresses(field) => add_addresses(compiler, &server, monitor, field),
                 }
             }
         }
@@ -151,6 +169,18 @@ fn add_services<'a>(compiler: &mut Compiler<'a, '_>, server: &Peer, monitor: &'a
         .filter(|it| is_target(monitor, &it.namespace, &it.labels))
         .collect();
     for (path, endpoint) in monitor.value.all("spec.endpoints[]") {
+        let lacks = |name: &&str| {
+            services.iter().all(|it| it.chosen_ports(PortChoice::Name(name)).is_empty())
+        };
+        if let Some(name) = endpoint.text("port").filter(|name| !services.is_empty() && lacks(name))
+        {
+            let message = format!("none of its Services has a port named {name}");
+            compiler.report(
+                FindingKind::Dangling,
+                format!("{}/{monitor}", monitor.namespace),
+                message,
+            );
+        }
         for service in &services {
             let evidence = Evidence::new(Rule::Scrape, monitor, &path).matching(service.describe());
             match endpoint.text("port").map(PortChoice::Name) {
@@ -170,6 +200,36 @@ fn add_services<'a>(compiler: &mut Compiler<'a, '_>, server: &Peer, monitor: &'a
     if services.is_empty() {
         let message = "it selects no known Service; add the cluster's objects, or declare its targets in an intent";
         compiler.report(FindingKind::Dangling, format!("{}/{monitor}", monitor.namespace), message);
+    }
+}
+
+fn add_addresses<'a>(
+    compiler: &mut Compiler<'a, '_>,
+    server: &Peer,
+    monitor: &'a Document,
+    field: &str,
+) {
+    let Peer::Workload(id) = server else {
+        let message = "its Prometheus is not in the manifests, so its targets get no rule; declare them in an intent";
+        return compiler.report(
+            FindingKind::Undeclared,
+            format!("{}/{monitor}", monitor.namespace),
+            message,
+        );
+    };
+    let reader = Reader { workload: &compiler.inventory.workloads[id], siblings: &[] };
+    for (path, value) in monitor.value.all(field) {
+        for setting in connection::all_texts(monitor, &path, value) {
+            connection::add_setting(compiler, reader, &setting);
+        }
+    }
+    if monitor.kind() == "Probe" {
+        let message = "the connections of its prober get no rule; declare them in an intent";
+        compiler.report(
+            FindingKind::Undeclared,
+            format!("{}/{monitor}", monitor.namespace),
+            message,
+        );
     }
 }
 

@@ -5,6 +5,9 @@
 /// limit. No list of addresses is longer.
 const MAX_VALUE: usize = 4096;
 
+/// A text that has grown by this much gets no more values.
+const MAX_GROWTH: usize = 64 << 10;
+
 /// Replaces the references that `lookup` knows, and keeps the others.
 pub(super) fn expand(text: &str, lookup: impl Fn(&str) -> Option<String>) -> String {
     let mut expanded = String::with_capacity(text.len());
@@ -13,7 +16,8 @@ pub(super) fn expand(text: &str, lookup: impl Fn(&str) -> Option<String>) -> Str
         expanded.push_str(before);
         let value = reference(after).and_then(|(name, default, length)| {
             let value = lookup(name).or(default.map(str::to_owned))?;
-            (value.len() <= MAX_VALUE).then_some((value, length))
+            (value.len() <= MAX_VALUE && expanded.len() <= text.len() + MAX_GROWTH)
+                .then_some((value, length))
         });
         let (value, length) = value.unwrap_or(("$".to_owned(), 0));
         expanded.push_str(&value);

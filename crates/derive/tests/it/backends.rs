@@ -129,3 +129,21 @@ fn both_ends_of_a_hook_get_copies_that_come_first(
     assert_eq!(hooks[0]["spec"], objects[0]["spec"], "the copy admits the other clients too");
     assert_eq!(objects[0]["metadata"]["annotations"]["argocd.argoproj.io/sync-wave"], wave);
 }
+
+#[rstest]
+#[case::same("world:80", "world:80", false)]
+#[case::first_rule("", "world:80", false)]
+#[case::more("world:80", "world:80 world:81 all-pods:80", false)]
+#[case::other_port("world:80", "world:81", true)]
+#[case::fewer_ports("world", "world:80", true)]
+fn a_replacement_may_only_add_rules(
+    #[case] old: &str,
+    #[case] new: &str,
+    #[case] expected: bool,
+    #[values(Language::NetworkPolicy, Language::Cilium)] language: Language,
+) {
+    let [old, new] = [old, new].map(|from| {
+        with(&with_intents(from, ""), "", &CALICO, |it| objects(it, language)).remove(0)
+    });
+    assert_eq!(netenf_derive::backend::removes_rules(&old["spec"], &new["spec"]), expected);
+}

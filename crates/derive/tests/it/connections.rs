@@ -16,7 +16,7 @@ use crate::manifest::*;
 #[case::cluster_domain("X", "db.shop.svc.cluster.local.:5432", "web > db 5432")]
 #[case::bare_name("DB_HOST", "db", "web > db 5432, web > db 8080, !broad")]
 #[case::name_without_an_address_key("DB_NAME", "db", "")]
-#[case::longer_name("X", "db-2:5432", "")]
+#[case::longer_name("X", "db-2:5432", "!dangling")]
 #[case::unknown_service("DB_ADDR", "cache:6379", "!dangling")]
 #[case::unknown_service_in_a_namespace("X", "cache.shop.svc:6379", "!dangling")]
 #[case::unknown_namespace("X", "db.com:5432", "web > db.com 5432")]
@@ -27,6 +27,16 @@ use crate::manifest::*;
 #[case::api_server("X", "https://kubernetes.default.svc", "web > apiserver")]
 #[case::service_link("X", "$(DB_SERVICE_HOST):$(DB_SERVICE_PORT)", "web > db 5432")]
 #[case::default_of_a_variable("X", "${DB:-db}:5432", "web > db 5432")]
+#[case::other_application("DB_URL", "postgres://pg.data:5432/x", "!dangling")]
+#[case::unknown_bare_name("DB_HOST", "postgres", "!dangling")]
+#[case::oracle("X", "jdbc:oracle:thin:@//db:5432/x", "web > db 5432")]
+#[case::nginx("X", "proxy_pass https://pay.example.com;", "web > pay.example.com 443")]
+#[case::udp("STATSD_URL", "udp://192.0.2.1:8125", "web > 192.0.2.1/32 8125/UDP")]
+#[case::outside_without_a_port("DB_HOST", "db.example.com", "!undeclared")]
+#[case::bucket("BACKUP_URL", "s3://db/x", "")]
+#[case::git("REPO_URL", "git@example.com:a/b.git", "web > example.com 22")]
+#[case::doubtful_key("CALLBACK_URL", "http://db/done", "web > db 8080?")]
+#[case::connection_string("ConnectionStrings__Db", "db,5432;Encrypt=false", "web > db 5432")]
 #[case::advertised("KAFKA_ADVERTISED_LISTENERS", "PLAINTEXT://db:5432", "")]
 #[case::no_proxy("NO_PROXY", "db.shop.svc", "")]
 #[case::image("RELATED_IMAGE", "db:80", "")]
@@ -40,6 +50,12 @@ fn a_variable_declares(#[case] name: &str, #[case] value: &str, #[case] expected
     "",
     "web > db 8080"
 )]
+#[case::wrong_sibling_port(
+    "env: [{name: DB_HOST, value: db}, {name: DB_PORT, value: '1'}]",
+    "",
+    "web > db 5432, web > db 8080, !dangling, !broad"
+)]
+#[case::curl("command: [/bin/curl, -s, db/health]", "", "web > db 8080")]
 #[case::flags("args: [--db-host, db, --db-port=5432]", "", "web > db 5432")]
 #[case::expanded(
     "env: [{name: NS, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}, {name: NAME, value: 'db.$(NS)'}], args: ['$(NAME):80']",
@@ -141,7 +157,7 @@ fn a_workload_declares_only_what_it_reads(
 )]
 #[case::no_backend("api:80", &service("api", "ports: [{port: 80, targetPort: 8080}, {port: 9090}]"), "web > service/api 8080, !no backend")]
 #[case::own_address("web:80", &service("web", "ports: [{port: 80}]"), "web > web 80?")]
-#[case::other_namespace("x:80", &(service("other/x", "ports: [{port: 80}]") + &deployment("other/x", "")), "!dangling")]
+#[case::other_namespace("api:80", &(service("other/api", "ports: [{port: 80}]") + &deployment("other/api", "")), "!dangling")]
 fn the_service_decides_the_pods_and_ports(
     #[case] address: &str,
     #[case] services: &str,
@@ -243,11 +259,12 @@ fn a_service_without_a_client_is_opened_only_on_request(
     #[case] unknown_clients: UnknownClients,
     #[case] expected: &str,
 ) {
+    let egress = if expected.is_empty() { "" } else { "shop/db 5432 8080" };
     let options = Options { unknown_clients, ..CALICO.clone() };
     with(&(deployment("web", "") + &DB), "", &options, |it| {
         assert_eq!(
             [rules(it, "deployment-db-ingress"), rules(it, "deployment-web-egress")],
-            [expected, ""]
+            [expected, egress]
         );
         assert!(
             it.findings
@@ -268,4 +285,35 @@ fn variables_that_repeat_each_other_stay_small() {
         (1..60).map(|it| format!("{{name: V{it}, value: '$(V{0})$(V{0})'}}, ", it - 1)).collect();
     let container = format!("env: [{{name: V0, value: 'db:80 '}}, {variables}]");
     assert_eq!(derived(&(deployment("web", &container) + &DB)), "web > db 8080");
+}
+
+#[rstest]
+#[case::space_in_a_password("URL", "postgres://leak:48213 leak@db/x", "web > db 5432")]
+#[case::unknown_host("URL", "postgres://leak/x", "!dangling")]
+#[case::password_like_an_address("API_KEY", "Xy@leak.io:77", "")]
+#[case::password_in_a_connection_string(
+    "DSN",
+    "Server=db;Port=80;Pwd=x@leak.io:77",
+    "web > db 8080"
+)]
+#[case::key_in_the_value("TOKENS", "{leak: http://db}", "web > db 8080")]
+#[case::scheme("SECRET_KEY", "leak://db:80", "web > db 8080")]
+fn nothing_of_a_secret_is_quoted_but_a_host_and_its_port(
+    #[case] key: &str,
+    #[case] value: &str,
+    #[case] expected: &str,
+) {
+    let secret = object("v1 Secret s", &format!("stringData: {{{key}: '{value}'}}"));
+    let container = "envFrom: [{secretRef: {name: s}}], args: ['-a', '$(API_KEY)']";
+    with(&(deployment("web", container) + &secret + &DB), "", &CALICO, |it| {
+        assert_eq!(summary(it), expected);
+        assert!(!format!("{:?} {:?}", it.edges, it.findings).contains("leak"));
+    });
+}
+
+#[test]
+fn a_controller_forwards_to_the_services_in_its_config_map() {
+    let map = object("v1 ConfigMap edge/tcp", "data: {'15432': 'shop/db:5432:PROXY'}");
+    let controller = deployment("edge/nginx", "args: [--tcp-services-configmap=edge/tcp]");
+    assert_eq!(derived(&(map + &controller + &DB)), "edge/nginx > db 5432");
 }

@@ -39,6 +39,7 @@ fn labelled(name: &str, labels: &str) -> String {
     "!External"
 )]
 #[case::node_port("", "type: NodePort", "!NodePort")]
+#[case::external_ip("", "externalIPs: [192.0.2.1]", "!NodePort")]
 #[case::cluster_ip("", "type: ClusterIP", "")]
 fn only_a_public_load_balancer_admits_the_world(
     #[case] annotations: &str,
@@ -205,6 +206,24 @@ fn an_unknown_controller_is_uncovered_until_it_is_named() {
     "selector: {matchLabels: {a: b}}, endpoints: [{port: http}]",
     "!dangling"
 )]
+#[case::unknown_port(
+    "serviceMonitorSelector: {}",
+    MONITOR,
+    "selector: {}, endpoints: [{port: gone}]",
+    "!dangling"
+)]
+#[case::static_targets(
+    "scrapeConfigSelector: {}",
+    "monitoring.coreos.com/v1alpha1 ScrapeConfig c",
+    "staticConfigs: [{targets: ['db:80']}]",
+    "prometheus/p > db 8080"
+)]
+#[case::probe(
+    "probeSelector: {}",
+    "monitoring.coreos.com/v1 Probe c",
+    "prober: {url: 'db:80'}",
+    "prometheus/p > db 8080, !undeclared"
+)]
 #[case::pod_monitor(
     "podMonitorSelector: {}",
     "monitoring.coreos.com/v1 PodMonitor m",
@@ -249,4 +268,11 @@ fn an_annotation_admits_the_monitoring_and_nobody_else(
         with(&manifests, cluster, &CALICO, |it| rules(it, "deployment-web-ingress")),
         expected
     );
+}
+
+#[test]
+fn a_host_port_has_the_clients_of_node_ports() {
+    let web =
+        deployment("web", "ports: [{containerPort: 8080, hostPort: 80}, {containerPort: 9090}]");
+    assert_eq!(derived(&web), "node-port-clients > web 8080");
 }

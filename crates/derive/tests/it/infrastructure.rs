@@ -304,3 +304,49 @@ fn nothing_is_derived_without_an_enforcer(
         read(&workload("DaemonSet", &format!("kube-system/{name}"), "", "hostNetwork: true"));
     assert_eq!(derive(&manifests, &[], &Options::default()).map(|it| it.enforcer.name), expected);
 }
+
+#[rstest]
+#[case::same_name(&deployment("web", ""), "running")]
+#[case::same_labels(&deployment("old", "").replace("app: old", "app: web"), "running, !broad")]
+#[case::pod_of_an_unlisted_owner(&pod("web"), "running")]
+#[case::other_pods_of_an_unlisted_owner(&(pod("legacy") + &pod("legacy").replace("name: legacy", "name: legacy-2")), "!isolated")]
+fn every_running_pod_is_noticed(#[case] cluster: &str, #[case] expected: &str) {
+    let found = with(&deployment("web", ""), cluster, &CALICO, |it| {
+        let is_running = it.workloads.values().any(|it| it.is_managed && it.is_running);
+        [is_running.then(|| "running".to_owned()), Some(summary(it)).filter(|it| !it.is_empty())]
+    });
+    assert_eq!(found.into_iter().flatten().collect::<Vec<_>>().join(", "), expected);
+}
+
+fn pod(app: &str) -> String {
+    let owner =
+        "ownerReferences: [{apiVersion: v1, kind: ReplicationController, name: rc, uid: '1'}]";
+    with_metadata(
+        &object(&format!("v1 Pod {app}"), "spec: {containers: []}"),
+        &format!("labels: {{app: {app}}}, {owner}"),
+    )
+}
+
+#[test]
+fn a_selector_is_not_narrowed_by_a_label_that_running_pods_lack() {
+    let shared = |name, labels: &str| {
+        deployment(name, "")
+            .replace(&format!("app: {name}"), "app: x")
+            .replace("{labels: {", &format!("{{labels: {{{labels}"))
+    };
+    let manifests = shared("a", "part: a, ") + &shared("b", "");
+    let selector = |cluster: &str| {
+        with(&manifests, cluster, &CALICO, |it| {
+            it.workloads.values().next().unwrap().selector.labels.iter().len()
+        })
+    };
+    assert_eq!([selector(""), selector(&shared("a", ""))], [2, 1]);
+}
+
+#[test]
+fn a_release_that_is_not_rendered_is_reported() {
+    assert_eq!(
+        derived(&object("helm.toolkit.fluxcd.io/v2 HelmRelease r", "spec: {}")),
+        "!unsupported"
+    );
+}

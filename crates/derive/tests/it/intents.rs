@@ -18,7 +18,9 @@ const INTENT: &str = "networkenforcer.kubewarden.io/v1alpha1 NetworkIntent i";
 #[case::labels("from", "edge/a=b,c=d:80", "edge/a=b,c=d > web 80")]
 #[case::namespace("from", "namespace/edge:80", "namespace/edge > web 80")]
 #[case::all_pods("from", "all-pods:80", "all-pods > web 80")]
-#[case::api_server("from", "apiserver:9443", "apiserver > web 9443")]
+#[case::api_server("from", "apiserver:9443", "apiserver > web 9443, !broad")]
+#[case::api_server_without_a_port("from", "apiserver", "!invalid")]
+#[case::short_name_of_a_service("to", "db.shop:80", "web > db 8080")]
 #[case::kubelet("to", "kubelet:10250", "web > nodes 10250")]
 #[case::unknown_workload("to", "deployment/gone", "!invalid")]
 #[case::unknown_service("to", "svc/gone", "!invalid")]
@@ -36,7 +38,7 @@ fn both_forms_declare_the_same(#[case] field: &str, #[case] peer: &str, #[case] 
 
 #[rstest]
 #[case::list(
-    "world:443,svc/db:80 edge/a=b,c=d:1",
+    "world:443,svc/db:80,edge/a=b,c=d:1",
     "edge/b+d 1, shop/db 8080, 0.0.0.0/0 443, ::/0 443"
 )]
 #[case::all_pods_are_not_the_world("all-pods", "/")]

@@ -65,16 +65,21 @@ fn an_operator_connects_on_behalf_of_its_objects() {
     "example.com",
     "Cache",
     "labels: {cache: '{name}'}, services: {'{name}': [11211]}",
-    "web > cache/x 11211"
+    "web > cache/xy 11211"
 )]
 #[case::replaces_an_entry(
     "postgresql.cnpg.io",
     "Cluster",
-    "labels: {pg: '{name}'}, services: {x: [11211]}",
-    "web > cluster/x 11211"
+    "labels: {pg: '{name}'}, services: {xy: [11211]}",
+    "web > cluster/xy 11211"
 )]
-#[case::unknown_field("example.com", "Cache", "label: {a: b}", "!invalid")]
-#[case::no_labels("example.com", "Cache", "to: [world]", "cache/x > world, !no selector")]
+#[case::unknown_field("example.com", "Cache", "label: {a: b}", "!invalid, !dangling")]
+#[case::no_labels(
+    "example.com",
+    "Cache",
+    "to: [world]",
+    "cache/xy > world, !no selector, !dangling"
+)]
 fn users_extend_the_table(
     #[case] group: &str,
     #[case] kind: &str,
@@ -87,7 +92,9 @@ fn users_extend_the_table(
     );
     assert_eq!(
         derived(
-            &(table + &object(&format!("{group}/v1 {kind} x"), "spec: {}") + &web("X", "x:11211"))
+            &(table
+                + &object(&format!("{group}/v1 {kind} xy"), "spec: {}")
+                + &web("X", "xy:11211"))
         ),
         expected
     );

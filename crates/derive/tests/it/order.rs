@@ -40,6 +40,15 @@ fn default_deny_is_first_for_a_new_namespace_and_last_for_a_used_one() {
     let manifests = [
         object("example.com/v1 Thing thing", "spec: {}"),
         object(
+            "apiextensions.k8s.io/v1 CustomResourceDefinition things",
+            "spec: {group: example.com}",
+        ),
+        object("cert-manager.io/v1 Certificate tls", "spec: {}"),
+        with_metadata(
+            &object("v1 ConfigMap failed", "data: {}"),
+            "annotations: {argocd.argoproj.io/hook: SyncFail}",
+        ),
+        object(
             "admissionregistration.k8s.io/v1 ValidatingWebhookConfiguration hook",
             "webhooks: []",
         ),
@@ -69,10 +78,10 @@ fn default_deny_is_first_for_a_new_namespace_and_last_for_a_used_one() {
     assert_eq!(
         stages.collect::<Vec<_>>(),
         [
-            "Definitions: new",
+            "Definitions: things new",
             "FirstDefaultDeny: default-deny",
             "Policies: deployment-web-ingress deployment-web-egress",
-            "Configuration: role binding",
+            "Configuration: tls role binding",
             "Workloads(1): web",
             "Extensions: hook",
             "CustomResources: thing",

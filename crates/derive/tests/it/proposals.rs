@@ -113,3 +113,23 @@ fn a_promoted_policy_keeps_its_rules_and_lists_new_ones() {
     assert_eq!((&merged.spec, items.collect::<Vec<_>>()), (&policy.spec, vec![("Late", Some(81))]));
     assert_eq!(merge_policy(&merged, &ingress("deploy/web:80")).status.unwrap().uncovered, []);
 }
+
+#[test]
+fn the_rule_for_the_api_server_stays_as_long_as_it_is_declared() {
+    let egress = |peers: &str, options: &Options| {
+        let web = with_metadata(
+            &deployment("web", ""),
+            &format!("annotations: {{networkenforcer.kubewarden.io/intent-to: '{peers}'}}"),
+        );
+        with(&web, "", options, |it| declared(it, &it.proposals()[1]).unwrap())
+    };
+    let stored = merge_proposal(
+        None,
+        &egress("apiserver", &bound(netenf_derive::Symbol::ApiServer, "10.0.0.1:6443")),
+    );
+    assert_eq!(merge_proposal(Some(&stored), &egress("apiserver", &CALICO)).spec, stored.spec);
+    assert_eq!(
+        merge_proposal(Some(&stored), &egress("", &CALICO)).spec.kubernetes.unwrap().egress,
+        None
+    );
+}

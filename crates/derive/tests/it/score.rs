@@ -46,6 +46,7 @@ const NP_GUARD_SETS: [&str; 8] = [
 #[serde(default, deny_unknown_fields)]
 struct Labels {
     declared: BTreeSet<String>,
+    exposed: BTreeSet<String>,
     disputed: BTreeMap<String, String>,
 }
 
@@ -58,7 +59,7 @@ struct Score {
     predicted: BTreeSet<Link>,
     wrong: BTreeSet<Link>,
     /// The ports that they open to everybody, and those of them that nothing in the manifests exposes.
-    opens: usize,
+    opens: BTreeSet<String>,
     false_opens: Vec<String>,
     /// The numbers of clients, servers and ports that they and the truth allow.
     allowed: (usize, usize),
@@ -146,7 +147,10 @@ fn score(
             .filter(|open| !is_exposed(derivation, open))
             .map(|open| format!("{open:?}"))
             .collect(),
-        opens: opens.len(),
+        opens: opens
+            .iter()
+            .map(|(server, port)| format!("{} {}", server.name, port.first))
+            .collect(),
         allowed: (judge.allowed(policies).len(), allowed_by_truth.len()),
         truth: truth_edges,
         predicted,
@@ -177,7 +181,7 @@ fn all_declared_edges_are_found_and_hardly_any_other() {
         let score = score(&derivation, &truth(&corpus.join(set)), &ours(&derivation));
         assert_eq!(names(&score.found), labels.declared, "{set}");
         assert_eq!(names(&score.wrong), labels.disputed.into_keys().collect(), "{set}");
-        assert_eq!(score.false_opens, [""; 0], "{set}");
+        assert_eq!(score.opens, labels.exposed, "{set}");
         (predicted, wrong) = (predicted + score.predicted.len(), wrong + score.wrong.len());
     }
     assert!(

@@ -105,6 +105,10 @@ pub fn merge_proposal(
         }
     }
     rule::put_rules(spec, declared.direction, rules);
+    for item in status::remove_allowed(&body(declared, spec), &status.rules, &mut status.uncovered)
+    {
+        status::add_evidence(&mut status.rules, item);
+    }
     status.rules.sort_by_cached_key(evidence_key);
     replace_items(
         &mut status.uncovered,
@@ -172,15 +176,27 @@ fn body(declared: &Declared, spec: &NetworkPolicySpec) -> PolicyBody {
     PolicyBody::new(&declared.namespace, direction, Some(spec), None)
 }
 
-/// Removes the entries that only earlier manifests declared, and their rules. Every cluster needs
-/// its infrastructure, so those rules stay.
+/// Whether an entry exists only because of manifests. The rules for DNS and the API server stay
+/// while those are needed, also if their addresses are unknown this time.
+fn is_only_declared(entry: &RuleEvidence, declared: &Declared) -> bool {
+    match entry.provenance {
+        Provenance::Declared | Provenance::Hint => true,
+        Provenance::Infrastructure => {
+            entry.peer.kind.as_deref() != Some("Dns")
+                && declared.uncovered.iter().all(|item| item.peer.kind != entry.peer.kind)
+        }
+        Provenance::Observed | Provenance::Inferred | Provenance::Manual => false,
+    }
+}
+
+/// Removes the entries that only earlier manifests declared, and their rules.
 fn remove_undeclared(rules: &mut Vec<Rule>, entries: &mut Vec<RuleEvidence>, declared: &Declared) {
     let is_stale = |entry: &mut RuleEvidence| {
         let was_declared = !std::mem::take(&mut entry.declared_by).is_empty();
         was_declared
             && entry.count == 0
             && !entry.refused
-            && matches!(entry.provenance, Provenance::Declared | Provenance::Hint)
+            && is_only_declared(entry, declared)
             && !declared
                 .rules
                 .iter()
@@ -189,9 +205,16 @@ fn remove_undeclared(rules: &mut Vec<Rule>, entries: &mut Vec<RuleEvidence>, dec
     let stale: Vec<RuleEvidence> = entries.extract_if(.., is_stale).collect();
     for old in stale {
         let written = (written_peer(&old), port(&old));
+        let blocks = address_blocks(&old.peer);
+        let is_within = |entry: &RuleEvidence| {
+            address_blocks(&entry.peer).iter().any(|own| blocks.iter().any(|it| it.contains(own)))
+        };
+        let needs_rule = |entry: &RuleEvidence| {
+            written_peer(entry) == written.0 || (entry.count > 0 && is_within(entry))
+        };
         if entries
             .iter()
-            .any(|entry| !entry.refused && (written_peer(entry), port(entry)) == written)
+            .any(|entry| !entry.refused && port(entry) == written.1 && needs_rule(entry))
         {
             continue;
         }
@@ -265,6 +288,10 @@ fn port(entry: &RuleEvidence) -> NetworkPolicyPort {
 
 fn missing_rule(declared: &Declared, rule: &RuleEvidence) -> UncoveredPeer {
     let peer = crate::text::peer(&rule.peer);
+    let places = rule.declared_by.iter().take(1).map(|place| format!("declared by {place}"));
+    let range = rule
+        .end_port
+        .map(|last| format!("the ports up to {last} are declared too; add them by hand"));
     let identity = format!(
         "{}/{} {peer} {:?} {:?} {}",
         declared.namespace, declared.name, rule.peer.address, rule.port, rule.protocol
@@ -279,12 +306,7 @@ fn missing_rule(declared: &Declared, rule: &RuleEvidence) -> UncoveredPeer {
         count: 0,
         first_seen: None,
         last_seen: None,
-        notes: rule
-            .declared_by
-            .iter()
-            .take(1)
-            .map(|place| format!("declared by {place}"))
-            .collect(),
+        notes: places.chain(range).collect(),
         accepted: false,
     }
 }

@@ -1,7 +1,9 @@
 # Model-labelled, by reading the manifests of each set. A change needs a reason in its commit.
 # declared: the edges of the hand-written policies whose server and port the manifests name.
+# exposed: the ports that a public load balancer, a webhook or an aggregated API needs open.
 # disputed: edges that the manifests declare and the hand-written policies deny, with the reason.
 online-boutique:
+  exposed: [frontend 8080]
   declared:
   - cartservice > redis-cart 6379
   - checkoutservice > cartservice 7070
@@ -33,6 +35,7 @@ argo-cd-ha:
   - argocd-server > argocd-redis-ha-haproxy 6379
 flux: {}
 kube-prometheus:
+  exposed: [prometheus-adapter 6443]
   declared:
   - grafana > k8s 9090
   - k8s > blackbox-exporter 9115
@@ -49,6 +52,20 @@ kube-prometheus:
   - main > main 9094/UDP
   - prometheus-adapter > k8s 9090
 kubeflow:
+  exposed:
+  - admission-webhook-deployment 4443
+  - cache-server 8443
+  - cert-manager-webhook 10250
+  - istiod 15017
+  - jobset-controller-manager 9443
+  - katib-controller 8443
+  - kserve-controller-manager 9443
+  - kubeflow-trainer-controller-manager 9443
+  - llmisvc-controller-manager 9443
+  - net-istio-webhook 8443
+  - pvcviewer-controller-manager 9443
+  - spark-operator-webhook 9443
+  - webhook 8443
   declared:
   - istio-ingressgateway > dex 5556
   - istio-ingressgateway > oauth2-proxy 4180

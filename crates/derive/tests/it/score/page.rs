@@ -22,7 +22,7 @@ fn counts(score: &Score, declared: &BTreeSet<String>) -> Counts {
         score.truth.len(),
         correct,
         score.predicted.len(),
-        score.opens,
+        score.opens.len(),
         score.false_opens.len(),
         allowed,
         by_truth,

@@ -1,0 +1,120 @@
+//! Collects the workloads of the manifests and the cluster, each of them once.
+
+use std::collections::BTreeMap;
+
+use netenf_api::GROUP;
+use netenf_learn::label;
+use netenf_policy::Labels;
+
+use super::{Inventory, insert_service};
+use crate::document::Document;
+use crate::json::Fields as _;
+use crate::peer::WorkloadId;
+use crate::workload::{Origin, Workload};
+
+impl<'a> Inventory<'a> {
+    pub(super) fn add_workloads(&mut self) {
+        let manifests: Vec<&Document> = self.manifests().collect();
+        for document in &manifests {
+            self.add_operands(document);
+        }
+        let declared = manifests.into_iter().map(|document| (document, Origin::Manifest));
+        let all =
+            declared.chain(self.cluster.values().map(|document| (*document, Origin::Cluster)));
+        let all = all.filter(|(document, _)| !self.has_known_owner(document));
+        let (owned, own): (Vec<_>, Vec<_>) = all
+            .filter_map(|(document, origin)| Workload::read(document, origin))
+            .partition(is_owned);
+        let mut live_labels = BTreeMap::new();
+        for workload in own.into_iter().chain(owned) {
+            let is_live = workload.origin == Origin::Cluster;
+            live_labels.extend(is_live.then(|| (workload.id.clone(), workload.labels.clone())));
+            let id = self.same_workload(&workload).unwrap_or(&workload.id).clone();
+            self.workloads.entry(id).or_insert(workload).is_running |= is_live;
+        }
+        self.narrow_selectors(&live_labels);
+    }
+
+    /// Adds the pods that operators create, and those that an intent describes.
+    fn add_operands(&mut self, document: &'a Document) {
+        for (pods, workload) in
+            self.operands.find(document).iter().flat_map(|it| it.workloads(document))
+        {
+            for service in pods.services(&workload) {
+                insert_service(&mut self.services, service);
+            }
+            self.workloads.insert(workload.id.clone(), workload);
+        }
+        let labels = document.value.labels("spec.podLabels");
+        if document.is(GROUP, "NetworkIntent") && !labels.is_empty() {
+            let workload = Workload::of_labels(document, Origin::Operand, labels);
+            self.workloads.insert(workload.id.clone(), workload);
+        }
+    }
+
+    /// Whether the owner of an object is a known workload, which then stands for it.
+    fn has_known_owner(&self, document: &'a Document) -> bool {
+        document.value.items("metadata.ownerReferences").iter().any(|owner| {
+            let group = owner
+                .text("apiVersion")
+                .and_then(|it| it.split_once('/'))
+                .map_or("", |(group, _)| group);
+            let key = (
+                owner.text("kind").unwrap_or_default(),
+                &*document.namespace,
+                owner.text("name").unwrap_or_default(),
+                group,
+            );
+            let known = self.manifests.get(&key).or(self.cluster.get(&key));
+            known.is_some_and(|owner| Workload::read(owner, Origin::Cluster).is_some())
+        })
+    }
+
+    /// The known workload that a running or owned one is a part of.
+    fn same_workload(&self, workload: &Workload<'a>) -> Option<&WorkloadId> {
+        let is_same = |known: &&Workload<'_>| {
+            let may_own = is_owned(workload)
+                || (known.origin == Origin::Operand && workload.origin == Origin::Cluster);
+            may_own && !known.selector.is_empty() && known.selector.matches(&workload.labels)
+        };
+        let same = self
+            .workloads
+            .get(&workload.id)
+            .or_else(|| self.workloads_in(&workload.id.namespace).find(is_same));
+        same.map(|known| &known.id)
+    }
+
+    /// Adds lasting labels of the template to a selector that also matches other workloads. Of a
+    /// running workload, only labels count that its pods have already.
+    fn narrow_selectors(&mut self, live_labels: &BTreeMap<WorkloadId, Labels>) {
+        let mut changes = Vec::new();
+        for workload in self.workloads.values().filter(|it| !it.selector.is_empty()) {
+            let mut selector = workload.selector.clone();
+            let live = live_labels.get(&workload.id).unwrap_or(&workload.labels);
+            let own = label::stable(&workload.labels.intersection(live));
+            let others = || self.workloads_in(&workload.id.namespace);
+            for other in others().filter(|_| workload.template_path.is_some()) {
+                if selector.matches(&other.labels) {
+                    let differing =
+                        own.iter().find(|(key, value)| other.labels.value(key) != Some(value));
+                    selector.labels = selector.labels.iter().chain(differing).collect();
+                }
+            }
+            let selects_running_pods =
+                others().any(|other| other.is_running && selector.matches(&other.labels));
+            changes.push((workload.id.clone(), selector, selects_running_pods));
+        }
+        for (id, selector, selects_running_pods) in changes {
+            self.workloads.entry(id).and_modify(|workload| {
+                workload.selector = selector;
+                workload.is_running |= selects_running_pods;
+            });
+        }
+    }
+}
+
+/// Whether it is a part of something else. An operator's Deployment is a workload of its own.
+fn is_owned(workload: &Workload<'_>) -> bool {
+    matches!(&*workload.id.kind, "Pod" | "ReplicaSet")
+        && !workload.document.value.items("metadata.ownerReferences").is_empty()
+}
