@@ -221,7 +221,7 @@ fn add_address<'a>(
             );
         }
         Host::UnknownService if address.has_shape() || is_named => {
-            report_unknown(compiler, &source, setting, evidence)
+            report_unknown(compiler, &source, setting, evidence);
         }
         Host::Other if is_short_name(&address.host) && !key.is_doubtful() => {
             let has_port = address.has_shape() || address.sibling_port.is_some();
@@ -247,7 +247,7 @@ fn add_outside(
 ) {
     match address.port.or(address.default_port()).or(address.sibling_port) {
         Some(port) => {
-            compiler.add(source, peer, Some(Port::new(address.protocol(), port)), evidence)
+            compiler.add(source, peer, Some(Port::new(address.protocol(), port)), evidence);
         }
         None => {
             let message = format!(
