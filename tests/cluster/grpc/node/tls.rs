@@ -62,9 +62,11 @@ async fn accepts_reports_once_it_has_certificates() {
     let source = ["--provider-name=node", "--provider-endpoint=127.0.0.1:0", &certificates];
     let quick = [&source[..], &["--learning-flush-interval=200ms"]].concat();
     let agent = Agent::start_with(&account, "one", &quick);
-    let fault = || Ok(agent.report()["faults"]["source"].as_str().map(str::to_owned));
-    let fault = wait_for(TIMEOUT, "the agent reports the missing certificate", fault).unwrap();
-    assert!(fault.starts_with("node agents cannot report: cannot read "), "{fault}");
+    let missing = || {
+        let fault = agent.report()["faults"]["source"].as_str().unwrap_or_default().to_owned();
+        Ok(fault.starts_with("node agents cannot report: cannot read ").then_some(()))
+    };
+    wait_for(TIMEOUT, "the agent reports the missing certificate", missing).unwrap();
     assert!(!agent.is_ready());
 
     let known = authority();
