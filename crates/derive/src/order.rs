@@ -119,6 +119,15 @@ pub fn add_scheduling_gates(plan: &mut Plan) {
         let (Some(names), Some(template)) = (names.get(&key), value.pointer_mut(pointer)) else {
             continue;
         };
+        // The API server refuses a template of another shape, and names the field.
+        let maps = ["", "/spec", "/metadata", "/metadata/annotations"];
+        if !maps
+            .iter()
+            .filter_map(|it| template.pointer(it))
+            .all(|it| it.is_object() || it.is_null())
+        {
+            continue;
+        }
         let mut gates = template.items("spec.schedulingGates").to_vec();
         gates.retain(|gate| gate["name"] != SCHEDULING_GATE);
         gates.push(json!({"name": SCHEDULING_GATE}));

@@ -104,3 +104,18 @@ fn a_gate_joins_the_gates_of_the_template() {
         json!({"networkenforcer.kubewarden.io/wait-for": "deployment-web-ingress,deployment-web-egress"})
     );
 }
+
+#[rstest]
+fn a_template_of_another_shape_stays_as_it_is(
+    #[values("", "/spec", "/metadata", "/metadata/annotations")] field: &str,
+    #[values(json!("text"), json!(1), json!(true), json!([]))] wrong: serde_json::Value,
+) {
+    let mut plan = plan(&workload("Deployment", "web", "", "hostname: web"), "");
+    let object = &mut plan.get_mut(&order::Stage::Workloads(1)).unwrap()[0].value;
+    let template = &mut object["spec"]["template"];
+    template["metadata"]["annotations"] = json!({});
+    *template.pointer_mut(field).unwrap() = wrong;
+    let before = plan.clone();
+    order::add_scheduling_gates(&mut plan);
+    assert_eq!(plan, before);
+}
