@@ -77,6 +77,19 @@ fn check_tools() -> anyhow::Result<()> {
     Ok(())
 }
 
+/// Builds what `selection` names with optimizations, and returns the folder of the programs.
+fn build_release(selection: &[&str]) -> anyhow::Result<PathBuf> {
+    let mut build = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    build.args(["build", "--locked", "--quiet", "--release"]).args(selection).current_dir(root());
+    output(build.env("CARGO_TARGET_DIR", target_folder()?))?;
+    Ok(target_folder()?.join("release"))
+}
+
+/// Builds a peer of `tests/peers`, and returns its path.
+fn peer_program(name: &str) -> anyhow::Result<PathBuf> {
+    Ok(output(Command::new(root().join("tests/peers/build.sh")).arg(name))?.trim().into())
+}
+
 /// The target folder of cargo, which contains this program in the folder of a profile.
 fn target_folder() -> anyhow::Result<PathBuf> {
     let program = std::env::current_exe()?;
@@ -125,17 +138,11 @@ fn output(command: &mut Command) -> anyhow::Result<String> {
 impl Programs {
     fn build() -> anyhow::Result<Self> {
         print_progress("building kubectl-netenf and generate-flows (release)");
-        let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-        let mut build = Command::new(cargo);
-        build.args(["build", "--locked", "--quiet", "--release"]).current_dir(root());
-        build.args(["-p", "kubectl-netenf", "-p", "netenf-testkit", "--bins"]);
-        output(build.env("CARGO_TARGET_DIR", target_folder()?))?;
-        let hubble = output(Command::new(root().join("tests/peers/build.sh")).arg("hubble"))?;
-        let release = target_folder()?.join("release");
+        let release = build_release(&["-p", "kubectl-netenf", "-p", "netenf-testkit", "--bins"])?;
         Ok(Self {
             netenf: release.join("kubectl-netenf"),
             generator: release.join("generate-flows"),
-            hubble: PathBuf::from(hubble.trim()),
+            hubble: peer_program("hubble")?,
         })
     }
 

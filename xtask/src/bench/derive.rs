@@ -3,12 +3,13 @@
 use std::fmt::Write as _;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use anyhow::Context as _;
 
 use super::measure::{self, Measurement, median};
-use super::{check_tools, describe_machine, output, print_progress, target_folder};
+use super::{
+    build_release, check_tools, describe_machine, peer_program, print_progress, target_folder,
+};
 use crate::root;
 
 /// How often each program runs, in turn.
@@ -21,12 +22,8 @@ const LINES_WITH_CRDS: usize = 215_000;
 pub fn run() -> anyhow::Result<()> {
     check_tools()?;
     print_progress("building kubectl-netenf (release) and nettop");
-    let mut build = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    build
-        .args(["build", "--locked", "--quiet", "--release", "-p", "kubectl-netenf"])
-        .current_dir(root());
-    output(build.env("CARGO_TARGET_DIR", target_folder()?))?;
-    let programs = [target_folder()?.join("release/kubectl-netenf"), peer_program("nettop")?];
+    let release = build_release(&["-p", "kubectl-netenf"])?;
+    let programs = [release.join("kubectl-netenf"), peer_program("nettop")?];
     let plain = root().join("../shared/corpora/manifests/kubeflow/input/kubeflow.yaml");
     anyhow::ensure!(
         plain.exists(),
@@ -80,8 +77,4 @@ fn with_definitions(manifests: &Path) -> anyhow::Result<PathBuf> {
     let file = folder.join("kubeflow-with-crds.yaml");
     std::fs::write(&file, text)?;
     Ok(file)
-}
-
-fn peer_program(name: &str) -> anyhow::Result<PathBuf> {
-    Ok(output(Command::new(root().join("tests/peers/build.sh")).arg(name))?.trim().into())
 }

@@ -18,8 +18,10 @@ use serde::Deserialize;
 
 use self::cluster::Size;
 use super::measure::megabytes;
-use super::{describe_machine, load_average, output, print_progress, target_folder};
-use crate::root;
+use super::{
+    build_release, describe_machine, load_average, output, peer_program, print_progress,
+    target_folder,
+};
 
 mod cluster;
 
@@ -70,8 +72,7 @@ struct Row {
 /// Runs the benchmark.
 pub fn run() -> anyhow::Result<()> {
     let ours = build()?;
-    let reference = output(Command::new(root().join("tests/peers/build.sh")).arg("knp-oracle"))?;
-    let reference = PathBuf::from(reference.trim());
+    let reference = peer_program("knp-oracle")?;
     let mut report = describe_machine()?;
     let rows: Vec<Row> = SIZES
         .into_iter()
@@ -88,12 +89,8 @@ pub fn run() -> anyhow::Result<()> {
 
 fn build() -> anyhow::Result<PathBuf> {
     print_progress("building the example measure (release)");
-    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let mut build = Command::new(cargo);
-    build.args(["build", "--locked", "--quiet", "--release"]).current_dir(root());
-    build.args(["-p", "netenf-analysis", "--example", "measure"]);
-    output(build.env("CARGO_TARGET_DIR", target_folder()?))?;
-    Ok(target_folder()?.join("release/examples/measure"))
+    let release = build_release(&["-p", "netenf-analysis", "--example", "measure"])?;
+    Ok(release.join("examples/measure"))
 }
 
 fn measure(ours: &Path, reference: &Path, size: Size) -> anyhow::Result<Row> {

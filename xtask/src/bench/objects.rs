@@ -10,8 +10,7 @@ use std::process::{Command, Stdio};
 use anyhow::{Context as _, ensure};
 
 use super::measure::{self, Measurement, median};
-use super::{check_tools, describe_machine, output, print_progress, target_folder};
-use crate::root;
+use super::{build_release, check_tools, describe_machine, print_progress, target_folder};
 
 /// How often each command runs.
 const ROUNDS: usize = 3;
@@ -33,12 +32,7 @@ const CHECK: [&str; 5] =
 pub fn run() -> anyhow::Result<()> {
     check_tools()?;
     print_progress("building kubectl-netenf and generate-objects (release)");
-    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let mut build = Command::new(cargo);
-    build.args(["build", "--locked", "--quiet", "--release"]).current_dir(root());
-    build.args(["-p", "kubectl-netenf", "-p", "netenf-testkit", "--bins"]);
-    output(build.env("CARGO_TARGET_DIR", target_folder()?))?;
-    let release = target_folder()?.join("release");
+    let release = build_release(&["-p", "kubectl-netenf", "-p", "netenf-testkit", "--bins"])?;
     let folder = target_folder()?.join("bench");
     std::fs::create_dir_all(&folder)?;
     let mut report = describe_machine()?;
