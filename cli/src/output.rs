@@ -14,7 +14,7 @@ mod wrap;
 
 pub(crate) use netenf_learn::wording::pluralize;
 pub(crate) use netenf_proposals::text::{
-    escaped, escaped_json, markdown_cell, peer, peer_with_address, workload,
+    escaped, escaped_json, escaped_line, markdown_cell, peer, peer_with_address, workload,
 };
 
 pub(crate) use capture::{HeldMessages, capture};

@@ -167,7 +167,7 @@ fn text(plan: &Plan) -> String {
         for object in objects {
             text.push_str(&format!(
                 "   {}\n",
-                output::escaped(&execute::describe(&object.value)).replace('\n', " ")
+                output::escaped_line(&execute::describe(&object.value))
             ));
         }
     }

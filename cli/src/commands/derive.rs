@@ -223,12 +223,11 @@ impl Args {
                 .collect(),
         };
         match self.form {
-            Form::Native => objects.extend(
-                derivation
-                    .denied_namespaces()
-                    .map(|it| backend::default_deny(derivation, it, language)),
-            ),
-            Form::Protect => objects.extend(store::default_deny_policies(derivation)),
+            Form::Native => objects.extend(backend::default_deny_policies(derivation, language)),
+            Form::Protect => objects.extend(backend::default_deny_policies(
+                derivation,
+                netenf_derive::Language::NetworkPolicy,
+            )),
             Form::Monitor | Form::Proposal => store::report_left_out(derivation, policies),
         }
         match self.order_for {

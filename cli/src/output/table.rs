@@ -1,6 +1,6 @@
 //! Tables in the style of kubectl: upper-case titles and three spaces between columns.
 
-use super::escaped;
+use super::escaped_line;
 
 /// A table with titles and rows.
 #[derive(Debug)]
@@ -20,7 +20,7 @@ impl Table {
     /// Adds a row; an empty cell shows as `<none>`.
     pub(crate) fn row(&mut self, cells: Vec<String>) {
         let cell = |cell: String| {
-            if cell.is_empty() { "<none>".to_owned() } else { escaped(&cell).replace('\n', " ") }
+            if cell.is_empty() { "<none>".to_owned() } else { escaped_line(&cell) }
         };
         self.rows.push(cells.into_iter().map(cell).collect());
     }

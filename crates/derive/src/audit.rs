@@ -104,7 +104,7 @@ pub fn denials(
             let has = |port| !has_ports(&to_set(port).difference(&allowed));
             match (edge.port, &edge.destination) {
                 (None, Peer::Symbol(Symbol::ApiServer)) => {
-                    ![443, 6443].into_iter().any(|it| has(Some(Port::tcp(it))))
+                    !Port::API_SERVER.into_iter().any(|it| has(Some(it)))
                 }
                 (port, _) => !has(port),
             }

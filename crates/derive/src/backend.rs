@@ -67,6 +67,11 @@ pub fn for_agent(policies: &[Policy<'_>], mode: Mode) -> Vec<Value> {
     objects.collect()
 }
 
+/// The default-deny policies of all namespaces that get one.
+pub fn default_deny_policies(derivation: &Derivation<'_>, language: Language) -> Vec<Value> {
+    derivation.denied_namespaces().map(|it| default_deny(derivation, it, language)).collect()
+}
+
 /// The policy that denies everything in a namespace that no other policy allows.
 pub fn default_deny(
     derivation: &Derivation<'_>,

@@ -5,6 +5,7 @@ use std::fmt;
 
 use netenf_policy::Protocol;
 
+use crate::document::Document;
 use crate::edge::Evidence;
 use crate::finding::{Finding, FindingKind};
 use crate::inventory::Inventory;
@@ -28,6 +29,8 @@ pub(crate) struct Compiler<'a, 'b> {
     pub(crate) bindings: BTreeMap<Symbol, Vec<Binding>>,
     pub(crate) edges: BTreeMap<(Peer, Peer, Option<Port>), BTreeSet<Evidence>>,
     pub(crate) findings: BTreeSet<Finding>,
+    /// The objects whose values a workload reads.
+    pub(crate) read: BTreeSet<*const Document>,
 }
 
 // === impl Compiler ===
@@ -35,7 +38,14 @@ pub(crate) struct Compiler<'a, 'b> {
 impl<'a, 'b> Compiler<'a, 'b> {
     pub(crate) fn new(inventory: &'b Inventory<'a>, options: &'b Options) -> Self {
         let bindings = symbol::bind(inventory, options);
-        Self { inventory, options, bindings, edges: BTreeMap::new(), findings: BTreeSet::new() }
+        Self {
+            inventory,
+            options,
+            bindings,
+            edges: BTreeMap::new(),
+            findings: BTreeSet::new(),
+            read: BTreeSet::new(),
+        }
     }
 
     /// Adds an edge. Without a port, DNS and the API server get their own.

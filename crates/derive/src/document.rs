@@ -102,6 +102,11 @@ impl Document {
         self.value.text("metadata.name").or_else(prefix).unwrap_or_default()
     }
 
+    /// The object as `NAMESPACE/KIND/NAME`.
+    pub(crate) fn describe(&self) -> String {
+        format!("{}/{self}", self.namespace)
+    }
+
     /// The file and the line.
     pub fn place(&self) -> String {
         format!("{}, line {}", self.file, self.line)

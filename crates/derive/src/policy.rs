@@ -9,6 +9,7 @@ use ipnet::IpNet;
 use netenf_api::{Direction, UncoveredReason};
 use netenf_learn::{self as learn, cluster_dns};
 use netenf_policy::Selector;
+use netenf_proposals::render::learned_direction;
 
 use crate::derivation::Derivation;
 use crate::edge::{Edge, Rule};
@@ -233,10 +234,7 @@ const fn reason(symbol: Symbol) -> UncoveredReason {
 impl Policy<'_> {
     /// The name of its object, which learning would give it too.
     pub fn name(&self) -> String {
-        let direction = match self.direction {
-            Direction::Ingress => learn::Direction::Ingress,
-            Direction::Egress => learn::Direction::Egress,
-        };
+        let direction = learned_direction(self.direction);
         learn::name::policy_name(&self.workload.id, direction)
     }
 
@@ -245,9 +243,7 @@ impl Policy<'_> {
         let mut rules: BTreeMap<&Target, BTreeSet<Option<Port>>> = BTreeMap::new();
         for Allowed { edge, target, .. } in &self.allowed {
             let ports = match (edge.port, &edge.destination) {
-                (None, Peer::Symbol(Symbol::ApiServer)) => {
-                    vec![Some(Port::tcp(443)), Some(Port::tcp(6443))]
-                }
+                (None, Peer::Symbol(Symbol::ApiServer)) => Port::API_SERVER.map(Some).to_vec(),
                 (port, _) => vec![port],
             };
             rules.entry(target).or_default().extend(ports);

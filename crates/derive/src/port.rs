@@ -23,6 +23,9 @@ pub struct Port {
 // === impl Port ===
 
 impl Port {
+    /// The usual ports of the API server, which stand for its own if that is unknown.
+    pub(crate) const API_SERVER: [Self; 2] = [Self::tcp(443), Self::tcp(6443)];
+
     /// A single port.
     pub const fn new(protocol: Protocol, number: u16) -> Self {
         Self { protocol, first: number, last: number }

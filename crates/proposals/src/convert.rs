@@ -17,6 +17,14 @@ pub fn direction(direction: learn::Direction) -> Direction {
     }
 }
 
+/// Converts a direction of the API to the type of `netenf_learn`.
+pub const fn learned_direction(direction: Direction) -> learn::Direction {
+    match direction {
+        Direction::Ingress => learn::Direction::Ingress,
+        Direction::Egress => learn::Direction::Egress,
+    }
+}
+
 /// Converts a backend to the API's type.
 pub const fn backend(backend: learn::Backend) -> Backend {
     match backend {

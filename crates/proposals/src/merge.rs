@@ -160,10 +160,7 @@ pub fn clear_learned(stored: &WorkloadNetworkPolicyProposal) -> WorkloadNetworkP
     let direction = Resource::from(stored.clone()).direction();
     let Some(status) = &mut proposal.status else { return proposal };
     if let Some(direction) = direction {
-        let direction = match direction {
-            netenf_api::Direction::Ingress => learn::Direction::Ingress,
-            netenf_api::Direction::Egress => learn::Direction::Egress,
-        };
+        let direction = render::learned_direction(direction);
         rule::mark_refused(&mut status.rules, &body_of(stored, direction));
     }
     for rule in &mut status.rules {

@@ -15,9 +15,10 @@ use netenf_api::{
 use netenf_learn as learn;
 use netenf_learn::proposal::{self as model, RulePeer};
 
+pub use crate::backend::network_policy::pod_peer;
 use crate::backend::{authorization_policy, network_policy};
 use crate::condition;
-pub use crate::convert::{backend, direction, peer, protocol, selector};
+pub use crate::convert::{backend, direction, learned_direction, peer, protocol, selector};
 use crate::gap;
 use netenf_objects::time::api_time;
 

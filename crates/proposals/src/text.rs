@@ -5,7 +5,7 @@ use netenf_api::{PeerRef, TargetRef};
 mod escape;
 mod peer_names;
 
-pub use escape::{escaped, escaped_json, markdown_cell};
+pub use escape::{escaped, escaped_json, escaped_line, markdown_cell};
 pub use netenf_learn::wording::pluralize;
 pub use peer_names::{PeerNames, port_text};
 

@@ -2,9 +2,7 @@
 
 use std::net::IpAddr;
 
-use netenf_api::{
-    ConditionReason, Direction, PeerRef, Violation, ViolationReason, WorkloadNetworkPolicy,
-};
+use netenf_api::{ConditionReason, PeerRef, Violation, ViolationReason, WorkloadNetworkPolicy};
 use netenf_learn::{self as learn, Workload};
 use netenf_policy::{Endpoint, NetworkPolicy};
 
@@ -16,6 +14,7 @@ use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::lifecycle::{Resource, ResourceKind};
 use netenf_proposals::merge::protocol;
 use netenf_proposals::policy_body::{istio_allows, network_policy_allows};
+use netenf_proposals::render::learned_direction;
 
 /// Removes violations from the status that the policy now allows, acknowledged or not.
 ///
@@ -89,10 +88,7 @@ impl<'a> Allowed<'a> {
         let (Some(policy), Some(protocol)) = (&self.native, protocol(violation.protocol)) else {
             return false;
         };
-        let direction = match violation.direction {
-            Direction::Ingress => learn::Direction::Ingress,
-            Direction::Egress => learn::Direction::Egress,
-        };
+        let direction = learned_direction(violation.direction);
         let endpoints = self.endpoints(peer);
         !endpoints.is_empty()
             && endpoints.iter().all(|endpoint| {

@@ -1,6 +1,6 @@
 //! Lines of text that are safe to show in a terminal.
 
-use netenf_proposals::text::escaped;
+use netenf_proposals::text::escaped_line;
 use ratatui::text::Span;
 
 /// What a text means. The view chooses a style for it.
@@ -29,11 +29,6 @@ pub struct Line {
     text: String,
 }
 
-/// `text` on one line, with control characters escaped.
-pub(crate) fn printable(text: &str) -> String {
-    escaped(text).replace('\n', " ")
-}
-
 /// The number of columns that `text` takes in a terminal.
 pub(crate) fn width(text: &str) -> usize {
     Span::raw(text).width()
@@ -58,7 +53,7 @@ pub(crate) fn wrap<'a>(lines: impl IntoIterator<Item = &'a Line>, columns: u16) 
 impl Tone {
     /// A line in this tone.
     pub fn line(self, text: impl AsRef<str>) -> Line {
-        Line { tone: self, text: printable(text.as_ref()) }
+        Line { tone: self, text: escaped_line(text.as_ref()) }
     }
 }
 

@@ -5,10 +5,10 @@ use std::borrow::Cow;
 use jiff::Timestamp;
 use netenf_api::{Direction, PeerRef, Protocol};
 use netenf_proposals::lifecycle::{ResourceKey, RuleKey};
-use netenf_proposals::text::{self, format_duration};
+use netenf_proposals::text::{self, escaped_line, format_duration};
 
 use crate::filter::{Fields, Filter};
-use crate::line::{Line, Tone, printable};
+use crate::line::{Line, Tone};
 
 pub(crate) mod flow;
 pub(crate) mod object;
@@ -121,7 +121,7 @@ impl Row {
 
 impl Cell {
     fn text(text: impl AsRef<str>) -> Self {
-        Self::Text(printable(text.as_ref()))
+        Self::Text(escaped_line(text.as_ref()))
     }
 
     fn count(count: usize) -> Self {

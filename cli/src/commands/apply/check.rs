@@ -79,8 +79,7 @@ fn replaced(
     language: Language,
     inputs: &Inputs,
 ) -> BTreeSet<String> {
-    let default_deny =
-        derivation.denied_namespaces().map(|it| backend::default_deny(derivation, it, language));
+    let default_deny = backend::default_deny_policies(derivation, language);
     let mut replaced = BTreeSet::new();
     for new in policies.iter().map(|policy| backend::native(policy, language)).chain(default_deny) {
         let [namespace, name] =

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::explain;
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, escaped, pluralize, print, report};
+use crate::output::{self, escaped_line, pluralize, print, report};
 use crate::wiring::derivation::is_incomplete;
 use crate::wiring::policies::PolicyInput;
 
@@ -85,7 +85,7 @@ fn text(audit: &Audit<'_>) -> String {
         ));
     }
     lines.extend(audit.unchecked.iter().map(|edge| format!("unchecked   {edge}")));
-    lines.iter().map(|line| escaped(line).replace('\n', " ") + "\n").collect()
+    lines.iter().map(|line| escaped_line(line) + "\n").collect()
 }
 
 fn as_json(audit: &Audit<'_>) -> Value {

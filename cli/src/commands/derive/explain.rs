@@ -6,7 +6,7 @@ use netenf_derive::{Derivation, Edge, Evidence, FindingKind, Policy, Uncovered};
 use serde_json::{Value, json};
 
 use crate::error::CommandError;
-use crate::output::{self, escaped};
+use crate::output::{self, escaped_line};
 
 /// The most places that are printed for one connection.
 const MAX_PLACES: usize = 3;
@@ -35,7 +35,7 @@ pub(super) fn text(derivation: &Derivation<'_>, policies: &[Policy<'_>]) -> Stri
             derivation.skipped.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
         lines.extend([String::new(), "SKIPPED".to_owned(), format!("  {}", kinds.join(", "))]);
     }
-    lines.iter().map(|line| escaped(line).replace('\n', " ") + "\n").collect()
+    lines.iter().map(|line| escaped_line(line) + "\n").collect()
 }
 
 pub(super) fn json(

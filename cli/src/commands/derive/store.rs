@@ -69,14 +69,6 @@ pub(super) fn write(
     session.await_agent(global, exit)
 }
 
-pub(super) fn default_deny_policies<'a>(
-    derivation: &'a Derivation<'_>,
-) -> impl Iterator<Item = Value> + 'a {
-    derivation
-        .denied_namespaces()
-        .map(|namespace| backend::default_deny(derivation, namespace, Language::NetworkPolicy))
-}
-
 /// Reports the policies that exist only as native objects, which would be enforced at once.
 pub(super) fn report_left_out(derivation: &Derivation<'_>, policies: &[Policy<'_>]) {
     let native = policies.iter().filter(|policy| proposal::target(policy).is_none()).count();
@@ -125,7 +117,9 @@ fn write_native(
     let policies = derivation.policies(Language::NetworkPolicy);
     let native = policies.iter().filter(|policy| proposal::target(policy).is_none());
     let objects = native.map(|policy| backend::native(policy, Language::NetworkPolicy));
-    let objects: Vec<Value> = objects.chain(default_deny_policies(derivation)).collect();
+    let objects: Vec<Value> = objects
+        .chain(backend::default_deny_policies(derivation, Language::NetworkPolicy))
+        .collect();
     let mut lines = Vec::new();
     for namespace in &derivation.managed_namespaces {
         let folder = PlainFolder::new(root.join(&**namespace))?;

@@ -10,7 +10,7 @@ use netenf_proposals::text::{PeerNames, port_text};
 use netenf_store::Resource;
 
 use crate::error::CommandError;
-use crate::output::{self, escaped};
+use crate::output::{self, escaped_line};
 
 /// Stands for the namespace if none is given; no real namespace has this name.
 const ANY_NAMESPACE: &str = "*";
@@ -125,7 +125,7 @@ impl Node {
     }
 
     fn text(&self, indent: &str) -> String {
-        let mut text = escaped(&self.label).replace('\n', " ") + "\n";
+        let mut text = escaped_line(&self.label) + "\n";
         for (number, child) in (1..).zip(&self.children) {
             let (branch, below) = if number == self.children.len() {
                 ("└─ ", "   ")

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::jsonpath::{Path, parse_path};
-use crate::output::escaped;
+use crate::output::{escaped, escaped_line};
 
 /// The width of kubectl's narrowest column.
 const MIN_WIDTH: usize = 3;
@@ -92,7 +92,7 @@ fn cell(path: &Path, item: &Value) -> Result<String, String> {
     if values.is_empty() {
         return Ok("<none>".to_owned());
     }
-    Ok(escaped(&values.join(",")).replace('\n', " "))
+    Ok(escaped_line(&values.join(",")))
 }
 
 /// A value as Go's `%v` prints it.

@@ -2,8 +2,6 @@
 
 use k8s_openapi::api::networking::v1::{IPBlock, NetworkPolicyPeer};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
-use netenf_objects::NAMESPACE_NAME;
-use netenf_policy::{Labels, Selector};
 use netenf_proposals::render;
 use serde_json::{Value, json};
 
@@ -38,9 +36,7 @@ pub(super) fn peer(target: &Target) -> Option<NetworkPolicyPeer> {
     let mut peer = NetworkPolicyPeer::default();
     match target {
         Target::Pods(namespace, selector) => {
-            let name = Selector::of_labels(Labels::from_iter([(NAMESPACE_NAME, &**namespace)]));
-            peer.namespace_selector = Some(render::selector(&name));
-            peer.pod_selector = Some(render::selector(selector));
+            peer = render::pod_peer(namespace, render::selector(selector));
         }
         Target::AllPods => peer.namespace_selector = Some(LabelSelector::default()),
         Target::Block(block) => {

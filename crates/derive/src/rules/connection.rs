@@ -44,6 +44,7 @@ pub(super) fn add<'a>(compiler: &mut Compiler<'a, '_>, workload: &Workload<'a>) 
     let mut missing = Vec::new();
     for mut settings in setting::read(compiler.inventory, workload) {
         for setting in &settings.found {
+            compiler.read.insert(setting.document);
             add_setting(compiler, Reader { workload, siblings: &settings.found }, setting);
         }
         route::add_streams(compiler, workload, &settings.found);
@@ -76,12 +77,7 @@ pub(super) fn add_setting<'a>(
 /// Reports the addresses of Services in objects that no workload is known to read.
 pub(super) fn report_unread(compiler: &mut Compiler<'_, '_>) {
     let inventory = compiler.inventory;
-    let settings =
-        inventory.declared_workloads().flat_map(|workload| setting::read(inventory, workload));
-    let read: BTreeSet<*const Document> = settings
-        .flat_map(|settings| settings.found)
-        .map(|it| std::ptr::from_ref(it.document))
-        .collect();
+    let read = std::mem::take(&mut compiler.read);
     for document in inventory.manifests().filter(|it| !read.contains(&std::ptr::from_ref(*it))) {
         let settings = if document.is("", "ConfigMap") {
             setting::values(document)
@@ -98,11 +94,7 @@ pub(super) fn report_unread(compiler: &mut Compiler<'_, '_>) {
                     "it names {}, but no known workload reads it; declare the client in a NetworkIntent",
                     address.describe()
                 );
-                compiler.report(
-                    FindingKind::Undeclared,
-                    format!("{}/{document}", document.namespace),
-                    message,
-                );
+                compiler.report(FindingKind::Undeclared, document.describe(), message);
             }
         }
     }

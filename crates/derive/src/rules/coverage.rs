@@ -33,11 +33,7 @@ pub(super) fn report(compiler: &mut Compiler<'_, '_>, enforcer: Enforcer) {
     for (kind, next_step) in UNSUPPORTED {
         for document in inventory.of_kind(kind) {
             let message = format!("no rule is derived from a {kind}; {next_step}");
-            compiler.report(
-                FindingKind::Unsupported,
-                format!("{}/{document}", document.namespace),
-                message,
-            );
+            compiler.report(FindingKind::Unsupported, document.describe(), message);
         }
     }
     if !enforcer.blocks_match_nodes

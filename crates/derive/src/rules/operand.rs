@@ -157,11 +157,7 @@ fn add_operator_fields<'a>(
     }
     if operators.is_empty() && !settings.is_empty() {
         let message = "its operator connects to addresses in it, and is unknown; add its manifest or the cluster's objects";
-        compiler.report(
-            FindingKind::Undeclared,
-            format!("{}/{document}", document.namespace),
-            message,
-        );
+        compiler.report(FindingKind::Undeclared, document.describe(), message);
     }
 }
 

@@ -149,7 +149,7 @@ fn backends<'a>(
             let message = format!(
                 "no ReferenceGrant in {namespace} lets it use the Service {name}, so it gets no rule"
             );
-            compiler.report(FindingKind::Dangling, format!("{}/{route}", route.namespace), message);
+            compiler.report(FindingKind::Dangling, route.describe(), message);
             continue;
         }
         let ports =
@@ -243,6 +243,6 @@ fn report_mesh_route(compiler: &mut Compiler<'_, '_>, route: &Document) {
         destinations(route).into_iter().map(|(_, host, _)| first_part(&host)).chain(backends);
     for host in hosts.filter(|host| !own.contains(host)) {
         let message = format!("it sends clients in the mesh to {host}; declare them in an intent");
-        compiler.report(FindingKind::Undeclared, format!("{}/{route}", route.namespace), message);
+        compiler.report(FindingKind::Undeclared, route.describe(), message);
     }
 }

@@ -175,11 +175,7 @@ fn add_services<'a>(compiler: &mut Compiler<'a, '_>, server: &Peer, monitor: &'a
         if let Some(name) = endpoint.text("port").filter(|name| !services.is_empty() && lacks(name))
         {
             let message = format!("none of its Services has a port named {name}");
-            compiler.report(
-                FindingKind::Dangling,
-                format!("{}/{monitor}", monitor.namespace),
-                message,
-            );
+            compiler.report(FindingKind::Dangling, monitor.describe(), message);
         }
         for service in &services {
             let evidence = Evidence::new(Rule::Scrape, monitor, &path).matching(service.describe());
@@ -199,7 +195,7 @@ fn add_services<'a>(compiler: &mut Compiler<'a, '_>, server: &Peer, monitor: &'a
     }
     if services.is_empty() {
         let message = "it selects no known Service; add the cluster's objects, or declare its targets in an intent";
-        compiler.report(FindingKind::Dangling, format!("{}/{monitor}", monitor.namespace), message);
+        compiler.report(FindingKind::Dangling, monitor.describe(), message);
     }
 }
 
@@ -211,11 +207,7 @@ fn add_addresses<'a>(
 ) {
     let Peer::Workload(id) = server else {
         let message = "its Prometheus is not in the manifests, so its targets get no rule; declare them in an intent";
-        return compiler.report(
-            FindingKind::Undeclared,
-            format!("{}/{monitor}", monitor.namespace),
-            message,
-        );
+        return compiler.report(FindingKind::Undeclared, monitor.describe(), message);
     };
     let reader = Reader { workload: &compiler.inventory.workloads[id], siblings: &[] };
     for (path, value) in monitor.value.all(field) {
@@ -225,11 +217,7 @@ fn add_addresses<'a>(
     }
     if monitor.kind() == "Probe" {
         let message = "the connections of its prober get no rule; declare them in an intent";
-        compiler.report(
-            FindingKind::Undeclared,
-            format!("{}/{monitor}", monitor.namespace),
-            message,
-        );
+        compiler.report(FindingKind::Undeclared, monitor.describe(), message);
     }
 }
 

@@ -109,9 +109,7 @@ pub(crate) fn short(text: &str) -> String {
 /// All native objects.
 pub(crate) fn objects(derivation: &Derivation<'_>, language: Language) -> Vec<Value> {
     let policies = derivation.policies(language);
-    let walls = derivation
-        .denied_namespaces()
-        .map(|namespace| backend::default_deny(derivation, namespace, language));
+    let walls = backend::default_deny_policies(derivation, language);
     policies.iter().map(|policy| backend::native(policy, language)).chain(walls).collect()
 }
 

@@ -72,7 +72,7 @@ pub(crate) fn render_peer(rule: &RulePeer) -> Option<NetworkPolicyPeer> {
 }
 
 /// Pods of one namespace: one peer with both selectors, since two peers would allow either.
-pub(crate) fn pod_peer(namespace: &str, pods: LabelSelector) -> NetworkPolicyPeer {
+pub fn pod_peer(namespace: &str, pods: LabelSelector) -> NetworkPolicyPeer {
     let name = BTreeMap::from([(NAMESPACE_NAME.to_owned(), namespace.to_owned())]);
     NetworkPolicyPeer {
         namespace_selector: Some(LabelSelector {

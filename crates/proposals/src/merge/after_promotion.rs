@@ -7,7 +7,6 @@ use netenf_api::{
     WorkloadNetworkPolicyProposal, WorkloadNetworkPolicyProposalSpec,
     WorkloadNetworkPolicyProposalStatus, WorkloadNetworkPolicyStatus,
 };
-use netenf_learn as learn;
 use netenf_learn::name::short_hash;
 use netenf_objects::time::{earlier, later};
 
@@ -16,7 +15,7 @@ use super::status;
 use crate::backend::{authorization_policy, network_policy};
 use crate::lifecycle::Resource;
 use crate::policy_body::PolicyBody;
-use crate::render::evidence_key;
+use crate::render::{evidence_key, learned_direction};
 use crate::{condition, gap};
 
 /// Merges the status of a left-over proposal into its policy.
@@ -98,10 +97,7 @@ fn merge_other_fields(
 }
 
 fn body_of(policy: &WorkloadNetworkPolicy, direction: Direction) -> PolicyBody {
-    let direction = match direction {
-        Direction::Ingress => learn::Direction::Ingress,
-        Direction::Egress => learn::Direction::Egress,
-    };
+    let direction = learned_direction(direction);
     let namespace = policy.metadata.namespace.as_deref().unwrap_or_default();
     PolicyBody::new(
         namespace,

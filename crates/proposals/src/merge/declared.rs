@@ -12,7 +12,6 @@ use netenf_api::{
     Direction, Provenance, RuleEvidence, TargetRef, UncoveredPeer, UncoveredReason,
     WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal, WorkloadNetworkPolicyProposalSpec,
 };
-use netenf_learn as learn;
 use netenf_learn::name::short_hash;
 
 use super::rule::mark_refused;
@@ -23,7 +22,7 @@ use crate::backend::rule::{self, Rule};
 use crate::condition::SELECTOR_INFERRED;
 use crate::lifecycle::peer::{address_blocks, is_same_peer, seen_note};
 use crate::policy_body::PolicyBody;
-use crate::render::{evidence_key, has_same_peer_key};
+use crate::render::{evidence_key, has_same_peer_key, learned_direction};
 
 /// The kind of the peer that stands for all pods of the cluster.
 pub const ALL_PODS: &str = "AllPods";
@@ -169,10 +168,7 @@ fn empty_proposal(declared: &Declared) -> WorkloadNetworkPolicyProposal {
 }
 
 fn body(declared: &Declared, spec: &NetworkPolicySpec) -> PolicyBody {
-    let direction = match declared.direction {
-        Direction::Ingress => learn::Direction::Ingress,
-        Direction::Egress => learn::Direction::Egress,
-    };
+    let direction = learned_direction(declared.direction);
     PolicyBody::new(&declared.namespace, direction, Some(spec), None)
 }
 

@@ -7,6 +7,11 @@ pub fn escaped(text: &str) -> String {
     replace_unsafe(text, |c, out| out.extend(c.escape_unicode()))
 }
 
+/// `text` on one line, with control characters escaped.
+pub fn escaped_line(text: &str) -> String {
+    escaped(text).replace('\n', " ")
+}
+
 /// Escapes the same characters as `\uXXXX`. The JSON or YAML document keeps its meaning.
 pub fn escaped_json(text: &str) -> String {
     replace_unsafe(text, |c, out| {

@@ -1,5 +1,6 @@
 //! Styles and the drawing of text. Everything is escaped, and clipped to the screen.
 
+use netenf_proposals::text::escaped_line;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Margin, Rect};
 use ratatui::style::Style;
@@ -7,7 +8,7 @@ use ratatui::symbols::border;
 use ratatui::widgets::{Block, Clear, Widget as _};
 
 use crate::layout::{cells, split_bottom, split_left};
-use crate::line::{Line, Tone, printable, width};
+use crate::line::{Line, Tone, width};
 use crate::model::Model;
 
 /// The space between two columns.
@@ -64,7 +65,7 @@ impl<'a> Canvas<'a> {
 
     /// Writes at the start of `area`, with an ellipsis if the text is cut. Returns the rest.
     pub(super) fn text(&mut self, area: Rect, text: &str, style: Style) -> Rect {
-        let (area, text) = (area.intersection(self.buffer.area), printable(text));
+        let (area, text) = (area.intersection(self.buffer.area), escaped_line(text));
         if area.is_empty() {
             return area;
         }
@@ -117,7 +118,7 @@ impl<'a> Canvas<'a> {
     pub(super) fn field(&mut self, area: Rect, prompt: &str, text: &str, tone: Tone) -> Rect {
         let rest = self.text(area, prompt, style(tone).bold());
         let rest =
-            self.text(rest, tail(&printable(text), rest.width.saturating_sub(1)), style(tone));
+            self.text(rest, tail(&escaped_line(text), rest.width.saturating_sub(1)), style(tone));
         self.text(rest, " ", Style::new().reversed())
     }
 
