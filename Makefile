@@ -6,9 +6,12 @@ SHELL := bash
 CARGO := cargo
 export NO_COLOR ?= 1
 
-ALL := --workspace --exclude netenf-fuzz
+# One selection of packages for all tests: each other one enables other features, and compiles the libraries again.
+ALL := --workspace
 PURE := netenf-policy netenf-api netenf-learn netenf-objects netenf-proposals netenf-analysis netenf-reconcile netenf-derive
 LOCAL_CLUSTER := $${CARGO_TARGET_DIR:-target}/debug/local-cluster
+
+RELEASE ?= 42a0bf9a
 
 HOST = $(shell rustc --print host-tuple)
 CA_BUNDLE ?= $(firstword $(wildcard /etc/pki/tls/certs/ca-bundle.crt) /etc/ssl/certs/ca-certificates.crt)
@@ -19,13 +22,13 @@ DIST_BUILD ?= $(CURDIR)/target/dist-build
 # Where the archives will be published. Without it, krew needs --archive.
 DIST_URL ?= file://$(CURDIR)/target/dist
 
-.PHONY: help toolchain peers fuzzers local-cluster deps cluster cluster-down demo-cluster conformance soak test-e2e test-kernel build static-agent image dist-tools dist demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources bench-plugin bench-review bench-cluster bench-node bench-derive score doc clean
+.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance soak test-e2e test-kernel build static-agent image dist-tools dist demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources bench-plugin bench-review bench-cluster bench-node bench-derive score doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
 
 toolchain:
-	@for tool in cargo gcc g++ go; do command -v $$tool >/dev/null || { echo "error: $$tool is missing; install it and run make again" >&2; exit 3; }; done
+	@tests/require.sh cargo gcc
 	@$(CARGO) fetch --locked --quiet
 
 deps: toolchain ## Check the compilers, fetch crates, and install the Debian packages that the local cluster lacks (as root)
@@ -47,7 +50,7 @@ image: static-agent ## Build the agent's image without Docker: the OCI archive t
 	$(CARGO) run --locked --quiet -p netenf-image -- target/image/netenf-agent $(CA_BUNDLE) target/image/netenf-agent.tar
 
 dist-tools: toolchain
-	@for tool in rustup python3; do command -v $$tool >/dev/null || { echo "error: $$tool is missing; install it and run make again" >&2; exit 3; }; done
+	@tests/require.sh rustup python3
 	rustup target add $(DIST_TARGETS)
 	[ -x "$(DIST_TOOLS)/bin/pip" ] || python3 -m venv "$(DIST_TOOLS)"
 	"$(DIST_TOOLS)/bin/pip" install --quiet ziglang==0.15.2 cargo-zigbuild==0.24.0
@@ -91,53 +94,46 @@ demo-cluster: local-cluster ## Install the chart in that cluster, learn from the
 fmt: ## Format the code
 	$(CARGO) fmt --all
 
-lint: ## Format check, clippy, documentation, and each pure crate on its own
-	$(CARGO) fmt --all --check
-	$(CARGO) clippy --locked --workspace --all-targets -- -D warnings
-	RUSTDOCFLAGS="-D warnings" $(CARGO) doc --locked --workspace --no-deps --quiet
+lint: toolchain ## Format checks, clippy, the documentation, go vet and shellcheck
+	@tests/run.sh lint
+
+lint-crates: toolchain ## Check that each pure crate compiles without the features that other crates enable
 	@for crate in $(PURE); do $(CARGO) check --locked --quiet -p $$crate; done
 
-# One selection of packages for all tests: each other one enables other features, and compiles the dependencies again.
-# Tests with servers mostly wait, so the peers, the fuzzers and lint use the idle time beside them.
+check: toolchain ## Before a commit: lint, and all tests that need no server
+	@tests/run.sh lint unit cli
+
 test: deps ## Everything that CI runs
-	$(CARGO) build --locked $(ALL) --bins --tests
-	log=$$(mktemp); set -m; nice -n 19 make peers lint fuzzers </dev/null >$$log 2>&1 & set +m; \
-	  trap 'kill %1 2>/dev/null || true; rm $$log' EXIT; \
-	  $(CARGO) test --locked $(ALL); \
-	  wait $$! || { cat $$log; exit 1; }
-	$(CARGO) test --locked $(ALL) --test collector
-	$(MAKE) test-fuzz
+	@tests/run.sh lint unit cli fuzz interop cluster kernel e2e
 
-peers:
-	for peer in control-plane etcd helm hubble otelcol node addons; do tests/peers/build.sh $$peer; done
+test-unit: toolchain ## Unit, property, snapshot, drift and tidy tests: no network, no privileges
+	@tests/run.sh unit
 
-fuzzers:
-	bash fuzz/run.sh build
+test-cli: toolchain ## The command line as a process
+	@tests/run.sh cli
 
-test-unit: ## Unit, property, snapshot, drift and tidy tests: no network, no privileges
-	$(CARGO) test --locked --workspace --exclude kubectl-netenf --exclude netenf-cluster-tests
+test-fuzz: toolchain ## A short run of the fuzzers, with a fixed seed
+	@tests/run.sh fuzz
 
-test-cli: ## The command line as a process, and its unit tests
-	$(CARGO) test --locked -p kubectl-netenf --bins --test it
+test-interop: toolchain ## Genuine Kubernetes code, kubectl, kube-network-policies and an OpenTelemetry Collector beside ours
+	@tests/run.sh interop
 
-test-fuzz: ## A short run of the fuzzers, with a fixed seed
-	bash fuzz/run.sh fresh -runs=5000 -seed=1
-
-test-interop: ## Genuine Kubernetes code, kubectl, kube-network-policies and an OpenTelemetry Collector beside ours (built from Go modules once)
-	$(CARGO) test --locked -p kubectl-netenf --test interop
-	$(CARGO) test --locked -p netenf-telemetry --test collector
-
-test-cluster: ## Against a genuine API server (etcd and Kubernetes are built from Go modules once: about 15 minutes)
-	$(CARGO) build --locked $(ALL) --bins --examples
-	$(CARGO) test --locked $(ALL) --test cluster --test chart
+test-cluster: toolchain ## The agent, the plugin and the chart against a genuine API server
+	@tests/run.sh cluster
 
 test-e2e: deps ## On a local cluster with kubelets and pods, as root
-	$(CARGO) build --locked $(ALL) --bins --test e2e
-	CI=1 $(CARGO) test --locked $(ALL) --test e2e
+	@CI=1 tests/run.sh e2e
 
 test-kernel: deps ## The node agent with real traffic in network namespaces, as root
-	$(CARGO) build --locked $(ALL) --bins --test kernel
-	CI=1 $(CARGO) test --locked $(ALL) --test kernel
+	@CI=1 tests/run.sh kernel
+
+test-oldest: deps ## The chart and the whole workflow on the oldest supported Kubernetes, as root; not part of `make test`
+	@CI=1 NETENF_TEST_VERSIONS=oldest tests/run.sh oldest
+
+test-upgrade: deps ## The node agent of RELEASE, built from the history, with today's controller, as root; not part of `make test`
+	release=$$(tests/compat/build-release.sh $(RELEASE)); \
+	  $(CARGO) build --locked $(ALL) --bins --test kernel; \
+	  CI=1 NETENF_TEST_RELEASE=$$release $(CARGO) test --locked $(ALL) --test kernel -- reporting::
 
 test-image: deps image ## The tests of the Helm chart and the local cluster with the image of a release; not part of `make test`
 	$(CARGO) build --locked $(ALL) --bins --test chart
@@ -148,7 +144,7 @@ soak: deps image ## The agent under churn on a local cluster for 30 minutes, or 
 	  $(CARGO) test --locked $(ALL) --test e2e -- --nocapture soak::
 
 conformance: deps ## Kubernetes' NetworkPolicy tests and those of network-policy-api on local clusters; writes docs/conformance.md
-	$(CARGO) test --locked $(ALL) --test conformance -- --ignored --nocapture
+	NETENF_TEST_VERSIONS=source $(CARGO) test --locked $(ALL) --test conformance -- --ignored --nocapture
 
 score: toolchain ## Compare derived policies with hand-written ones, beside np-guard; writes docs/derive-score.md
 	$(CARGO) test --locked $(ALL) --test it -- --ignored --nocapture score::page::write

@@ -4,12 +4,14 @@
 # An input that fails is saved in target/fuzz/failures and named in the output. `run.sh build` only builds the fuzzers.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+tests/require.sh g++
 start=$1
 shift
 # Our crates are compiled again with counters, and optimized, since speed finds more. Libraries are shared with
 # the other tests.
 export RUSTC_WORKSPACE_WRAPPER=$PWD/fuzz/rustc.sh CARGO_PROFILE_DEV_OPT_LEVEL=1
-cargo build --locked --quiet -p netenf-fuzz
+names=(recording objects manifests folder)
+cargo build --locked --quiet --workspace "${names[@]/#/--example=}"
 [[ $start != build ]] || exit 0
 target=${CARGO_TARGET_DIR:-target}
 
@@ -22,13 +24,13 @@ seeds() {
     folder) find tests/compat -name '*.yaml' ;;
   esac
 }
-for name in recording objects manifests folder; do
+for name in "${names[@]}"; do
   inputs=$target/fuzz/$start/$name
   if [[ $start == fresh ]]; then rm -rf "$inputs"; fi
   mkdir -p "$inputs" "$target/fuzz/failures"
   while read -r file; do cp "$file" "$inputs/${file//\//_}"; done < <(seeds "$name")
   echo "fuzzing $name" >&2
-  "$target/debug/$name" -artifact_prefix="$target/fuzz/failures/$name-" -max_len=65536 -timeout=10 \
+  "$target/debug/examples/$name" -artifact_prefix="$target/fuzz/failures/$name-" -max_len=65536 -timeout=10 \
     -rss_limit_mb=2048 -verbosity=0 -print_funcs=0 -print_final_stats=1 "$@" "$inputs" 2>&1 |
     { grep -vE '# Uses: |^###### |^WARNING: Failed to find function' || true; }
 done

@@ -3,8 +3,9 @@
 use std::path::Path;
 use std::process::Command;
 
-use netenf_testkit::binary::peer_program;
+use netenf_testkit::binary::{SHORT_LIVED_GO_PROGRAM, peer_program};
 use netenf_testkit::control_plane::{ControlPlane, Options};
+use netenf_testkit::foreign_crds;
 use serde_json::Value;
 
 use crate::helm::{self, CHART, HELM, IMAGE};
@@ -16,25 +17,22 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     pub(crate) fn empty() -> Self {
-        Self { plane: ControlPlane::start(&Options::default()).unwrap() }
+        Self::with_kinds(&[])
     }
 
-    /// Starts a cluster with the definitions of cert-manager and of `ServiceMonitor`.
+    /// Starts a cluster with the kinds of cert-manager and the Prometheus Operator.
     pub(crate) fn start() -> Self {
-        let cluster = Self::empty();
-        for file in peer_program("helm").with_file_name("data").read_dir().unwrap() {
-            cluster.define(&file.unwrap().path());
-        }
-        cluster
+        Self::with_kinds(&["Certificate", "Issuer", "ServiceMonitor"])
     }
 
-    /// Applies definitions, without the labels that cert-manager's files leave to Helm.
-    pub(crate) fn define(&self, path: &Path) {
-        let yaml = read(path);
-        self.apply(
-            &yaml.split_inclusive('\n').filter(|it| !it.contains(": '{{")).collect::<String>(),
-        );
-        self.plane.admin().await_definitions().unwrap();
+    /// Starts a cluster with kinds of other projects. Without the shared test data, their objects
+    /// are not validated.
+    pub(crate) fn with_kinds(kinds: &[&'static str]) -> Self {
+        let options = match kinds.iter().copied().map(foreign_crds::published).collect() {
+            Some(definitions) => Options { definitions, ..Options::default() },
+            None => Options { schemaless_kinds: kinds.into(), ..Options::default() },
+        };
+        Self { plane: ControlPlane::start(&options).unwrap() }
     }
 
     #[track_caller]
@@ -45,7 +43,9 @@ impl Cluster {
     /// Reads an object or a list, by default in the namespace of the release.
     #[track_caller]
     pub(crate) fn get(&self, words: &str) -> Value {
-        serde_json::from_str(&self.kubectl(&format!("get -o=json -n=netenf {words}"))).unwrap()
+        let object = self.plane.admin().get(&format!("-n=netenf {words}")).unwrap();
+        assert!(object.is_object() || !words.contains('/'), "{words} does not exist");
+        object
     }
 
     #[track_caller]
@@ -90,6 +90,7 @@ impl Cluster {
         let path = std::env::join_paths(programs.iter().filter_map(|it| it.parent())).unwrap();
         let mut shell = Command::new("/bin/sh");
         shell.args(["-exc", script]).current_dir(repository()).env_clear().env("PATH", path);
+        shell.envs(SHORT_LIVED_GO_PROGRAM);
         shell.env("IMAGE", IMAGE).env("CERTIFICATES", self.plane.folder().join("certificates"));
         self.run_as_admin(&mut shell).unwrap()
     }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::sync::LazyLock;
 
-use netenf_testkit::binary::peer_program;
+use netenf_testkit::binary::{SHORT_LIVED_GO_PROGRAM, peer_program};
 use serde_json::Value;
 
 use crate::{documents, repository, run};
@@ -21,6 +21,7 @@ pub(crate) static HELM: LazyLock<PathBuf> = LazyLock::new(|| {
 pub(crate) fn command(arguments: &[&str], values: &str) -> Command {
     let mut command = Command::new(&*HELM);
     command.env_clear().env("HELM_NAMESPACE", "netenf").current_dir(repository());
+    command.envs(SHORT_LIVED_GO_PROGRAM);
     command.args(arguments).arg(format!("--set=controller.image.repository={IMAGE}"));
     command.args(values.split_whitespace().map(|value| format!("--set={value}")));
     command

@@ -1,6 +1,5 @@
 //! The commands of `docs/install.md` lead from an empty cluster to a protected workload.
 
-use netenf_testkit::binary::peer_program;
 use netenf_testkit::goldmane::Goldmane;
 use netenf_testkit::hubble::{Hubble, Options, Tls};
 use netenf_testkit::pki::Pki;
@@ -61,9 +60,7 @@ fn calico(#[case] heading: &str) {
 #[test]
 fn istio() {
     sandboxed(|| {
-        let cluster = Cluster::start();
-        let data = peer_program("kube-validate").with_file_name("data");
-        cluster.define(&data.join("customresourcedefinitions.gen.yaml"));
+        let cluster = Cluster::with_kinds(&["Certificate", "Issuer", "AuthorizationPolicy"]);
         protect(&cluster, "Istio", || {
             let fluent_bit = FluentBit::create(&cluster);
             fluent_bit.write_log("istio-system", &[shop::ztunnel_line(5432)]);

@@ -6,10 +6,13 @@ use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
 use crate::helm::{self, CHART};
-use crate::{documents, items, read, repository, run, text};
+use crate::{documents, items, read, repository, run, text, write};
 
 /// What the release before the chart installed and stored.
 const EARLIER: &str = "tests/compat/8909e62/cluster";
+
+/// The first release with a chart.
+const RELEASED: &str = "tests/compat/42a0bf9a";
 
 #[test]
 fn a_release_can_change_its_provider_collector_and_replicas() {
@@ -57,7 +60,7 @@ fn takes_over_an_installation_by_kubectl() {
     cluster.shell(&format!(
         "kubectl create namespace netenf; kubectl apply -f {EARLIER}/crds -f {EARLIER}/rbac.yaml"
     ));
-    let before = create_earlier_objects(&cluster);
+    let before = create_objects(&cluster, &[&format!("{EARLIER}/objects.yaml")], 7);
     cluster.follow("Move from kubectl to Helm");
     assert_current_definitions(&cluster);
     assert_eq!(stored_objects(&cluster), before);
@@ -67,7 +70,7 @@ fn takes_over_an_installation_by_kubectl() {
 #[test]
 fn objects_survive_an_upgrade_an_uninstall_and_a_new_install() {
     let cluster = Cluster::start();
-    // No earlier chart exists: this is today's, with the earlier definitions and rights.
+    // The first release had no chart: this is today's, with the earlier definitions and rights.
     let chart = cluster.plane.folder().join("chart").display().to_string();
     let script = format!(
         "cp -r {CHART} $0; rm -r $0/generated/crds; cp -r {EARLIER}/crds {EARLIER}/rbac.yaml $0/generated
@@ -75,7 +78,7 @@ fn objects_survive_an_upgrade_an_uninstall_and_a_new_install() {
     );
     run(Command::new("sh").args(["-ec", &script, &chart]).current_dir(repository())).unwrap();
     cluster.install_from(&chart, "").unwrap();
-    let before = create_earlier_objects(&cluster);
+    let before = create_objects(&cluster, &[&format!("{EARLIER}/objects.yaml")], 7);
 
     cluster.follow("Upgrade");
     assert_current_definitions(&cluster);
@@ -91,25 +94,70 @@ fn objects_survive_an_upgrade_an_uninstall_and_a_new_install() {
     assert_eq!(stored_objects(&cluster), before);
 }
 
-fn create_earlier_objects(cluster: &Cluster) -> Vec<Value> {
+/// An upgrade that changes an immutable field, such as the selector of the node agents, fails.
+#[test]
+fn the_released_chart_is_upgraded_with_its_objects_and_certificates() {
+    let cluster = Cluster::start();
+    let values = "controller.provider.name=node controller.replicas=2";
+    cluster.install_from(&format!("{RELEASED}/network-enforcer-0.1.0.tgz"), values).unwrap();
+    let files = ["objects", "revisions"].map(|name| format!("{RELEASED}/cluster/{name}.yaml"));
+    let before = create_objects(&cluster, &[&files[0], &files[1]], 19);
+    let kept = || {
+        let keys = "secrets --field-selector=type=kubernetes.io/tls -o=jsonpath={..data}";
+        let workloads = "deployments,daemonsets,services -o=jsonpath={.items[*].metadata.uid}";
+        [keys, workloads].map(|words| cluster.kubectl(&format!("get -n=netenf {words}")))
+    };
+    let kept_before = kept();
+    assert!(kept_before[0].contains("tls.key"));
+
+    cluster.follow("Upgrade");
+    assert_current_definitions(&cluster);
+    assert_eq!(stored_objects(&cluster), before);
+    assert!(kept() == kept_before, "running node agents can still reach the controller");
+    let controller = cluster.get("deployment/network-enforcer-controller-manager");
+    assert_eq!(controller["spec"]["replicas"], 2);
+}
+
+#[test]
+fn all_values_of_the_released_chart_are_accepted() {
+    let chart = format!("{RELEASED}/network-enforcer-0.1.0.tgz");
+    let mut show = Command::new(&*helm::HELM);
+    let defaults = run(show.args(["show", "values", &chart]).current_dir(repository())).unwrap();
+    let file = tempfile::NamedTempFile::new().unwrap();
+    write(file.path(), &defaults);
+    let flags = ["--kube-version=1.30.0", "--values", file.path().to_str().unwrap()];
+    let template = [&["template", "network-enforcer", CHART][..], &flags].concat();
+    for values in helm::combinations() {
+        run(&mut helm::command(&template, &values)).unwrap();
+    }
+}
+
+/// Creates the custom resources of Lists that a release stored, and returns all `count` of them.
+fn create_objects(cluster: &Cluster, files: &[&str], count: usize) -> Vec<Value> {
     cluster.plane.admin().await_definitions().unwrap();
-    cluster.shell("kubectl create namespace shop; kubectl create namespace monitoring");
-    let mut list = documents(&read(format!("{EARLIER}/objects.yaml"))).remove(0);
-    let objects = list["items"].as_array_mut().unwrap();
+    cluster.shell("for name in shop monitoring stock; do kubectl create namespace $name; done");
+    let lists = files.iter().map(|file| documents(&read(file)).remove(0));
+    let mut objects: Vec<Value> =
+        lists.flat_map(|list| items(&list["items"]).cloned().collect::<Vec<_>>()).collect();
     objects.retain(|object| object["kind"] != "NetworkPolicy");
     for metadata in objects.iter_mut().map(|object| &mut object["metadata"]) {
         *metadata = json!({"name": metadata["name"], "namespace": metadata["namespace"]});
     }
-    cluster.apply(&list);
+    let list = |objects: &[Value]| json!({"apiVersion": "v1", "kind": "List", "items": objects});
+    cluster.apply(&list(&objects));
+    objects.retain(|object| object.get("status").is_some());
     let status = ["apply", "--server-side", "--subresource=status", "-f=-"];
-    cluster.plane.admin().kubectl_with_input(&list.to_string(), &status).unwrap();
+    cluster.plane.admin().kubectl_with_input(&list(&objects).to_string(), &status).unwrap();
     let stored = stored_objects(cluster);
-    assert_eq!(stored.len(), 7);
+    assert_eq!(stored.len(), count);
     stored
 }
 
+/// The objects of all our kinds that the cluster has.
 fn stored_objects(cluster: &Cluster) -> Vec<Value> {
-    items(&cluster.get("wnp,wnpp --all-namespaces")["items"]).cloned().collect()
+    let kinds = cluster.kubectl("api-resources --api-group=networkenforcer.kubewarden.io -o=name");
+    let kinds: Vec<&str> = kinds.lines().collect();
+    items(&cluster.get(&format!("{} -A", kinds.join(",")))["items"]).cloned().collect()
 }
 
 fn assert_current_definitions(cluster: &Cluster) {

@@ -10,9 +10,8 @@ use crate::run;
 
 const IS_INSIDE: &str = "NETENF_TEST_SANDBOX";
 
-/// They are built before, since the sandbox cannot download modules.
-const PEERS: [&str; 7] =
-    ["control-plane", "etcd", "helm", "hubble", "kube-validate", "kubectl", "otelcol"];
+/// They are fetched before, since the sandbox has no network.
+const PEERS: [&str; 6] = ["control-plane", "etcd", "helm", "hubble", "kubectl", "otelcol"];
 
 /// Starts the current test again in a sandbox, and calls `test` there.
 #[expect(clippy::print_stderr, reason = "a skipped test prints the reason")]

@@ -8,12 +8,13 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use netenf_testkit::binary::workspace_program;
+use netenf_testkit::compatibility::Release;
 use netenf_testkit::control_plane::{Client, ControlPlane};
 use netenf_testkit::deadline::wait_for;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
-use crate::release;
+use crate::kubectl::Kubectl;
 
 const TIMEOUT: Duration = Duration::from_mins(1);
 pub(crate) const RULES: &str = include_str!("../../agent/rbac.yaml");
@@ -45,7 +46,7 @@ impl Agent {
 
     /// Starts an agent without leader election.
     pub(crate) fn start_alone(client: &Client, arguments: &[&str]) -> Self {
-        let released = release().map(|release| release.join("target/debug/netenf-agent"));
+        let released = Release::from_environment().map(|release| release.program("netenf-agent"));
         let program = released.unwrap_or_else(|| workspace_program("netenf-agent"));
         Self::start_command(Command::new(program), client, arguments)
     }
@@ -249,8 +250,8 @@ fn try_get(address: &str, path: &str) -> io::Result<(u16, String)> {
 
 /// Creates the account of the agent in a control plane, with its permissions.
 pub(crate) fn account(plane: &ControlPlane) -> Client {
-    plane.admin().kubectl(&["create", "namespace", "netenf"]).unwrap();
-    let apply = ["apply", "--server-side", "-f", "-"];
+    Kubectl::in_new_namespace(plane.admin(), "netenf");
+    let apply = ["apply", "--server-side", "--validate=false", "-f", "-"];
     plane.admin().kubectl_with_input(RULES, &apply).unwrap();
     plane.service_account("netenf", "netenf-agent").unwrap()
 }

@@ -1,12 +1,9 @@
-//! Today's agent continues in a cluster where the agent of a release worked, and programs that were
-//! written for the release still work.
+//! Today's agent continues in a cluster where the agent of a release worked.
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::process::Command;
 
-use netenf_testkit::binary::example_program;
-use netenf_testkit::compatibility::missing_values;
+use netenf_testkit::compatibility::{missing_values, recorded};
 use netenf_testkit::control_plane::{Client, ControlPlane, Options};
 use rstest::rstest;
 use serde_json::{Value, json};
@@ -14,9 +11,11 @@ use serde_json::{Value, json};
 use crate::agent::{Agent, account};
 use crate::feed::Feed;
 use crate::kubectl::Kubectl;
-use crate::{plane, repository};
+use crate::repository;
 
+mod programs;
 mod record;
+mod revisions;
 
 const NAMESPACES: [&str; 2] = ["shop", "monitoring"];
 
@@ -60,25 +59,34 @@ const COUNTS: [(&str, &str, u64); 14] = [
     ("deployment-web-egress", "/acknowledgedViolations/0/violation/count", 3),
 ];
 
-/// The objects are created with today's definitions, or with those of the release and today's are
-/// applied over them. The agent has today's rights, or still those of the release.
+/// The cluster in which the objects of a release are created.
+enum Setup {
+    /// It has today's definitions and rights.
+    NewCluster,
+    /// Today's definitions are applied over those of the release, and the rights stay.
+    Update,
+}
+
 #[rstest]
-#[case::in_a_new_cluster("crds", "agent/rbac.yaml")]
-#[case::after_an_update(
-    "tests/compat/8909e62/cluster/crds",
-    "tests/compat/8909e62/cluster/rbac.yaml"
-)]
-fn the_agent_continues_after_a_release(#[case] definitions: &str, #[case] rights: &str) {
-    let definitions = vec![repository().join(definitions)];
-    let plane = ControlPlane::start(&Options { definitions, ..Options::default() }).unwrap();
+fn the_agent_continues_after_a_release(
+    #[values("8909e62", "42a0bf9a")] release: &str,
+    #[values(Setup::NewCluster, Setup::Update)] setup: Setup,
+) {
+    let (definitions, rights) = match setup {
+        Setup::NewCluster => (repository().join("crds"), repository().join("agent/rbac.yaml")),
+        Setup::Update => {
+            (recorded(release).join("cluster/crds"), recorded(release).join("cluster/rbac.yaml"))
+        }
+    };
+    let options = Options { definitions: vec![definitions], ..Options::default() };
+    let plane = ControlPlane::borrow(&options).unwrap();
     let (admin, account) = (plane.admin(), account(&plane));
     let [shop, monitoring] = NAMESPACES.map(|namespace| Kubectl::new(admin, namespace));
     let feed = Feed::new(&account, "flows");
     create_workloads(admin);
-    let mut objects = load(admin, &saved("objects.yaml"));
-    load(admin, &saved("agent.yaml").replace(RECORDING, feed.path().to_str().unwrap()));
-    for path in ["crds", rights] {
-        let path = repository().join(path);
+    let mut objects = load(admin, &saved(release, "objects.yaml"));
+    load(admin, &saved(release, "agent.yaml").replace(RECORDING, feed.path().to_str().unwrap()));
+    for path in [repository().join("crds"), rights] {
         admin.kubectl(&["apply", "--server-side", "-f", path.to_str().unwrap()]).unwrap();
     }
     assert_eq!(changes(admin, &objects, &[]), [""; 0], "the API server keeps all fields");
@@ -90,7 +98,7 @@ fn the_agent_continues_after_a_release(#[case] definitions: &str, #[case] rights
 
     let agent = feed.start(&account, "today");
     // The agent reads the recording again, of which the first flow was deleted in the meantime.
-    for line in saved("flows.jsonl").lines().skip(1) {
+    for line in saved(release, "flows.jsonl").lines().skip(1) {
         feed.send_line(&serde_json::from_str(line).unwrap());
     }
     for connection in NEW_CONNECTIONS {
@@ -161,28 +169,9 @@ fn ports(kubectl: &Kubectl<'_>, proposal: &str, direction: &str) -> Vec<u64> {
     ports
 }
 
-/// The program calls every RPC, and reads and edits the custom resources, with the types of the
-/// release.
-#[test]
-fn a_program_for_a_release_works() {
-    let plane = plane();
-    create_workloads(plane.admin());
-    let source = ["--provider-name=node", "--provider-endpoint=127.0.0.1:0"];
-    let options = ["--provider-tls-mode=insecure", "--learning-flush-interval=200ms"];
-    let agent = Agent::start_with(&account(&plane), "one", &[source, options].concat());
-    let output = Command::new(example_program("program-8909e62"))
-        .args([agent.address("grpc"), agent.address("node")])
-        .env_clear()
-        .env("KUBECONFIG", plane.admin().kubeconfig())
-        .output()
-        .unwrap();
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-}
-
-/// The text of a file that was recorded with the release.
-fn saved(file: &str) -> String {
-    let folder = repository().join("tests/compat/8909e62/cluster");
-    fs::read_to_string(folder.join(file)).unwrap()
+/// The text of a file that was recorded with a release.
+fn saved(release: &str, file: &str) -> String {
+    fs::read_to_string(recorded(release).join("cluster").join(file)).unwrap()
 }
 
 /// Creates the objects of a List with their status, and returns them. The API server chooses a new

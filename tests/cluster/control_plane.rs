@@ -13,9 +13,10 @@ const TIMEOUT: Duration = Duration::from_mins(1);
 fn server_and_kubectl_have_the_expected_versions() {
     let versions = admin().kubectl(&["version"]).unwrap();
     let versions: Vec<&str> = versions.lines().collect();
-    let expected =
-        ["Client Version: v1.36.4", "Kustomize Version: v5.8.1", "Server Version: v1.36.3"];
-    assert_eq!(versions, expected);
+    let packaged =
+        ["Client Version: v1.34.3", "Kustomize Version: v5.7.1", "Server Version: v1.34.3"];
+    let built = ["Client Version: v1.36.4", "Kustomize Version: v5.8.1", "Server Version: v1.36.3"];
+    assert!(versions == packaged || versions == built, "{versions:?}");
 }
 
 #[test]

@@ -1,11 +1,10 @@
 //! `derive` and `apply` with a real API server.
 
 use std::process::Command;
-use std::sync::LazyLock;
 
 use netenf_testkit::background::Background;
 use netenf_testkit::binary::peer_program;
-use netenf_testkit::control_plane::{Client, ControlPlane, Options};
+use netenf_testkit::control_plane::{Client, ControlPlane, Loan, Options};
 use tempfile::NamedTempFile;
 
 use crate::kubectl::Kubectl;
@@ -22,12 +21,11 @@ struct Shop<'a> {
     file: NamedTempFile,
 }
 
-/// Starts a control plane with our definitions and Cilium's own. No agent and no Cilium runs.
-fn plane_with_cilium() -> ControlPlane {
-    static DEFINITION: LazyLock<std::path::PathBuf> =
-        LazyLock::new(|| peer_program("hubble").with_file_name("data/ciliumnetworkpolicies.yaml"));
-    let definitions = vec![crate::repository().join("crds"), DEFINITION.clone()];
-    ControlPlane::start(&Options { definitions, ..Options::default() }).unwrap()
+/// Borrows a control plane with our definitions and Cilium's own. No agent and no Cilium runs.
+fn plane_with_cilium() -> Loan {
+    let cilium = peer_program("hubble").with_file_name("data/ciliumnetworkpolicies.yaml");
+    let definitions = vec![crate::repository().join("crds"), cilium];
+    ControlPlane::borrow(&Options { definitions, ..Options::default() }).unwrap()
 }
 
 impl<'a> Shop<'a> {

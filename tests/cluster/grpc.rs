@@ -4,11 +4,12 @@ use std::time::Duration;
 
 use netenf_proto::netenf::v1;
 use netenf_proto::netenf::v1::controller_client::ControllerClient;
-use netenf_testkit::control_plane::{Client, ControlPlane};
+use netenf_testkit::control_plane::{Client, Loan};
 use netenf_testkit::deadline::wait_for;
 use tonic::transport::{Channel, Endpoint};
 
 use crate::agent::{Agent, account};
+use crate::kubectl::Kubectl;
 use crate::plane;
 
 mod explain;
@@ -18,11 +19,11 @@ mod watch;
 
 const TIMEOUT: Duration = Duration::from_mins(1);
 
-/// Starts a control plane with the namespaces of the demo, and creates the account of the agent.
-fn demo_cluster() -> (ControlPlane, Client) {
+/// Borrows a control plane with the namespaces of the demo, and creates the account of the agent.
+fn demo_cluster() -> (Loan, Client) {
     let plane = plane();
     for namespace in ["shop", "monitoring"] {
-        plane.admin().kubectl(&["create", "namespace", namespace]).unwrap();
+        Kubectl::in_new_namespace(plane.admin(), namespace);
     }
     let account = account(&plane);
     (plane, account)

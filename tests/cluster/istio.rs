@@ -1,36 +1,15 @@
 //! Policies for Istio, and changes between the backends.
 
-use netenf_testkit::control_plane::ControlPlane;
 use serde_json::{Value, json};
 
 use crate::agent::{Agent, account};
 use crate::feed::Feed;
 use crate::kubectl::Kubectl;
 use crate::objects::{istio_policy, policy};
-use crate::plane;
-
-/// The custom resource definition of Istio's policies, without validation.
-const DEFINITION: &str = "
-apiVersion: apiextensions.k8s.io/v1
-kind: CustomResourceDefinition
-metadata: {name: authorizationpolicies.security.istio.io}
-spec:
-  group: security.istio.io
-  scope: Namespaced
-  names: {kind: AuthorizationPolicy, listKind: AuthorizationPolicyList, plural: authorizationpolicies, singular: authorizationpolicy}
-  versions:
-  - {name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}
-";
+use crate::plane_with_istio;
 
 const POLICY: &str = "wnp/deployment-web-ingress";
 const NATIVE: &str = "authorizationpolicy/deployment-web-ingress";
-
-/// Starts a control plane with Istio's custom resource definition.
-fn plane_with_istio() -> ControlPlane {
-    let plane = plane();
-    plane.admin().kubectl_with_input(DEFINITION, &["apply", "-f", "-"]).unwrap();
-    plane
-}
 
 /// Creates a Deployment with a `ReplicaSet` and a pod. Returns the name of the pod.
 fn create_pod(kubectl: &Kubectl<'_>, name: &str) -> String {

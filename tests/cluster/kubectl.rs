@@ -1,11 +1,11 @@
-//! Runs kubectl in one namespace, as a user does.
+//! Works in one namespace, mostly with kubectl as a user does.
 
 use std::time::Duration;
 
 use k8s_openapi::jiff::Timestamp;
 use netenf_testkit::control_plane::Client;
 use netenf_testkit::deadline::wait_for;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// Time limit for reactions of the agent.
 pub(crate) const TIMEOUT: Duration = Duration::from_mins(1);
@@ -24,7 +24,8 @@ impl<'a> Kubectl<'a> {
 
     /// Creates the namespace first.
     pub(crate) fn in_new_namespace(client: &'a Client, namespace: &'a str) -> Self {
-        client.kubectl(&["create", "namespace", namespace]).unwrap();
+        let object = json!({"metadata": {"name": namespace}});
+        client.request("POST", "/api/v1/namespaces", &object).unwrap();
         Self::new(client, namespace)
     }
 
@@ -51,22 +52,20 @@ impl<'a> Kubectl<'a> {
         self.client.kubectl(&words)
     }
 
-    /// Applies a merge patch of any size.
+    /// Applies a merge patch.
     pub(crate) fn patch(&self, object: &str, patch: &Value) {
-        self.run_with_input(patch, &format!("patch {object} --type=merge --patch-file=/dev/stdin"))
-            .unwrap();
+        self.client.patch(self.namespace, object, patch).unwrap();
     }
 
     /// Applies a merge patch to the status.
     pub(crate) fn patch_status(&self, object: &str, patch: &Value) {
-        let words = format!("patch {object} --type=merge --subresource=status");
-        self.run_with_input(patch, &format!("{words} --patch-file=/dev/stdin")).unwrap();
+        self.patch(&format!("{object}/status"), patch);
     }
 
     /// The object; `None` if it does not exist.
     pub(crate) fn get(&self, object: &str) -> Option<Value> {
-        let text = self.run(&format!("get {object} -o json --ignore-not-found"));
-        serde_json::from_str(&text).ok()
+        let object = self.client.get(&format!("-n={} {object}", self.namespace)).unwrap();
+        Some(object).filter(Value::is_object)
     }
 
     /// Waits until `holds` returns true.

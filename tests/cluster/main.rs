@@ -1,8 +1,8 @@
 //! Tests against a real Kubernetes API server, started by `netenf_testkit::control_plane`.
 //!
-//! `agent`, `background`, `feed`, `kubectl`, `namespace`, `objects` and `foreign_crds` are helpers; the other
-//! modules are tests. Tests that pause, restart or configure the API server start a control plane
-//! of their own ([`plane`]); the others share one ([`admin`]).
+//! `agent`, `feed`, `kubectl`, `namespace` and `objects` are helpers; the other modules are tests.
+//! Tests that stay in one namespace share a control plane ([`admin`]). Others borrow one for
+//! themselves ([`plane`]), or start one if they restart or configure it ([`new_plane`]).
 #![expect(clippy::panic, clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
 mod admission;
@@ -18,7 +18,6 @@ mod enforcer;
 mod event;
 mod fault;
 mod feed;
-mod foreign_crds;
 mod grpc;
 mod guide;
 mod invalid_objects;
@@ -54,8 +53,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use kube::config::{KubeConfigOptions, Kubeconfig};
-use netenf_testkit::control_plane::{Client, ControlPlane, Options};
+use netenf_testkit::compatibility::Release;
+use netenf_testkit::control_plane::{Client, ControlPlane, Loan, Options};
 use tokio::time::{Instant, sleep};
+
+use crate::kubectl::Kubectl;
 
 /// The administrator of the shared control plane.
 fn admin() -> &'static Client {
@@ -63,7 +65,7 @@ fn admin() -> &'static Client {
 }
 
 fn create_namespace(name: &str) {
-    admin().kubectl(&["create", "namespace", name]).unwrap();
+    Kubectl::in_new_namespace(admin(), name);
 }
 
 /// Applies the objects of a manifest.
@@ -77,24 +79,29 @@ fn refusal(result: anyhow::Result<String>) -> String {
     result.expect_err("the request must fail").to_string()
 }
 
-/// Starts a separate control plane with our custom resource definitions.
-fn plane() -> ControlPlane {
-    plane_with(Options::default())
+/// Borrows a control plane with our custom resource definitions.
+fn plane() -> Loan {
+    ControlPlane::borrow(&with_definitions(Options::default())).unwrap()
 }
 
-fn plane_with(options: Options) -> ControlPlane {
-    let repository = release().unwrap_or_else(repository);
-    let definitions = vec![repository.join("crds")];
-    ControlPlane::start(&Options { definitions, ..options }).unwrap()
+/// Borrows a control plane that also has Istio's kind `AuthorizationPolicy`.
+fn plane_with_istio() -> Loan {
+    let options = Options { schemaless_kinds: vec!["AuthorizationPolicy"], ..Options::default() };
+    ControlPlane::borrow(&with_definitions(options)).unwrap()
+}
+
+/// Starts a control plane with our custom resource definitions.
+fn new_plane(options: Options) -> ControlPlane {
+    ControlPlane::start(&with_definitions(options)).unwrap()
+}
+
+fn with_definitions(options: Options) -> Options {
+    let root = Release::from_environment().map_or_else(repository, |release| release.checkout);
+    Options { definitions: vec![root.join("crds")], ..options }
 }
 
 fn repository() -> PathBuf {
     concat!(env!("CARGO_MANIFEST_DIR"), "/../..").into()
-}
-
-/// The checkout of a release, if its agent and definitions are tested instead of today's.
-fn release() -> Option<PathBuf> {
-    std::env::var_os("NETENF_TEST_RELEASE").map(PathBuf::from)
 }
 
 /// Creates a client of kube with the same credentials.

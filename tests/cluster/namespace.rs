@@ -1,6 +1,6 @@
 //! A test environment with an agent that learns from flows that the test sends.
 
-use netenf_testkit::control_plane::{Client, ControlPlane};
+use netenf_testkit::control_plane::{Client, Loan};
 use serde_json::{Value, json};
 
 use crate::agent::{Agent, account};
@@ -18,10 +18,11 @@ pub(crate) const PROMOTED_FROM: &str = "networkenforcer.kubewarden.io/promoted-f
 
 /// A control plane, and an agent that learns from the flows of `feed`.
 pub(crate) struct Environment {
-    pub(crate) plane: ControlPlane,
-    pub(crate) account: Client,
-    pub(crate) feed: Feed,
+    // Dropped in this order: the agent ends before the next test gets the control plane.
     pub(crate) agent: Agent,
+    pub(crate) feed: Feed,
+    pub(crate) account: Client,
+    pub(crate) plane: Loan,
 }
 
 /// A namespace in which the Deployment `web` opens connections.
@@ -40,7 +41,7 @@ impl Environment {
         let account = account(&plane);
         let feed = Feed::new(&account, "flows");
         let agent = feed.start(&account, "one");
-        Self { plane, account, feed, agent }
+        Self { agent, feed, account, plane }
     }
 }
 

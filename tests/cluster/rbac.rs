@@ -4,15 +4,15 @@
 use std::collections::BTreeSet;
 
 use netenf_testkit::control_plane::{Client, ControlPlane, Options};
+use netenf_testkit::foreign_crds::POLICY_KINDS;
 use serde_json::{Value, json};
 
 use crate::agent::{Agent, RULES, account};
 use crate::feed::Feed;
-use crate::foreign_crds::definitions;
 use crate::kubectl::Kubectl;
 use crate::metrics::get_metrics;
+use crate::new_plane;
 use crate::objects::istio_policy;
-use crate::plane_with;
 
 /// Requires a permission that no request uses: to create an object that blocks the deletion of its
 /// owner, a client must be allowed to update the finalizers of the owner.
@@ -144,9 +144,13 @@ fn use_istio_backend(plane: &ControlPlane, account: &Client, agent: Agent) {
 
 #[test]
 fn the_agent_uses_exactly_its_permissions() {
-    let options = Options { audit: true, admission: vec![PLUGIN], ..Options::default() };
-    let plane = plane_with(options);
-    Kubectl::new(plane.admin(), "default").apply(&definitions());
+    let options = Options {
+        audit: true,
+        admission: vec![PLUGIN],
+        schemaless_kinds: POLICY_KINDS.into(),
+        ..Options::default()
+    };
+    let plane = new_plane(options);
     let account = account(&plane);
     let feed = Feed::new(&account, "flows");
     let start = || feed.start(&account, "one");

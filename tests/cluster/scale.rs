@@ -16,7 +16,7 @@ use std::time::Duration;
 use kube::api::{Api, DynamicObject, ListParams, PostParams};
 use kube::core::GroupVersionKind;
 use kube::discovery::ApiResource;
-use netenf_testkit::control_plane::ControlPlane;
+use netenf_testkit::control_plane::{ControlPlane, Options};
 use netenf_testkit::generate::{GeneratedCluster, Traffic};
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
@@ -24,7 +24,7 @@ use tokio::time::{Instant, sleep};
 use self::feed::Feed;
 use self::usage::Usage;
 use crate::agent::{Agent, account};
-use crate::{connect, eventually, plane};
+use crate::{connect, eventually, new_plane};
 
 mod feed;
 pub(crate) mod usage;
@@ -47,7 +47,7 @@ struct Cluster {
 
 impl Cluster {
     async fn start(traffic: &Traffic, arguments: &[&str]) -> Self {
-        let plane = plane();
+        let plane = new_plane(Options::default());
         let client = connect(plane.admin()).await;
         let cluster = GeneratedCluster::of(traffic).unwrap();
         let pods = workloads::create(&client, &cluster).await;

@@ -5,11 +5,11 @@ use std::time::Duration;
 use netenf_cluster::Kind;
 use netenf_cluster::watch::{Change, Metrics, State, Watches};
 use netenf_objects::Object;
-use netenf_testkit::control_plane::{Client, ControlPlane};
+use netenf_testkit::control_plane::{Client, ControlPlane, Options};
 use prometheus_client::registry::Registry;
 use tokio::time::timeout;
 
-use crate::{admin, apply, connect, create_namespace, eventually, plane};
+use crate::{admin, apply, connect, create_namespace, eventually, new_plane};
 
 const TIMEOUT: Duration = Duration::from_mins(1);
 
@@ -57,7 +57,7 @@ fn policy(name: &str, namespace: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn reports_each_change_once_when_the_server_restarts() {
-    let mut plane = plane();
+    let mut plane = new_plane(Options::default());
     let create = |plane: &ControlPlane, name| {
         let create = ["create", "-f", "-"];
         plane.admin().kubectl_with_input(&policy(name, "default"), &create).unwrap();

@@ -30,8 +30,8 @@ const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
 const TIMEOUT: Duration = Duration::from_mins(3);
 
-/// Most checks start kubectl, which takes CPU from the cluster.
-const INTERVAL: Duration = Duration::from_millis(500);
+/// Checks take CPU from the cluster.
+const INTERVAL: Duration = Duration::from_millis(250);
 
 /// Runs kubectl on the shared cluster.
 fn try_kubectl(words: &str) -> anyhow::Result<String> {
@@ -46,8 +46,7 @@ fn kubectl(words: &str) -> String {
 /// Reads an object or a list; null if there is none.
 #[track_caller]
 fn get(words: &str) -> Value {
-    let json = kubectl(&format!("get -o=json --ignore-not-found {words}"));
-    serde_json::from_str(&json).unwrap_or_default()
+    Cluster::shared().admin().get(words).unwrap()
 }
 
 #[track_caller]

@@ -2,7 +2,9 @@
 
 use std::any::Any;
 use std::fs;
+use std::io::{self, Write as _};
 use std::sync::{LazyLock, RwLock};
+use std::time::Instant;
 
 use netenf_image::Compression;
 use netenf_testkit::binary::workspace_program;
@@ -36,6 +38,7 @@ subjects: [{kind: ServiceAccount, name: default, namespace: default}]";
 /// A lock on the release. If the test fails, it prints the agents' logs.
 pub(crate) struct Release {
     _lock: Box<dyn Any>,
+    locked_at: Instant,
 }
 
 /// A pod of the agent.
@@ -83,18 +86,26 @@ pub(crate) fn unavailable_nodes() -> Vec<String> {
 impl Release {
     /// For a test that can run beside others. `None` if this machine cannot run a cluster.
     pub(crate) fn shared() -> Option<Self> {
-        host::is_supported().then(|| Self { _lock: Box::new(LOCK.read().expect(BROKEN)) })
+        host::is_supported().then(|| Self::with_lock(LOCK.read().expect(BROKEN)))
     }
 
     /// For a test that disturbs the cluster. It must repair the cluster before it ends.
     pub(crate) fn exclusive() -> Option<Self> {
-        host::is_supported().then(|| Self { _lock: Box::new(LOCK.write().expect(BROKEN)) })
+        host::is_supported().then(|| Self::with_lock(LOCK.write().expect(BROKEN)))
+    }
+
+    fn with_lock(lock: impl Any) -> Self {
+        Self { _lock: Box::new(lock), locked_at: Instant::now() }
     }
 }
 
 impl Drop for Release {
     #[expect(clippy::print_stderr, reason = "explains a failed test")]
     fn drop(&mut self) {
+        // For tests/run.sh: the time that the test harness reports includes the wait for the lock.
+        let (test, time) = (std::thread::current(), self.locked_at.elapsed().as_secs_f64());
+        let line = format!("lock {} was held for <{time:.3}s>\n", test.name().unwrap_or_default());
+        let _ = io::stderr().write_all(line.as_bytes());
         if std::thread::panicking() {
             let capture = "logs -n=kube-system daemonset/hubble --all-pods --tail=10";
             let log = format!("logs {AGENTS} --tail=30");

@@ -7,6 +7,7 @@ use std::process::Command;
 
 use netenf_testkit::background::Background;
 use netenf_testkit::binary::workspace_program;
+use netenf_testkit::compatibility::Release;
 use rustix::process::Signal;
 use serde_json::Value;
 use tempfile::NamedTempFile;
@@ -15,10 +16,11 @@ use crate::namespace::Namespace;
 
 /// Starts `netenf-agent node FLAGS` with only these capabilities, such as `+net_admin`.
 pub(crate) fn start(host: &Namespace, capabilities: &str, flags: &str) -> Background {
-    let program = std::env::var_os("NETENF_BENCH_AGENT");
+    let measured = std::env::var_os("NETENF_BENCH_AGENT").map(PathBuf::from);
+    let released = Release::from_environment().map(|release| release.program("netenf-agent"));
     let mut command = Command::new("setpriv");
     command.args(["--inh-caps=-all", &format!("--bounding-set=-all,{capabilities}")]);
-    command.arg(program.map_or_else(|| workspace_program("netenf-agent"), PathBuf::from));
+    command.arg(measured.or(released).unwrap_or_else(|| workspace_program("netenf-agent")));
     command.args(["node", "--node-name=node-1"]).args(flags.split_whitespace());
     host.enter(|| Background::start(command))
 }
@@ -30,7 +32,10 @@ pub(crate) struct Recorder {
 }
 
 /// The lines of a recording.
-pub(crate) struct Recording(Vec<Value>);
+pub(crate) struct Recording {
+    text: String,
+    lines: Vec<Value>,
+}
 
 impl Recorder {
     /// Returns when the agent has read the table.
@@ -59,13 +64,18 @@ impl Recording {
     fn read(file: &NamedTempFile) -> Self {
         let text = fs::read_to_string(file).unwrap();
         let lines = text.split_inclusive('\n').filter(|line| line.ends_with('\n'));
-        Self(lines.map(|line| line.parse().unwrap()).collect())
+        let lines = lines.map(|line| line.parse().unwrap()).collect();
+        Self { text, lines }
+    }
+
+    pub(crate) fn text(&self) -> &str {
+        &self.text
     }
 
     /// The connections of each edge and outcome.
     pub(crate) fn counts(&self) -> BTreeMap<String, u64> {
         let mut counts = BTreeMap::new();
-        for flow in self.0.iter().filter_map(|line| line.get("observation")) {
+        for flow in self.lines.iter().filter_map(|line| line.get("observation")) {
             *counts.entry(describe(flow)).or_default() += flow["connections"].as_u64().unwrap();
         }
         counts
@@ -78,13 +88,13 @@ impl Recording {
 
     /// The sum of the losses whose origin contains `text`; `None` if there is none.
     pub(crate) fn lost(&self, text: &str) -> Option<u64> {
-        let losses = self.0.iter().filter_map(|line| line.get("lostObservations"));
+        let losses = self.lines.iter().filter_map(|line| line.get("lostObservations"));
         let losses = losses.filter(|loss| loss["origin"].as_str().unwrap().contains(text));
         losses.map(|loss| loss["count"].as_u64().unwrap()).reduce(|one, other| one + other)
     }
 
     pub(crate) fn has_idle_connection(&self) -> bool {
-        self.0.iter().any(|line| line.get("idleSince").is_some())
+        self.lines.iter().any(|line| line.get("idleSince").is_some())
     }
 }
 

@@ -10,7 +10,7 @@ use netenf_proto::netenf::v1::ExplainRequest;
 use netenf_proto::netenf::v1::controller_client::ControllerClient;
 use netenf_testkit::background::Background;
 use netenf_testkit::binary::workspace_program;
-use netenf_testkit::control_plane::{ControlPlane, Options};
+use netenf_testkit::control_plane::{ControlPlane, Loan, Options};
 use netenf_testkit::pki::Pki;
 use rustix::process::Signal;
 use serde_json::Value;
@@ -20,7 +20,7 @@ use crate::namespace::Namespace;
 
 pub(crate) struct Controller {
     process: Option<Background>,
-    pub(crate) plane: ControlPlane,
+    pub(crate) plane: Loan,
     pub(crate) pki: Pki,
     /// The port in the node's namespace, and where it leads.
     forward: (u16, Arc<Mutex<String>>),
@@ -42,7 +42,7 @@ impl Controller {
         let target = Arc::clone(&forward.1);
         thread::spawn(move || listener.incoming().for_each(|client| drop(relay(client, &target))));
         let definitions = vec![concat!(env!("CARGO_MANIFEST_DIR"), "/../../crds").into()];
-        let plane = ControlPlane::start(&Options { definitions, ..Options::default() }).unwrap();
+        let plane = ControlPlane::borrow(&Options { definitions, ..Options::default() }).unwrap();
         let mut controller = Self { process: None, plane, pki: Pki::create().unwrap(), forward };
         controller.resume();
         controller

@@ -7,7 +7,7 @@ use crate::namespace::exchange;
 use crate::node::Node;
 
 /// An answer that `NAME.test` is 192.0.2.2.
-fn answer(name: u8) -> Vec<u8> {
+pub(crate) fn answer(name: u8) -> Vec<u8> {
     let question =
         [b"\0\x01\x81\x80\0\x01\0\x01\0\0\0\0\x01", &[name][..], b"\x04test\0\0\x01\0\x01"];
     [&question.concat()[..], b"\xc0\x0c\0\x01\0\x01\0\0\0\x1e\0\x04\xc0\0\x02\x02"].concat()

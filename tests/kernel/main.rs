@@ -12,6 +12,7 @@ mod load;
 mod namespace;
 mod node;
 mod problems;
+mod record;
 mod reporting;
 mod traffic;
 

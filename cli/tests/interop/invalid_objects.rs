@@ -71,6 +71,7 @@ fn refuses_invalid_network_policies() {
 
 #[test]
 fn refuses_invalid_authorization_policies() {
+    let Some(_) = validation::istio_definition() else { return };
     let folder = learned(&ztunnel(), &[]);
     assert_each_change_refused(
         &document(&folder.run(&["export", "--assume-protect"]), "deployment-web-ingress"),

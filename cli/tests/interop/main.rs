@@ -133,6 +133,7 @@ fn accepts_policies_from_hubble() {
 
 #[test]
 fn accepts_policies_from_ztunnel() {
+    let Some(_) = validation::istio_definition() else { return };
     let (monitoring, protecting) = assert_accepted_at_every_step(&ztunnel(), &[]);
     let policies = [
         "AuthorizationPolicy shop/deployment-api-ingress",

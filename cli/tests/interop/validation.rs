@@ -3,10 +3,8 @@
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::LazyLock;
 
-static PROGRAM: LazyLock<PathBuf> =
-    LazyLock::new(|| netenf_testkit::binary::peer_program("kube-validate"));
+use netenf_testkit::binary::peer_program;
 
 /// The documents that the API server accepts and refuses, in their order.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -24,6 +22,11 @@ pub(crate) fn definitions() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../crds")
 }
 
+/// Istio's definition of `AuthorizationPolicy`; `None` without the shared test data.
+pub(crate) fn istio_definition() -> Option<PathBuf> {
+    netenf_testkit::foreign_crds::published("AuthorizationPolicy")
+}
+
 /// Validates documents as new objects.
 pub(crate) fn create(documents: &str) -> Validation {
     validate(documents, None)
@@ -37,8 +40,11 @@ pub(crate) fn update(old: &str, documents: &str) -> Validation {
 }
 
 fn validate(documents: &str, old: Option<&Path>) -> Validation {
-    let mut command = Command::new(&*PROGRAM);
+    let mut command = Command::new(peer_program("kube-validate"));
     command.arg("-crds").arg(definitions());
+    if documents.contains("AuthorizationPolicy") {
+        command.arg("-crds").arg(istio_definition().expect("the test checks this first"));
+    }
     if let Some(old) = old {
         command.arg("-old").arg(old);
     }

@@ -1,16 +1,18 @@
-//! Folders and commands from the first release still work: `tests/compat/8909e62` was written by that version.
+//! Folders and commands of releases still work. Each folder of `tests/compat` was written by that version.
 //!
 //! `commands.txt` lists exit codes and arguments. Output that scripts can read is in `expected`, by line number; newer
 //! versions may add fields to it, but not change or remove any. Messages for people may change.
 
 use std::path::{Path, PathBuf};
 
-use netenf_testkit::compatibility::missing_values;
+use netenf_testkit::compatibility::{missing_values, recorded};
+use rstest::rstest;
 use serde_json::Value;
+use sha2::{Digest as _, Sha256};
 
 use crate::environment::{Environment, repository};
 
-/// Intended differences. The cluster state has containers without probes, so connections from the pod's own node are
+/// Intended differences from `8909e62`. The cluster state has containers without probes, so connections from the pod's own node are
 /// uncovered: the kubelet did not open them, and policies deny them from other nodes. An acknowledged violation is
 /// accepted.
 const INTENDED: [&str; 3] = [
@@ -18,10 +20,6 @@ const INTENDED: [&str; 3] = [
     "learn --input-file flows.jsonl.gz --cluster-state state.yaml -o json: [0].uncovered: 15 is now 22",
     "diff --against-traffic --cluster-state state.yaml --dir policies -o json: [0].items[0].accepted: false is now true",
 ];
-
-fn released() -> PathBuf {
-    repository().join("tests/compat/8909e62")
-}
 
 fn copy(from: &Path, to: &Path) {
     if from.is_dir() {
@@ -45,10 +43,17 @@ fn documents(path: &Path, text: &str) -> Vec<Value> {
     }
 }
 
-#[test]
-fn a_released_folder_and_its_commands_still_work() {
+fn with_files_of(release: &str) -> Environment {
     let environment = Environment::new();
-    copy(&released(), &environment.path("."));
+    copy(&recorded(release), &environment.path("."));
+    environment
+}
+
+#[rstest]
+#[case("8909e62", &INTENDED)]
+#[case("42a0bf9a", &[])]
+fn a_released_folder_and_its_commands_still_work(#[case] release: &str, #[case] intended: &[&str]) {
+    let environment = with_files_of(release);
     let commands = environment.read("commands.txt");
     let mut changed = Vec::new();
     let mut compared = 0;
@@ -60,7 +65,7 @@ fn a_released_folder_and_its_commands_still_work() {
             continue;
         }
         let prefix = format!("{:02}.", index + 1);
-        let expected = std::fs::read_dir(released().join("expected")).unwrap();
+        let expected = std::fs::read_dir(recorded(release).join("expected")).unwrap();
         let mut expected = expected.map(|entry| entry.unwrap().path());
         let is_own =
             |path: &PathBuf| path.file_name().unwrap().to_string_lossy().starts_with(&prefix);
@@ -72,17 +77,40 @@ fn a_released_folder_and_its_commands_still_work() {
         compared += 1;
     }
     assert!(compared > 20, "only {compared} outputs were compared");
-    assert_eq!(changed, INTENDED);
+    assert_eq!(changed, intended);
+}
+
+/// The name of the file of decisions is part of the format: it is a hash of the folder's path.
+#[test]
+fn pending_decisions_of_a_released_review_are_written() {
+    let environment = with_files_of("42a0bf9a");
+    let folder = environment.path("policies").canonicalize().unwrap();
+    let hash = Sha256::digest(folder.to_str().unwrap());
+    let hash: String = hash[..8].iter().map(|byte| format!("{byte:02x}")).collect();
+    let decisions = environment.read("review/decisions.json");
+    environment.write(&format!("../.local/state/netenf/decisions-{hash}.json"), decisions);
+
+    let run = environment.run_with_input("review --plain --dir policies -A", b"done\nyes\n");
+    assert_eq!(run.code, 0, "{run}");
+    let written = [
+        environment.read("review/written.json"),
+        environment.run_ok("get -A -o json --dir policies"),
+    ];
+    let [old, new] = written.map(|text| text.parse::<Value>().unwrap());
+    assert_eq!(missing_values(&old, &new, &["message"]), [""; 0]);
 }
 
 /// Programs for the release fail on a value that their enums do not contain, so none may be added.
-#[test]
-fn custom_resources_keep_the_fields_and_values_of_the_release() {
-    for file in ["workloadnetworkpolicies.yaml", "workloadnetworkpolicyproposals.yaml"] {
+#[rstest]
+fn custom_resources_keep_the_fields_and_values_of_a_release(
+    #[values("8909e62", "42a0bf9a")] release: &str,
+) {
+    for entry in recorded(release).join("cluster/crds").read_dir().unwrap() {
+        let file = &entry.unwrap().file_name();
         let read = |folder: PathBuf| -> Value {
             serde_saphyr::from_str(&std::fs::read_to_string(folder.join(file)).unwrap()).unwrap()
         };
-        let old = read(released().join("cluster/crds"));
+        let old = read(recorded(release).join("cluster/crds"));
         let changes = missing_values(&old, &read(repository().join("crds")), &["description"]);
         assert!(changes.is_empty(), "{}", changes.join("\n"));
     }

@@ -1,27 +1,58 @@
-//! Finds the programs that tests run: test peers, built from Go modules in `tests/peers`, and
-//! programs of this workspace.
+//! Finds the programs that tests run: the test peers of `tests/peers`, and programs of this
+//! workspace.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::{LazyLock, Mutex, PoisonError};
 
-/// The path of the test peer `tests/peers/NAME`, which is built on its first use.
+use crate::command::run;
+
+/// Variables that save a quarter of the CPU time of a call of kubectl or Helm.
+pub const SHORT_LIVED_GO_PROGRAM: [(&str, &str); 2] = [("GOGC", "off"), ("GOMAXPROCS", "1")];
+
+/// The settings of the Go runtime in this process's environment, for servers. `tests/run.sh` sets
+/// them; benchmarks do not.
+pub(crate) fn go_settings() -> impl Iterator<Item = (String, String)> {
+    std::env::vars().filter(|(name, _)| name == "GOGC" || name == "GOMAXPROCS")
+}
+
+/// The path of the test peer `NAME`, which is installed or built on its first use.
 ///
-/// The first build takes minutes, and prints its progress to standard error.
+/// A build takes minutes, and prints its progress to standard error.
 ///
 /// # Panics
-/// If the program cannot be built, for instance without Go.
+/// If that fails, for instance without Go.
 #[must_use]
 pub fn peer_program(name: &str) -> PathBuf {
+    static FOUND: Mutex<BTreeMap<String, PathBuf>> = Mutex::new(BTreeMap::new());
+    let found = || FOUND.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some(path) = found().get(name) {
+        return path.clone();
+    }
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/peers/build.sh");
     let build = Command::new(&script).arg(name).stderr(Stdio::inherit()).output();
     let build = build.expect("tests/peers/build.sh runs");
     assert!(
         build.status.success(),
-        "cannot build the test peer {name} ({}); see the output of its build above",
+        "cannot get the test peer {name} ({}); see the error above",
         build.status
     );
-    let path = String::from_utf8_lossy(&build.stdout);
-    PathBuf::from(path.trim_end())
+    let path = PathBuf::from(String::from_utf8_lossy(&build.stdout).trim_end());
+    found().insert(name.to_owned(), path.clone());
+    path
+}
+
+/// The minor version of the Kubernetes that tests run, such as 34.
+///
+/// # Panics
+/// If the API server does not print its version.
+pub fn kubernetes_minor_version() -> u32 {
+    static MINOR: LazyLock<Option<u32>> = LazyLock::new(|| {
+        let api_server = peer_program("control-plane").join("kube-apiserver");
+        run(Command::new(api_server).arg("--version")).ok()?.split('.').nth(1)?.parse().ok()
+    });
+    MINOR.expect("kube-apiserver prints its version")
 }
 
 /// The path of a program of this workspace, which must be built before.
@@ -48,3 +79,6 @@ fn built_program(path: &str, command: &str) -> PathBuf {
     assert!(built.exists(), "{} not found; run `{command}`", built.display());
     built
 }
+
+#[cfg(test)]
+mod tests;

@@ -27,6 +27,7 @@ pub use options::{Enforcer, IpFamily, Name, Options};
 mod addon;
 mod control_plane;
 mod daemon;
+mod features;
 mod forward;
 pub mod host;
 pub mod image;
@@ -190,12 +191,15 @@ impl Cluster {
     }
 }
 
-/// Builds the programs of a cluster, and returns their paths.
+/// The paths of the programs of a cluster.
 fn programs() -> Vec<PathBuf> {
     let [plane, node, addons] = ["control-plane", "node", "addons"].map(peer_program);
     let mut programs = Vec::from(["etcd", "kubectl", "helm"].map(peer_program));
-    programs.extend(["kube-apiserver", "kube-controller-manager"].map(|name| plane.join(name)));
-    programs.extend(["kubelet", "kube-proxy", "kube-scheduler"].map(|name| node.join(name)));
+    programs.extend(
+        ["kube-apiserver", "kube-controller-manager", "kube-scheduler"]
+            .map(|name| plane.join(name)),
+    );
+    programs.extend(["kubelet", "kube-proxy"].map(|name| node.join(name)));
     programs.extend(["coredns", "kube-router"].map(|name| addons.join(name)));
     programs
 }

@@ -1,6 +1,36 @@
-//! Compares values that a release wrote with those of today.
+//! Finds the files of releases, and compares values that a release wrote with those of today.
+
+use std::path::{Path, PathBuf};
 
 use serde_json::Value;
+
+/// The checkout of a release with its debug build, in a folder that is named like its commit.
+pub struct Release {
+    /// The root folder.
+    pub checkout: PathBuf,
+}
+
+impl Release {
+    /// The release in `NETENF_TEST_RELEASE`, whose programs are tested instead of today's.
+    pub fn from_environment() -> Option<Self> {
+        std::env::var_os("NETENF_TEST_RELEASE").map(|path| Self { checkout: path.into() })
+    }
+
+    /// The path of one of its programs.
+    pub fn program(&self, name: &str) -> PathBuf {
+        self.checkout.join("target/debug").join(name)
+    }
+
+    /// Its folder in `tests/compat`.
+    pub fn recorded(&self) -> PathBuf {
+        recorded(&self.checkout.file_name().unwrap_or_default().to_string_lossy())
+    }
+}
+
+/// The folder with what the release of this commit stored.
+pub fn recorded(commit: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/compat").join(commit)
+}
 
 /// Paths of values in `old` that `new` does not have, or has differently. More fields in `new` are
 /// allowed. Fields with a name in `ignored` are not compared.

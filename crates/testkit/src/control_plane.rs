@@ -6,31 +6,37 @@
 //! leaves no processes and no files (`process_guard`). Any number of them can run at once.
 
 use std::fs;
-use std::io::{Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use anyhow::{Context as _, ensure};
+use anyhow::Context as _;
 use rustix::process::Signal;
+use serde_json::json;
 
 use crate::binary::peer_program;
+use crate::foreign_crds;
 use certificate::Subject;
 use client::{Credential, Server};
+use etcd::Etcd;
 use process_guard::ProcessGuard;
 use program::Program;
 use secrets::Secrets;
 
 pub use client::Client;
+pub use pool::Loan;
 
 pub(crate) mod argument;
 pub(crate) mod certificate;
 pub(crate) mod client;
+mod etcd;
+mod pool;
 pub(crate) mod process_guard;
 pub(crate) mod program;
 pub mod proxy;
+mod request;
 pub(crate) mod secrets;
 
 /// How often a start is tried. Another process may take one of the free ports before it is used.
@@ -43,11 +49,13 @@ pub(crate) const PORT_IN_USE: &str = "address already in use";
 pub(crate) const START_TIMEOUT: Duration = Duration::from_mins(2);
 
 /// Options of a control plane.
-#[derive(Default)]
+#[derive(Clone, Default, PartialEq)]
 pub struct Options {
     /// Files or folders of custom resource definitions. They are applied before the garbage
     /// collector starts, which looks for new kinds only every 30 seconds.
     pub definitions: Vec<PathBuf>,
+    /// Kinds of other projects that get a [definition without a schema](foreign_crds::schemaless).
+    pub schemaless_kinds: Vec<&'static str>,
     /// Additional admission plugins.
     pub admission: Vec<&'static str>,
     /// Whether to record the requests of service accounts, for [`ControlPlane::audit_events`].
@@ -67,7 +75,7 @@ pub struct ControlPlane {
 /// The ports, certificates and files of a control plane.
 struct Base {
     api_server_port: u16,
-    etcd_port: u16,
+    etcd: Etcd,
     secrets: Secrets,
     /// The number of clients so far, for the names of their files.
     clients: AtomicUsize,
@@ -124,7 +132,8 @@ impl ControlPlane {
         let guard = ProcessGuard::start()?;
         let secrets = Secrets::create(guard.folder(), &["127.0.0.1", "localhost"])?;
         let clients = AtomicUsize::new(0);
-        let base = Base { api_server_port, etcd_port, secrets, clients, guard };
+        let base =
+            Base { api_server_port, etcd: Etcd { port: etcd_port }, secrets, clients, guard };
         let admin = base.client(&Subject { user: "admin", group: Some("system:masters") })?;
 
         // The API server starts only after etcd: if another control plane took the port of etcd,
@@ -135,26 +144,23 @@ impl ControlPlane {
         )?;
         etcd.await_ready(|etcd| etcd.has_logged("ready to serve client requests"))?;
         let mut arguments = argument::api_server(&base.secrets, etcd_port, api_server_port);
+        arguments.extend(argument::WITHOUT_FLOW_CONTROL.map(String::from));
         arguments.extend(options.admission.iter().map(|plugin| argument::admission(plugin)));
         if options.audit {
             arguments.extend(argument::audit(base.folder())?);
         }
         let mut api_server = base.run(&programs.join("kube-apiserver"), &arguments)?;
-        api_server.await_ready(|program| is_ready(program, &admin))?;
-        for path in &options.definitions {
-            admin.kubectl(&["apply", "--server-side", "-f", &path.to_string_lossy()])?;
-            admin.await_definitions()?;
-        }
+        api_server.await_ready(|_| admin.is_server_ready())?;
+        define_kinds(&admin, options)?;
 
         let controller = Subject { user: "system:kube-controller-manager", group: None };
         let controller = base.client(&controller)?;
         let arguments = argument::controller_manager(&base.secrets, controller.kubeconfig());
-        let controller_manager = base.run(&programs.join("kube-controller-manager"), &arguments)?;
-        let account = ["wait", "--for=create", "-n=default", "serviceaccount/default"];
-        let limit = format!("--timeout={}s", START_TIMEOUT.as_secs());
-        admin
-            .kubectl(&[&account[..], &[&limit]].concat())
-            .map_err(|error| controller_manager.with_log(&error))?;
+        let mut controller_manager =
+            base.run(&programs.join("kube-controller-manager"), &arguments)?;
+        controller_manager.await_ready(|_| {
+            admin.get("serviceaccount/default").is_ok_and(|found| found.is_object())
+        })?;
         Ok(Self { _controller_manager: controller_manager, api_server, _etcd: etcd, admin, base })
     }
 
@@ -176,8 +182,10 @@ impl ControlPlane {
     /// # Errors
     /// If the service account does not exist.
     pub fn service_account(&self, namespace: &str, name: &str) -> anyhow::Result<Client> {
-        let token = self.admin.kubectl(&["create", "token", "-n", namespace, name])?;
-        self.base.client_with(Credential::Token(token))
+        let path = format!("/api/v1/namespaces/{namespace}/serviceaccounts/{name}/token");
+        let answer = self.admin.request("POST", &path, &json!({"spec": {}}))?;
+        let token = answer["status"]["token"].as_str().context("the answer has no token")?;
+        self.base.client_with(Credential::Token(token.to_owned()))
     }
 
     /// Pauses the API server: connections stay open, but it answers nothing.
@@ -196,7 +204,7 @@ impl ControlPlane {
     /// If it is not ready in time.
     pub fn restart_api_server(&mut self) -> anyhow::Result<()> {
         self.api_server.restart()?;
-        self.api_server.await_ready(|program| is_ready(program, &self.admin))
+        self.api_server.await_ready(|_| self.admin.is_server_ready())
     }
 
     /// Deletes all old versions of objects from etcd and the API server. A client that resumes an
@@ -205,13 +213,7 @@ impl ControlPlane {
     /// # Errors
     /// If etcd refuses, or the API server is not ready in time.
     pub fn forget_history(&mut self) -> anyhow::Result<()> {
-        let status = self.base.call_etcd("/v3/maintenance/status", "{}")?;
-        let revision =
-            status.split_once(r#""revision":"#).and_then(|(_, rest)| rest.split('"').nth(1));
-        let revision =
-            revision.with_context(|| format!("the status of etcd has no revision: {status}"))?;
-        let compaction = format!(r#"{{"revision":"{revision}","physical":true}}"#);
-        self.base.call_etcd("/v3/kv/compaction", &compaction)?;
+        self.base.etcd.compact()?;
         // The API server still has old versions in memory.
         self.restart_api_server()
     }
@@ -260,21 +262,6 @@ impl Base {
         Server { host: "127.0.0.1", port, authority: &self.secrets.cluster.certificate }
     }
 
-    /// Calls etcd through its JSON gateway (see "gRPC gateway" in etcd's documentation), and
-    /// returns the answer.
-    fn call_etcd(&self, path: &str, body: &str) -> anyhow::Result<String> {
-        let mut stream = TcpStream::connect(("127.0.0.1", self.etcd_port))?;
-        let length = body.len();
-        write!(
-            stream,
-            "POST {path} HTTP/1.1\r\nHost: etcd\r\nConnection: close\r\nContent-Length: {length}\r\n\r\n{body}"
-        )?;
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer)?;
-        ensure!(answer.starts_with("HTTP/1.1 200"), "etcd refuses {path}: {answer}");
-        Ok(answer)
-    }
-
     /// A file name for a new client. User names are not used: they may contain any character.
     fn next_name(&self) -> String {
         format!("client-{}", self.clients.fetch_add(1, Ordering::Relaxed))
@@ -289,6 +276,23 @@ impl Drop for PausedApiServer<'_> {
     }
 }
 
+/// Creates the custom resource definitions of the options, and waits until they are served.
+fn define_kinds(admin: &Client, options: &Options) -> anyhow::Result<()> {
+    let schemaless = options.schemaless_kinds.iter();
+    let input: String = schemaless.map(|kind| foreign_crds::schemaless(kind).to_string()).collect();
+    let mut files: Vec<_> = options.definitions.iter().map(|path| path.to_string_lossy()).collect();
+    if !input.is_empty() {
+        files.push("-".into());
+    }
+    if files.is_empty() {
+        return Ok(());
+    }
+    let mut apply = vec!["apply", "--server-side", "--validate=false"];
+    apply.extend(files.iter().flat_map(|file| ["-f", file]));
+    admin.kubectl_with_input(&input, &apply)?;
+    admin.await_definitions()
+}
+
 /// Finds different free ports.
 pub(crate) fn free_ports<const N: usize>() -> anyhow::Result<[u16; N]> {
     let mut ports = [0; N];
@@ -300,10 +304,4 @@ pub(crate) fn free_ports<const N: usize>() -> anyhow::Result<[u16; N]> {
         listeners.push(listener);
     }
     Ok(ports)
-}
-
-/// Whether the API server is ready. The log is checked first, since kubectl is slow. kubectl checks
-/// the certificate, so another server on the same port is not mistaken for this one.
-fn is_ready(api_server: &Program, admin: &Client) -> bool {
-    api_server.has_logged("Serving securely") && admin.kubectl(&["get", "--raw=/readyz"]).is_ok()
 }

@@ -5,8 +5,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::bail;
 
-/// The time between two checks of a condition.
+/// The shortest time between two checks of a condition.
 const INTERVAL: Duration = Duration::from_millis(50);
+
+/// The longest time between two checks, unless the interval is longer.
+const MAX_PAUSE: Duration = Duration::from_millis(500);
 
 /// Calls `check` until it returns a value, and returns that value.
 ///
@@ -29,13 +32,15 @@ pub fn wait_every<T>(
 ) -> anyhow::Result<T> {
     let start = Instant::now();
     loop {
+        let before_check = Instant::now();
         if let Some(found) = check()? {
             return Ok(found);
         }
         if start.elapsed() > limit {
             bail!("{condition}: timed out after {} s", limit.as_secs());
         }
-        thread::sleep(interval);
+        // A check that starts a program must leave most of the CPU to what it waits for.
+        thread::sleep((2 * before_check.elapsed()).min(MAX_PAUSE).max(interval));
     }
 }
 

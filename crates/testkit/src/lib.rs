@@ -11,6 +11,7 @@ pub mod command;
 pub mod compatibility;
 pub mod control_plane;
 pub mod deadline;
+pub mod foreign_crds;
 pub mod generate;
 #[cfg(feature = "goldmane")]
 pub mod goldmane;

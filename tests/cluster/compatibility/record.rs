@@ -5,16 +5,20 @@
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 
 use k8s_openapi::jiff::{Timestamp, ToSpan as _};
+use netenf_testkit::command::run;
+use netenf_testkit::compatibility::Release;
 use netenf_testkit::control_plane::Client;
 use serde_json::{Value, json};
 
+use super::revisions::{EXPIRED, NAMESPACE, WAITING};
 use super::{NAMESPACES, RECORDING, create_workloads, dns_query};
 use crate::agent::{Agent, account};
 use crate::feed::Feed;
 use crate::kubectl::Kubectl;
-use crate::{plane, release, repository};
+use crate::plane;
 
 /// An agent of the release, and the flows that it received.
 struct Recorder<'a> {
@@ -28,15 +32,14 @@ struct Recorder<'a> {
 #[test]
 #[ignore = "writes the files of a new release"]
 fn record_a_release() {
-    let release = release().expect("NETENF_TEST_RELEASE is the checkout of the release");
-    let folder = repository().join("tests/compat").join(release.file_name().unwrap());
-    let folder = folder.join("cluster");
+    let release = Release::from_environment().expect("NETENF_TEST_RELEASE names a checkout");
+    let folder = release.recorded().join("cluster");
     fs::create_dir_all(folder.join("crds")).unwrap();
-    for entry in fs::read_dir(release.join("crds")).unwrap() {
+    for entry in fs::read_dir(release.checkout.join("crds")).unwrap() {
         let path = entry.unwrap().path();
         fs::copy(&path, folder.join("crds").join(path.file_name().unwrap())).unwrap();
     }
-    fs::copy(release.join("agent/rbac.yaml"), folder.join("rbac.yaml")).unwrap();
+    fs::copy(release.checkout.join("agent/rbac.yaml"), folder.join("rbac.yaml")).unwrap();
 
     let plane = plane();
     let account = account(&plane);
@@ -54,6 +57,38 @@ fn record_a_release() {
     recorder.agent.stop();
     fs::write(folder.join("flows.jsonl"), recorder.lines).unwrap();
     save(plane.admin(), &recorder.feed, &folder);
+
+    let feed = Feed::new(&account, "more-flows");
+    let agent = feed.start(&account, "released");
+    record_revisions(&release, plane.admin(), &feed, agent);
+}
+
+/// Promotes, allows and protects with the plugin of the release, and saves the objects.
+fn record_revisions(release: &Release, client: &Client, feed: &Feed, agent: Agent) {
+    let stock = Kubectl::in_new_namespace(client, NAMESPACE);
+    let plugin = |words: &str| {
+        let mut command = Command::new(release.program("kubectl-netenf"));
+        command.args(words.split(' ')).args(["-n", NAMESPACE]).env_clear();
+        run(command.env("KUBECONFIG", client.kubeconfig())).unwrap()
+    };
+    feed.connect("stock/web > stock/db:5432");
+    feed.wait(&agent);
+    plugin("promote --all");
+    feed.connect("stock/web > stock/db:6432");
+    stock.wait("it is a violation", |_| plugin("violations -o name").lines().count() == 2);
+    for violation in plugin("violations -o name").lines() {
+        plugin(&format!("allow {violation}"));
+    }
+    for (name, limit) in [(WAITING, "876000h"), (EXPIRED, "20s")] {
+        plugin(&format!(
+            "promote {name} --protect --accept window,quiet,dns --revert-after {limit}"
+        ));
+    }
+    agent.stop();
+    let folder = release.recorded().join("cluster");
+    let objects = stock.run("get wnp,networkpolicies,wnpr --output=yaml");
+    fs::write(folder.join("revisions.yaml"), objects).unwrap();
+    fs::write(folder.join("history.json"), plugin(&format!("history {WAITING} -o json"))).unwrap();
 }
 
 /// Writes the objects as kubectl prints them.

@@ -1,12 +1,13 @@
 //! Changes that the agent cannot receive, since etcd was compacted.
 
+use netenf_testkit::control_plane::Options;
 use netenf_testkit::control_plane::proxy::Proxy;
 
 use super::{Action, promoted};
 use crate::agent::{Agent, account};
 use crate::kubectl::Kubectl;
+use crate::new_plane;
 use crate::objects::{policy, proposal};
-use crate::plane;
 
 /// How often the agent listed the policies.
 fn lists(agent: &Agent) -> Option<u64> {
@@ -18,7 +19,7 @@ fn lists(agent: &Agent) -> Option<u64> {
 /// etcd is compacted while the agent is disconnected, so that no watch can be resumed.
 #[test]
 fn handles_changes_that_no_watch_reported() {
-    let mut plane = plane();
+    let mut plane = new_plane(Options::default());
     let proxy = Proxy::start(&plane).unwrap();
     let agent = Agent::start_with(&proxy.client(&account(&plane)).unwrap(), "one", &[]);
     let name = |name: &str| format!("deployment-{name}-egress");

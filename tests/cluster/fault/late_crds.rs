@@ -2,8 +2,9 @@
 
 use std::time::{Duration, Instant};
 
+use netenf_testkit::foreign_crds;
+
 use crate::agent::{Agent, account};
-use crate::foreign_crds::definition;
 use crate::kubectl::Kubectl;
 use crate::objects::istio_policy;
 use crate::plane;
@@ -29,7 +30,7 @@ fn uses_a_kind_soon_after_its_definition_is_installed() {
     shop.wait_for_condition("wnp/web", "Ready", "False", "Refused");
 
     for kind in ["AuthorizationPolicy", "ClusterNetworkPolicy"] {
-        shop.apply(&definition(kind));
+        shop.apply(&foreign_crds::schemaless(kind));
     }
     let installed = Instant::now();
     shop.wait("both are watched", |_| [kind(istio), kind(tier)] == ["synced", "synced"]);

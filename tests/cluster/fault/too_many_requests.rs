@@ -5,6 +5,7 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use netenf_testkit::control_plane::proxy::RecordedRequest;
+use serde_json::{Value, json};
 
 use super::{Action, ProxiedNamespace, Stage, is_object_write, promoted};
 use crate::agent::Agent;
@@ -49,14 +50,13 @@ fn retries_after_the_requested_pause_without_blocking_others() {
     });
     let agent = Agent::start_alone(&namespace.agent, &[]);
     let kubectl = namespace.kubectl();
-    let names: Vec<String> = (0..BUSY).map(|number| format!("busy-{number}")).collect();
-    for name in &names {
-        kubectl.apply(&promoted(name));
-    }
+    // At once, so that the first pause does not end while the test still creates proposals.
+    let all: Vec<Value> = (0..BUSY).map(|number| promoted(&format!("busy-{number}"))).collect();
+    kubectl.apply(&json!({"apiVersion": "v1", "kind": "List", "items": all}));
     kubectl
         .wait("all are rejected", |_| attempts(&namespace.proxy.recorded_requests()).len() == BUSY);
     // A change of the object does not shorten the pause.
-    kubectl.run("annotate wnpp/busy-0 edited=yes");
+    kubectl.patch("wnpp/busy-0", &json!({"metadata": {"annotations": {"edited": "yes"}}}));
     kubectl.apply(&promoted("calm"));
     kubectl.wait("another one is done", |it| it.get("wnpp/calm").is_none());
     let other_done = Instant::now();

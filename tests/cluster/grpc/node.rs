@@ -8,7 +8,7 @@ use netenf_proto::netenf::v1::watch_flows_response::Event;
 use netenf_proto::netenf::v1::{
     EdgeReport, ReportEdgesRequest, ReportEdgesResponse, WatchFlowsRequest,
 };
-use netenf_testkit::control_plane::{Client, ControlPlane};
+use netenf_testkit::control_plane::{Client, ControlPlane, Loan};
 use serde_json::Value;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
@@ -108,8 +108,8 @@ fn start(account: &Client, name: &str, interval: &str) -> Agent {
     Agent::start_with(account, name, &[&source[..], &["--provider-endpoint=127.0.0.1:0"]].concat())
 }
 
-/// Starts a control plane with the Deployments `web` and `db`, and an agent.
-fn start_cluster(interval: &str) -> (ControlPlane, Client, Agent) {
+/// Borrows a control plane with the Deployments `web` and `db`, and starts an agent.
+fn start_cluster(interval: &str) -> (Loan, Client, Agent) {
     let (plane, account) = demo_cluster();
     for name in ["web", "db"] {
         let image = format!("--image={name}");

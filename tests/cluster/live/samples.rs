@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use netenf_testkit::control_plane::{Client, ControlPlane};
+use netenf_testkit::control_plane::{Client, Loan};
 use netenf_testkit::goldmane::{Goldmane, WINDOW_SECONDS, Window, window_start};
 use netenf_testkit::hubble::{Hubble, Options};
 use netenf_testkit::log_shipper::LogShipper;
@@ -39,7 +39,7 @@ const WORKLOADS: [(&str, &str, &str); 11] = [
 
 /// The samples have many namespaces, so agents run one after the other in a whole cluster.
 struct Cluster {
-    plane: ControlPlane,
+    plane: Loan,
     api: Api,
     account: Client,
 }

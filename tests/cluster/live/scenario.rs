@@ -4,25 +4,20 @@ use std::sync::LazyLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use netenf_testkit::control_plane::proxy::Proxy;
-use netenf_testkit::control_plane::{Client, ControlPlane};
+use netenf_testkit::control_plane::{Client, Loan};
 use serde_json::{Value, json};
 
 use super::api::{Api, GROUP, await_eq, await_that, columns, elements};
 use super::flow::{Flows, pod};
 use crate::agent::{Agent, RULES};
-use crate::foreign_crds::definition;
 use crate::kubectl::Kubectl;
-use crate::plane;
+use crate::plane_with_istio;
 
 /// The name of the proposal and the policy that most tests look at.
 pub(super) const DB_INGRESS: &str = "deployment-db-ingress";
 
 /// Other tests need the shared control plane without Istio's definition.
-static PLANE: LazyLock<ControlPlane> = LazyLock::new(|| {
-    let plane = plane();
-    Kubectl::new(plane.admin(), "default").apply(&definition("AuthorizationPolicy"));
-    plane
-});
+static PLANE: LazyLock<Loan> = LazyLock::new(plane_with_istio);
 static API: LazyLock<Api> = LazyLock::new(|| Api::of(&PLANE));
 
 /// A namespace with the Deployments `web` and `db`, which is the whole cluster to its agents, and a

@@ -5,6 +5,7 @@ use std::process::{Child, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 
 use netenf_testkit::background::Background;
+use netenf_testkit::control_plane::Options;
 use netenf_testkit::deadline::wait_for;
 use rustix::process::Signal;
 use serde_json::{Value, json};
@@ -13,7 +14,7 @@ use super::user::User;
 use crate::kubectl::{Kubectl, TIMEOUT};
 use crate::namespace::{NAME, POLICY};
 use crate::objects::{policy, violation};
-use crate::{admin, plane};
+use crate::{admin, new_plane};
 
 /// A command whose first lines are read, as by `head`.
 struct Head {
@@ -49,7 +50,7 @@ impl Drop for Head {
 
 #[test]
 fn each_change_is_printed_once_although_the_server_restarts_and_forgets_its_history() {
-    let mut plane = plane();
+    let mut plane = new_plane(Options::default());
     let admin = plane.user("ada", Some("system:masters")).unwrap();
     let (kubectl, user) =
         (Kubectl::in_new_namespace(&admin, "shop"), User { client: &admin, namespace: "shop" });

@@ -3,8 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 
 	"k8s.io/apiextensions-apiserver/pkg/apis/apiextensions"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
@@ -28,7 +26,6 @@ import (
 type kinds struct {
 	definitions map[schema.GroupKind]document
 	served      map[schema.GroupVersionKind]*resource
-	dataLoaded  bool
 }
 
 // resource is a served version of a custom resource, created like in the API server (see getOrCreateServingInfoFor in
@@ -44,7 +41,7 @@ type resource struct {
 }
 
 func loadKinds(places []string) (*kinds, error) {
-	k := &kinds{map[schema.GroupKind]document{}, map[schema.GroupVersionKind]*resource{}, false}
+	k := &kinds{map[schema.GroupKind]document{}, map[schema.GroupVersionKind]*resource{}}
 	for _, place := range places {
 		if err := k.load(place); err != nil {
 			return nil, err
@@ -103,17 +100,6 @@ func (k *kinds) resource(kind schema.GroupVersionKind) (*resource, error) {
 		return found, nil
 	}
 	definition, ok := k.definitions[kind.GroupKind()]
-	if !ok && !k.dataLoaded {
-		k.dataLoaded = true
-		program, err := os.Executable()
-		if err != nil {
-			return nil, err
-		}
-		if err := k.load(filepath.Join(filepath.Dir(program), "data")); err != nil {
-			return nil, err
-		}
-		definition, ok = k.definitions[kind.GroupKind()]
-	}
 	if !ok {
 		return nil, fmt.Errorf("nothing here checks the kind %s", kind)
 	}

@@ -25,9 +25,9 @@ import (
 const usage = `usage: kube-validate [-crds PLACE]... [-old FILE] FILE...
 
 Checks every YAML document of the files (or - for standard input) as a Kubernetes API server would:
-CustomResourceDefinition, NetworkPolicy, and the kinds of the definitions in -crds and in the folder
-"data" beside the program (Istio). Prints "ok KIND NAMESPACE/NAME" or "refused KIND NAMESPACE/NAME: reason"
-for each document, and warnings on standard error.
+CustomResourceDefinition, NetworkPolicy, and the kinds of the definitions in -crds. Prints
+"ok KIND NAMESPACE/NAME" or "refused KIND NAMESPACE/NAME: reason" for each document, and warnings on
+standard error.
 
   -crds PLACE  a file or a folder of custom resource definitions (repeatable)
   -old FILE    what the server has: a document of the same name is checked as an update of it

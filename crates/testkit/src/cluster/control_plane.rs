@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::daemon::Daemon;
+use super::features;
 use super::network::{self, API_SERVER};
 use super::options::Options;
 use super::sandbox::Sandbox;
@@ -71,10 +72,7 @@ pub(super) fn api_server(sandbox: &Sandbox) -> Daemon<'_> {
 }
 
 pub(super) fn await_api_server(sandbox: &Sandbox) -> anyhow::Result<()> {
-    api_server(sandbox).await_ready(|log| {
-        log.contains("Serving securely")
-            && admin(sandbox).kubectl(&["get", "--raw=/readyz"]).is_ok()
-    })
+    api_server(sandbox).await_ready(|_| admin(sandbox).is_server_ready())
 }
 
 fn kubeconfig(sandbox: &Sandbox) -> PathBuf {
@@ -101,6 +99,7 @@ fn api_server_arguments(secrets: &Secrets, admin: &Pair, options: Options) -> Ve
         "--endpoint-reconciler-type=lease".into(),
         "--kubelet-preferred-address-types=InternalIP".into(),
     ]);
+    arguments.extend(features::api_server_flags().iter().map(ToString::to_string));
     arguments.extend(file_flags(&[
         ("--kubelet-certificate-authority", &secrets.cluster.certificate),
         ("--kubelet-client-certificate", &admin.certificate),

@@ -2,11 +2,13 @@
 //! restart it.
 
 use std::fs;
+use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
 
 use anyhow::ensure;
 
 use super::sandbox::Sandbox;
+use crate::binary::go_settings;
 use crate::command::run;
 use crate::control_plane::START_TIMEOUT;
 use crate::control_plane::program::with_log;
@@ -42,9 +44,12 @@ impl<'a> Daemon<'a> {
 
     /// Starts the program again after [`Self::kill`].
     pub(super) fn restart(&self) -> anyhow::Result<()> {
-        const SCRIPT: &str = r#"setsid "$@" >>"log/$0.log" 2>&1 & echo $! >"daemons/$0.pid""#;
+        const SCRIPT: &str = r#""$@" >>"log/$0.log" 2>&1 & echo $! >"daemons/$0.pid""#;
         let command = fs::read_to_string(self.file("command"))?;
         let mut shell = self.sandbox.command("sh");
+        // Ctrl-C does not reach another process group. In another session, Linux would also prefer
+        // each daemon to all other tests together; see "autogroup" in sched(7).
+        shell.process_group(0).envs(go_settings());
         run(shell.args(["-c", SCRIPT, &self.name]).args(command.split('\0'))).map(drop)
     }
 

@@ -16,7 +16,7 @@ pub const AGNHOST: &str = "localhost/agnhost:local";
 
 /// The client and server of Kubernetes' tests, with a shell and the other commands of `busybox`.
 pub fn agnhost() -> anyhow::Result<Image> {
-    let mut image = Image::new(AGNHOST, read(&peer_program("node").join("agnhost"))?)?;
+    let mut image = Image::new(AGNHOST, read(&peer_program("agnhost"))?)?;
     image.arguments.push("pause".into());
     let busybox = host::find("busybox", &host::path()).context("busybox is missing")?;
     for command in run(Command::new(&busybox).arg("--list"))?.lines() {
@@ -44,7 +44,8 @@ pub(super) fn of_program(name: &str, program: &Path) -> anyhow::Result<Image> {
 
 /// The image that holds the namespaces of a pod, compiled in `folder`.
 pub(super) fn pause(folder: &Path) -> anyhow::Result<Image> {
-    let (source, program) = (peer_program("node").join("data/pause.c"), folder.join("pause"));
+    let (source, program) = (folder.join("pause.c"), folder.join("pause"));
+    fs::write(&source, include_str!("files/pause.c"))?;
     run(Command::new("gcc").args(["-Os", "-static", "-s", "-o"]).arg(&program).arg(source))?;
     of_program("pause", &program)
 }

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::daemon::Daemon;
 use super::options::{IpFamily, Options};
 use super::sandbox::Sandbox;
-use super::{control_plane, host, network};
+use super::{control_plane, features, host, network};
 use crate::command::run;
 use crate::control_plane::certificate::{Authority, Subject};
 use crate::control_plane::{Client, START_TIMEOUT};
@@ -83,9 +83,10 @@ impl<'a> Node<'a> {
 
     pub(super) fn await_ready(&self) -> anyhow::Result<()> {
         let admin = control_plane::admin(self.daemon.sandbox);
-        let health = format!("--raw=/api/v1/nodes/{}/proxy/healthz", self.name());
+        let health = format!("/api/v1/nodes/{}/proxy/healthz", self.name());
         self.daemon.await_ready(|log| {
-            log.contains("Started kubelet") && admin.kubectl(&["get", &health]).is_ok()
+            log.contains("Started kubelet")
+                && admin.request("GET", &health, &Value::Null).is_ok_and(|answer| answer == "ok")
         })
     }
 
@@ -100,13 +101,15 @@ impl<'a> Node<'a> {
 
     fn write_configuration(&self, options: Options) -> anyhow::Result<()> {
         let pods = network::each(options.ip_family, |ranges| ranges.pods).join(",");
+        let kubelet = include_str!("files/kubelet.yaml").replace("$NODE", self.name());
+        let proxy = include_str!("files/kube-proxy.yaml").replace("$PODS", &pods);
         fs::create_dir(self.file(""))?;
         symlink(host::cni_plugins()?, self.file("cni-plugins"))?;
         for (name, content) in [
             ("node.sh", include_str!("files/node.sh")),
             ("containerd.toml", include_str!("files/containerd.toml")),
-            ("kubelet.yaml", &include_str!("files/kubelet.yaml").replace("$NODE", self.name())),
-            ("kube-proxy.yaml", &include_str!("files/kube-proxy.yaml").replace("$PODS", &pods)),
+            ("kubelet.yaml", &(kubelet + features::kubelet_settings())),
+            ("kube-proxy.yaml", &(proxy + features::kube_proxy_settings())),
             ("cni.conflist", &self.cni_configuration(options.ip_family).to_string()),
             ("network", &self.ip_commands(options)),
         ] {

@@ -1,10 +1,9 @@
 //! Installs the Helm chart in a cluster, with Hubble as the source of flows.
 
-use std::fs;
-
-use super::{Cluster, image};
+use super::{Cluster, features, image};
 use crate::binary::peer_program;
 use crate::command::run;
+use crate::foreign_crds;
 use crate::pki::Pki;
 
 const COLLECTOR: &str = "network-enforcer-otel-collector";
@@ -12,10 +11,12 @@ const COLLECTOR: &str = "network-enforcer-otel-collector";
 /// Installs what the chart needs besides the agent's image: Hubble, the collector's image, and
 /// cert-manager's definitions and Secrets. It can be repeated.
 pub fn prepare(cluster: &Cluster) -> anyhow::Result<()> {
-    for definition in cert_manager_definitions()? {
-        cluster.apply(&definition)?;
+    for kind in ["Certificate", "Issuer"] {
+        cluster.apply(&foreign_crds::schemaless(kind).to_string())?;
     }
-    cluster.apply(include_str!("files/csi-driver.yaml"))?;
+    if features::has_mutating_admission_policies() {
+        cluster.apply(include_str!("files/csi-driver.yaml"))?;
+    }
     let hubble = peer_program("hubble");
     cluster.load(&image::of_program("hubble", &hubble.with_file_name("node"))?)?;
     cluster.load(&image::of_program("hubble-relay", &hubble.with_file_name("hubble-relay"))?)?;
@@ -35,18 +36,12 @@ pub fn install(cluster: &Cluster, arguments: &[&str]) -> anyhow::Result<()> {
     let mut helm = cluster.command("helm");
     helm.current_dir(env!("CARGO_MANIFEST_DIR"));
     helm.args(["upgrade", "--install", "network-enforcer", "../../charts/network-enforcer"]);
+    if !features::has_mutating_admission_policies() {
+        // The collector needs a volume of cert-manager's CSI driver, for which nothing stands in.
+        helm.arg("--set=telemetry.collectorStrategy=none");
+    }
     run(helm.args(["-n=netenf", "-f=src/cluster/files/values.yaml"]).args(arguments))?;
     cluster.await_workloads("netenf")
-}
-
-/// The definitions, without the labels that cert-manager's files leave to Helm.
-fn cert_manager_definitions() -> anyhow::Result<Vec<String>> {
-    let folder = peer_program("helm").with_file_name("data");
-    let read = |name| {
-        let yaml = fs::read_to_string(folder.join(name))?;
-        Ok(yaml.split_inclusive('\n').filter(|line| !line.contains(": '{{")).collect())
-    };
-    ["crd-certificates.yaml", "crd-issuers.yaml"].into_iter().map(read).collect()
 }
 
 /// Creates the certificates of the chart's CA and of the collector, unless they exist.

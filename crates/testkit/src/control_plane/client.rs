@@ -7,10 +7,11 @@ use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 
 use anyhow::{Context as _, bail};
+use serde_json::Value;
 
 use super::START_TIMEOUT;
 use super::certificate::Pair;
-use crate::binary::{peer_program, workspace_program};
+use crate::binary::{SHORT_LIVED_GO_PROGRAM, peer_program, workspace_program};
 use crate::deadline::wait_for;
 
 static KUBECTL: LazyLock<PathBuf> = LazyLock::new(|| peer_program("kubectl"));
@@ -18,7 +19,7 @@ static KUBECTL: LazyLock<PathBuf> = LazyLock::new(|| peer_program("kubectl"));
 /// A user, component or service account with its kubeconfig.
 pub struct Client {
     kubeconfig: PathBuf,
-    credential: Credential,
+    pub(super) credential: Credential,
 }
 
 /// How a client authenticates.
@@ -109,10 +110,30 @@ impl Client {
     /// `kubectl wait --for=condition=Established` does not do: it fails for a definition without
     /// conditions, and may return before the API discovery has the kind.
     pub fn await_definitions(&self) -> anyhow::Result<()> {
-        wait_for(START_TIMEOUT, "the custom resources are served", || {
-            let names = self.kubectl(&["get", "crd", "-o=jsonpath={.items[*].metadata.name}"])?;
-            Ok(self.kubectl(&["get", "-o=name", &names.replace(' ', ",")]).ok().map(drop))
-        })
+        let get = |path: &str| self.request("GET", path, &Value::Null);
+        let list = get("/apis/apiextensions.k8s.io/v1/customresourcedefinitions")?;
+        for definition in list["items"].as_array().into_iter().flatten() {
+            let text = |pointer| definition.pointer(pointer).and_then(Value::as_str);
+            let [group, version, plural] =
+                ["/spec/group", "/spec/versions/0/name", "/spec/names/plural"]
+                    .map(|pointer| text(pointer).unwrap_or_default());
+            let path = format!("/apis/{group}/{version}");
+            wait_for(START_TIMEOUT, &format!("{plural}.{group} are served"), || {
+                let resources = get(&path).unwrap_or_default()["resources"].take();
+                let mut resources = resources.as_array().into_iter().flatten();
+                let is_served = resources.any(|resource| resource["name"] == plural)
+                    && get("/apis")?.to_string().contains(&format!("\"{group}/{version}\""))
+                    && get(&format!("{path}/{plural}")).is_ok_and(|list| list.is_object());
+                Ok(is_served.then_some(()))
+            })?;
+        }
+        Ok(())
+    }
+
+    /// Whether the API server is ready. Its certificate is checked, so another server on the same
+    /// port is not mistaken for it.
+    pub(crate) fn is_server_ready(&self) -> bool {
+        self.request("GET", "/readyz", &Value::Null).is_ok_and(|answer| answer == "ok")
     }
 
     /// Runs kubectl without the configuration of the machine, and with its cache beside the
@@ -120,6 +141,7 @@ impl Client {
     fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(&*KUBECTL);
         command.args(arguments).env_clear().env("KUBECONFIG", &self.kubeconfig);
+        command.envs(SHORT_LIVED_GO_PROGRAM);
         command.env("KUBECACHEDIR", self.kubeconfig.with_extension("cache"));
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         command

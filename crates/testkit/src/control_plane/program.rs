@@ -9,6 +9,7 @@ use anyhow::{Context as _, anyhow, bail};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::START_TIMEOUT;
+use crate::binary::go_settings;
 use crate::deadline::wait_for;
 
 /// How many of the last lines of the log an error contains.
@@ -37,7 +38,7 @@ impl Program {
         let file = File::create(&log);
         let file = file.with_context(|| format!("cannot create {}", log.display()))?;
         let mut command = Command::new(path);
-        command.args(arguments).env_clear().current_dir(folder);
+        command.args(arguments).env_clear().envs(go_settings()).current_dir(folder);
         command.stdin(Stdio::null()).stdout(file.try_clone()?).stderr(file);
         command.process_group(group.as_raw_nonzero().get());
         let child = spawn(&mut command)?;

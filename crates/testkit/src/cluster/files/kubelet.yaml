@@ -7,10 +7,8 @@ clusterDomain: cluster.local
 clusterDNS: [10.96.0.10]
 resolvConf: /dev/null
 volumePluginDir: /var/lib/kubelet/volume-plugins
-failCgroupV1: false
 failSwapOn: false
 oomScoreAdj: 0
 # The disk is that of the machine, and a deleted image cannot be pulled again.
 imageGCHighThresholdPercent: 100
 evictionHard: {memory.available: 100Mi}
-crashLoopBackOff: {maxContainerRestartPeriod: 5s}

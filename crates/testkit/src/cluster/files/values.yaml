@@ -1,7 +1,7 @@
 controller:
   image: {repository: localhost/netenf-agent}
   provider: {name: cilium}
-  wnpStatusUpdateInterval: 5s
+  wnpStatusUpdateInterval: 1s
   schedulingGates: true
 learning: {flushInterval: 1s, subjects: all}
 telemetry:

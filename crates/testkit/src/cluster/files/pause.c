@@ -1,0 +1,15 @@
+/* The first process of a pod. It holds the pod's namespaces until it is told to end. */
+#include <signal.h>
+
+int main(void) {
+    sigset_t end;
+    int received;
+
+    /* The kernel then reaps the orphans of a shared PID namespace. */
+    signal(SIGCHLD, SIG_IGN);
+    sigemptyset(&end);
+    sigaddset(&end, SIGINT);
+    sigaddset(&end, SIGTERM);
+    sigprocmask(SIG_BLOCK, &end, 0);
+    return sigwait(&end, &received);
+}

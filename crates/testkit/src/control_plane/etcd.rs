@@ -1,0 +1,63 @@
+//! Calls etcd through its JSON gateway; see "gRPC gateway" in etcd's documentation.
+
+use std::collections::BTreeMap;
+use std::io::{Read as _, Write as _};
+use std::net::TcpStream;
+
+use anyhow::{Context as _, ensure};
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use serde_json::{Value, json};
+
+/// The default of etcd's flag `--max-txn-ops`.
+const MAX_OPERATIONS: usize = 128;
+
+/// A client of etcd on loopback.
+pub(super) struct Etcd {
+    pub(super) port: u16,
+}
+
+impl Etcd {
+    /// The keys of all Kubernetes objects, each with the revision of its last change.
+    pub(super) fn keys(&self) -> anyhow::Result<BTreeMap<String, String>> {
+        let [start, end] = ["/registry/", "/registry0"].map(|key| BASE64_STANDARD.encode(key));
+        let range = json!({"key": start, "range_end": end, "keys_only": true});
+        let answer = self.call("/v3/kv/range", &range)?;
+        let entries = answer["kvs"].as_array().context("etcd has no objects")?;
+        let decode = |entry: &Value| {
+            let key = BASE64_STANDARD.decode(entry["key"].as_str().unwrap_or_default())?;
+            Ok((String::from_utf8(key)?, entry["mod_revision"].to_string()))
+        };
+        entries.iter().map(decode).collect()
+    }
+
+    pub(super) fn delete<'a>(&self, keys: impl Iterator<Item = &'a String>) -> anyhow::Result<()> {
+        let deletion = |key| json!({"request_delete_range": {"key": BASE64_STANDARD.encode(key)}});
+        let deletions: Vec<Value> = keys.map(deletion).collect();
+        for operations in deletions.chunks(MAX_OPERATIONS) {
+            self.call("/v3/kv/txn", &json!({"success": operations}))?;
+        }
+        Ok(())
+    }
+
+    /// Deletes all old versions of all keys.
+    pub(super) fn compact(&self) -> anyhow::Result<()> {
+        let status = self.call("/v3/maintenance/status", &json!({}))?;
+        let compaction = json!({"revision": status["header"]["revision"], "physical": true});
+        self.call("/v3/kv/compaction", &compaction).map(drop)
+    }
+
+    fn call(&self, path: &str, request: &Value) -> anyhow::Result<Value> {
+        let mut stream = TcpStream::connect(("127.0.0.1", self.port))?;
+        let body = request.to_string();
+        // With HTTP/1.0, the answer is not split into chunks.
+        let request =
+            format!("POST {path} HTTP/1.0\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+        stream.write_all(request.as_bytes())?;
+        let mut answer = String::new();
+        stream.read_to_string(&mut answer)?;
+        let (head, body) = answer.split_once("\r\n\r\n").unwrap_or_default();
+        ensure!(head.starts_with("HTTP/1.0 200"), "etcd refuses {path}: {answer}");
+        Ok(serde_json::from_str(body)?)
+    }
+}

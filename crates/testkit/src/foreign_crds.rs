@@ -1,0 +1,67 @@
+//! Custom resource definitions of other projects.
+
+use std::path::PathBuf;
+
+use serde_json::{Value, json};
+
+/// The kinds of policies that the agent reads.
+pub const POLICY_KINDS: [&str; 4] = [
+    "AuthorizationPolicy",
+    "AdminNetworkPolicy",
+    "BaselineAdminNetworkPolicy",
+    "ClusterNetworkPolicy",
+];
+
+const POLICY_GROUP: &str = "policy.networking.k8s.io";
+
+/// Kind, plural, group, version and scope.
+const KINDS: [[&str; 5]; 7] = [
+    ["AuthorizationPolicy", "authorizationpolicies", "security.istio.io", "v1", "Namespaced"],
+    ["AdminNetworkPolicy", "adminnetworkpolicies", POLICY_GROUP, "v1alpha1", "Cluster"],
+    [
+        "BaselineAdminNetworkPolicy",
+        "baselineadminnetworkpolicies",
+        POLICY_GROUP,
+        "v1alpha1",
+        "Cluster",
+    ],
+    ["ClusterNetworkPolicy", "clusternetworkpolicies", POLICY_GROUP, "v1alpha2", "Cluster"],
+    ["Certificate", "certificates", "cert-manager.io", "v1", "Namespaced"],
+    ["Issuer", "issuers", "cert-manager.io", "v1", "Namespaced"],
+    ["ServiceMonitor", "servicemonitors", "monitoring.coreos.com", "v1", "Namespaced"],
+];
+
+/// A definition of `kind` that accepts any object.
+///
+/// # Panics
+/// If the kind is unknown.
+pub fn schemaless(kind: &str) -> Value {
+    let [kind, plural, group, version, scope] = row(kind);
+    let schema = json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
+    json!({
+        "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+        "metadata": {
+            "name": format!("{plural}.{group}"),
+            "annotations": {"api-approved.kubernetes.io": "unapproved, for a test"},
+        },
+        "spec": {
+            "group": group, "scope": scope,
+            "names": {"kind": kind, "plural": plural, "singular": kind.to_lowercase()},
+            "versions": [{"name": version, "served": true, "storage": true, "schema": {"openAPIV3Schema": schema}}],
+        },
+    })
+}
+
+/// The file with the project's own definition of `kind`; `None` without the
+/// [shared test data](crate::shared).
+///
+/// # Panics
+/// If the kind is unknown.
+pub fn published(kind: &str) -> Option<PathBuf> {
+    let [_, plural, group, ..] = row(kind);
+    Some(crate::shared()?.join(format!("crds/{group}_{plural}.yaml")))
+}
+
+fn row(kind: &str) -> [&'static str; 5] {
+    KINDS.into_iter().find(|row| row[0] == kind).expect("the kind is in the table")
+}

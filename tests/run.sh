@@ -1,0 +1,168 @@
+#!/usr/bin/env bash
+# Usage: run.sh GROUP...
+#
+# Builds and runs groups of tests: lint, unit, cli, fuzz, interop, cluster, kernel, e2e, oldest. Prints a line for each
+# step, the output of those that fail, and at the end the slowest tests. The output of all steps is in target/test-logs.
+#
+# `cargo test` runs one test program after the other, although those with servers mostly wait. Here they run side by
+# side, and the steps that only compute use the time that is left.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.."
+groups=" $* "
+logs=$(realpath -m "${CARGO_TARGET_DIR:-target}/test-logs")
+# Every call of cargo selects all packages and a test or an example. Other selections enable other features, and compile
+# the libraries again.
+workspace=(--locked --workspace)
+
+has() {
+  local group
+  for group in "$@"; do [[ $groups != *" $group "* ]] || return 0; done
+  return 1
+}
+
+# step NAME COMMAND...
+step() {
+  local name=$1 start=$SECONDS status=0 result=ok
+  local log=$logs/${name//[ \/]/-}.log
+  shift
+  "$@" >"$log" 2>&1 || status=$?
+  if ((status != 0)); then
+    result=FAILED
+    echo "$name" >>"$logs/failed"
+    grep -vE '^test .* \.\.\. (ok|ignored)|^lock |^ +Compiling ' "$log" || true
+  fi
+  printf '%-6s %5d s  %s%s\n' "$result" $((SECONDS - start)) "$name" \
+    "$(sed -nE 's/^test result: \S+ ([0-9]+ passed); ([0-9]+ failed).*/: \1, \2/p' "$log")"
+  grep -oh 'SKIPPED: .*' "$log" | sort -u || true
+}
+
+# Runs a function in the background. It gets a process group, which lets `stop` end all of it.
+lane() {
+  set -m
+  "$@" </dev/null &
+  set +m
+}
+
+stop() {
+  local leader
+  for leader in $(jobs -p); do { kill -- "-$leader" && kill -s CONT -- "-$leader"; } 2>/dev/null || true; done
+}
+
+# Builds targets, and lists "FOLDER TARGET PROGRAM" for each test program.
+build() {
+  local pattern='.*"manifest_path":"([^"]*)/Cargo.toml".*"name":"([^"]*)".*"test":true\},"features".*"executable":"([^"]*)".*'
+  cargo build "${workspace[@]}" --message-format=json-render-diagnostics "$@" |
+    sed -nE "s#$pattern#\1\t\2\t\3#p" | sort >"$logs/programs"
+}
+
+# Prints the group of a test program, by its package and target.
+group_of() {
+  case $1 in
+  cli/it) echo cli ;;
+  cli/interop | telemetry/collector) echo interop ;;
+  cluster/cluster | cluster/chart) echo cluster ;;
+  cluster/kernel) echo kernel ;;
+  cluster/e2e) echo e2e ;;
+  *) echo unit ;;
+  esac
+}
+
+# run_tests PATTERN ARGUMENTS...: runs the test programs whose "GROUP PACKAGE/TARGET" matches.
+run_tests() {
+  local pattern=$1 folder target program name
+  shift
+  while IFS=$'\t' read -r -u 3 folder target program; do
+    name="$(group_of "${folder##*/}/$target") ${folder##*/}/$target"
+    [[ $name =~ $pattern ]] || continue
+    # The test harness of a stable compiler reports times only with RUSTC_BOOTSTRAP. Many Go servers run at once, and
+    # need less CPU time with one thread each.
+    step "$name${part-}" env --chdir="$folder" RUSTC_BOOTSTRAP=1 INSTA_WORKSPACE_ROOT="$PWD" GOMAXPROCS=1 GOGC=300 \
+      "$program" -Zunstable-options --report-time "$@"
+  done 3<"$logs/programs"
+}
+
+fetch_peers() {
+  local peers=() peer
+  if has cluster kernel e2e oldest; then peers+=(control-plane kubectl etcd); fi
+  if has cluster e2e oldest; then peers+=(helm hubble otelcol); fi
+  if has e2e oldest; then peers+=(node addons agnhost); fi
+  if has interop; then peers+=(kubectl otelcol knp-oracle kube-validate); fi
+  for peer in $(printf '%s\n' "${peers[@]}" | awk '!seen[$0]++'); do
+    step "peer $peer" tests/peers/build.sh "$peer"
+    [[ ! -e $logs/failed ]] || return 0
+  done
+}
+
+build_tests() {
+  local targets=()
+  if has unit cli interop; then targets+=(--tests); fi
+  if has cluster kernel e2e oldest; then targets+=(--test={cluster,chart,kernel,e2e} --example='program-*'); fi
+  if ((${#targets[@]} > 0)); then step build build --bins "${targets[@]}"; fi
+}
+
+with_nodes() {
+  if has e2e; then run_tests '^e2e ' --test-threads=32; fi
+  if has oldest; then run_tests '^e2e ' --test-threads=8 learning:: roles:: apply:: node_agent:: chart::upgrade; fi
+}
+
+# The local cluster needs most CPU time when it starts and near the end of its tests. So tests that check how soon the
+# agent reacts are in the middle.
+without_nodes() {
+  local group
+  for group in unit cli interop; do
+    if has $group; then run_tests "^$group "; fi
+  done
+  if has cluster; then
+    part=" alone" run_tests '/cluster$' control_plane_lifetime::
+    run_tests '/cluster$' --test-threads=6 --skip control_plane_lifetime::
+  fi
+  if has kernel; then run_tests '^kernel ' --test-threads=4; fi
+  if has cluster oldest; then run_tests '/chart$' --test-threads=3; fi
+}
+
+lint_and_fuzz() {
+  # Compilers have no time limit, so they get only the CPU time that the tests leave.
+  local idle=(nice -n 19)
+  if has lint; then
+    step "lint rustfmt" cargo fmt --all --check
+    step "lint shell" tests/lint.sh shell
+    step "lint go" tests/lint.sh go
+    step "lint clippy" "${idle[@]}" cargo clippy "${workspace[@]}" --all-targets -- -D warnings
+    step "lint doc" "${idle[@]}" env RUSTDOCFLAGS="-D warnings" \
+      cargo doc "${workspace[@]}" --no-deps --lib --bins --example=recording
+  fi
+  if has fuzz; then
+    step "fuzz build" "${idle[@]}" bash fuzz/run.sh build
+    step "fuzz run" bash fuzz/run.sh fresh -runs=5000 -seed=1
+  fi
+}
+
+summarize() {
+  local slowest
+  slowest=$(awk '/^(lock|test) .*<[0-9.]+s>$/ && !seen[FILENAME, $2]++ {
+    program = FILENAME; sub(/.*\//, "", program); sub(/\.log$/, "", program)
+    printf "%8.1f s  %s %s\n", substr($NF, 2), program, $2
+  }' "$logs"/*.log | sort -rn | sed -n 1,10p)
+  [[ -z $slowest ]] || printf '\nThe ten slowest tests:\n%s\n' "$slowest"
+  printf '\nAll steps took %d s.\n' $SECONDS
+  [[ ! -e $logs/failed ]] || sed 's/^/failed step: /' "$logs/failed"
+  awk '/^test result:/ {passed += $4; failed += $6; skipped += $8; found = 1}
+    END {if (found) printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped}' "$logs"/*.log
+}
+
+if has lint interop cluster kernel e2e oldest; then tests/require.sh go; fi
+if has lint fuzz; then tests/require.sh g++; fi
+rm -rf "$logs"
+mkdir -p "$logs"
+trap stop EXIT
+lane fetch_peers
+lane build_tests
+wait
+if [[ ! -e $logs/failed ]]; then
+  lane lint_and_fuzz
+  lane with_nodes
+  lane without_nodes
+  wait
+fi
+summarize
+[[ ! -e $logs/failed ]]
