@@ -14,7 +14,8 @@ use crate::{admin, plane};
 
 mod benchmark;
 
-const OUTAGE: Duration = Duration::from_secs(30);
+/// The review reports a watch that is silent for this long.
+const OUTAGE: Duration = Duration::from_secs(20);
 
 /// Far above the usual latency, since tests share the machine, and far below any request's timeout.
 const MAX_LATENCY: Duration = Duration::from_secs(1);

@@ -3,7 +3,8 @@
 use std::any::Any;
 use std::fs;
 use std::io::{self, Write as _};
-use std::sync::{LazyLock, RwLock};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{LazyLock, Mutex, PoisonError, RwLock};
 use std::time::Instant;
 
 use netenf_image::Compression;
@@ -18,6 +19,9 @@ use crate::{await_equal, condition, get, items, kubectl, text, try_kubectl, wait
 const AGENTS: &str = "-n=netenf -l=app.kubernetes.io/component=controller-manager";
 
 const BROKEN: &str = "an earlier test failed and may have left the cluster broken";
+
+/// How many tests run at once. With more, the kubelets take minutes to start a pod.
+const MAX_SHARED: usize = 4;
 
 static LOCK: LazyLock<RwLock<()>> = LazyLock::new(|| {
     let cluster = Cluster::shared();
@@ -86,7 +90,13 @@ pub(crate) fn unavailable_nodes() -> Vec<String> {
 impl Release {
     /// For a test that can run beside others. `None` if this machine cannot run a cluster.
     pub(crate) fn shared() -> Option<Self> {
-        host::is_supported().then(|| Self::with_lock(LOCK.read().expect(BROKEN)))
+        static QUEUES: [Mutex<()>; MAX_SHARED] = [const { Mutex::new(()) }; MAX_SHARED];
+        static COUNT: AtomicUsize = AtomicUsize::new(0);
+        host::is_supported().then(|| {
+            let queue = &QUEUES[COUNT.fetch_add(1, Ordering::Relaxed) % MAX_SHARED];
+            let turn = queue.lock().unwrap_or_else(PoisonError::into_inner);
+            Self::with_lock((LOCK.read().expect(BROKEN), turn))
+        })
     }
 
     /// For a test that disturbs the cluster. It must repair the cluster before it ends.

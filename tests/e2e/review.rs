@@ -29,6 +29,8 @@ fn a_refused_rule_becomes_a_violation_and_is_acknowledged() {
     tmux.press_until("p m", "Confirm");
     tmux.press_until("y", "Promote to monitor: done");
 
+    // The traffic of other tests may have replaced earlier flows in the agent's buffer.
+    assert!(shop.connects("web", "db:8080"));
     tmux.press_until("4", "ALLOWED");
     tmux.press_until("/port:8082 Enter", "Nothing matches");
     assert!(shop.connects("web", "db:8081") && shop.connects("web", "db:8082"));

@@ -1,4 +1,4 @@
-//! An API server that does not answer for a minute.
+//! An API server that does not answer for half a minute.
 
 use std::sync::mpsc::channel;
 use std::sync::{Arc, Mutex};
@@ -15,8 +15,8 @@ use crate::plane;
 
 const COUNT: usize = 30;
 
-/// Length of the outage.
-const OUTAGE: Duration = Duration::from_mins(1);
+/// Length of the outage: twice the duration of the Lease, and three times the limit of a write.
+const OUTAGE: Duration = Duration::from_secs(30);
 
 /// Time within which the agent must notice the outage.
 const NOTICED: Duration = Duration::from_secs(15);

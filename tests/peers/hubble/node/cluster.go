@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"hash/crc32"
+	"log"
 	"net/netip"
 	"slices"
 	"strings"
@@ -19,7 +20,10 @@ import (
 )
 
 // addressDelay limits how long a packet waits for the status of its pod. Cilium does not wait: it assigns the address.
-const addressDelay = 30 * time.Second
+const addressDelay = 3 * time.Minute
+
+// deletionDelay is how long an address still belongs to its deleted pod.
+const deletionDelay = 30 * time.Second
 
 // cluster keeps the topology up to date, and writes captured packets to the Hubble server.
 type cluster struct {
@@ -150,7 +154,7 @@ func podEndpoint(pod *corev1.Pod) *endpoint {
 // flush writes the packets whose pods are known.
 func (c *cluster) flush() {
 	for ip, at := range c.deletedAt {
-		if time.Since(at) > addressDelay {
+		if time.Since(at) > deletionDelay {
 			delete(c.deletedAt, ip)
 			delete(c.topology.byIP, ip)
 		}
@@ -158,7 +162,11 @@ func (c *cluster) flush() {
 	before := len(c.waiting)
 	c.waiting = slices.DeleteFunc(c.waiting, func(packet captured) bool {
 		if c.isUnknownPod(packet.Src) || c.isUnknownPod(packet.Dst) {
-			return time.Since(packet.at) > addressDelay
+			expired := time.Since(packet.at) > addressDelay
+			if expired {
+				log.Printf("dropped a packet from %s to %s: no pod has the address", packet.Src, packet.Dst)
+			}
+			return expired
 		}
 		c.write(packet.event)
 		return true
