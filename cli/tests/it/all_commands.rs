@@ -395,8 +395,14 @@ fn fails_if_the_folder_is_not_writable() {
         use std::os::unix::fs::MetadataExt as _;
         process.uid() == 0
     });
+    // Another user may have no access to the build folder. A copy that this process wrote could
+    // still be open in the child of another test, and then cannot be run.
+    let program = environment.path("kubectl-netenf");
+    let mut copy = std::process::Command::new("install");
+    netenf_testkit::command::run(copy.arg(env!("CARGO_BIN_EXE_kubectl-netenf")).arg(&program))
+        .unwrap();
     let run = |args: &[&str]| {
-        let mut command = environment.command(args);
+        let mut command = environment.command_with(&program, args);
         if is_root {
             // Run as the user `nobody`, who cannot write to files of root.
             command.uid(65_534);

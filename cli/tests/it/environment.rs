@@ -72,7 +72,12 @@ impl Environment {
 
     /// Prepares a command whose environment holds only the time and a home folder.
     pub(crate) fn command(&self, args: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kubectl-netenf"));
+        self.command_with(env!("CARGO_BIN_EXE_kubectl-netenf").as_ref(), args)
+    }
+
+    /// Like [`Self::command`], with the plugin at another path.
+    pub(crate) fn command_with(&self, program: &Path, args: &[&str]) -> Command {
+        let mut command = Command::new(program);
         command.args(args).current_dir(self.path(".")).env_clear();
         command.env("NETENF_TEST_NOW", NOW).env("HOME", self.temp.path());
         command.stdin(Stdio::null());
