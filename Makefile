@@ -100,7 +100,7 @@ lint: toolchain ## Format checks, clippy, the documentation, go vet and shellche
 lint-crates: toolchain ## Check that each pure crate compiles without the features that other crates enable
 	@for crate in $(PURE); do $(CARGO) check --locked --quiet -p $$crate; done
 
-check: toolchain ## Before a commit: lint, and all tests that need no server
+check: toolchain ## Before a commit: lint, and all tests that need no server and no program of another project
 	@tests/run.sh lint unit cli
 
 test: deps ## Everything that CI runs

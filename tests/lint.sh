@@ -12,13 +12,14 @@ files() {
 
 lint_go() {
   tests/require.sh go gofmt
-  local unformatted folder
-  unformatted=$(gofmt -l tests/peers)
+  local files unformatted folder
+  files=$(files '*.go')
+  unformatted=$(xargs gofmt -l <<<"$files")
   if [[ -n $unformatted ]]; then
     echo "error: some Go files are not formatted; run: gofmt -w ${unformatted//$'\n'/ }" >&2
     exit 1
   fi
-  for folder in $(files '*.go' | xargs dirname | sort -u); do
+  for folder in $(xargs dirname <<<"$files" | sort -u); do
     # With the flags of peers/build.sh, the libraries are not compiled again.
     CGO_ENABLED=0 GOWORK=off go -C "$folder" vet -trimpath -gcflags=all=-dwarf=false .
   done

@@ -14,6 +14,11 @@ logs=$(realpath -m "${CARGO_TARGET_DIR:-target}/test-logs")
 # the libraries again.
 workspace=(--locked --workspace)
 
+fail() {
+  echo "error: $1" >&2
+  exit 2
+}
+
 has() {
   local group
   for group in "$@"; do [[ $groups != *" $group "* ]] || return 0; done
@@ -25,27 +30,48 @@ step() {
   local name=$1 start=$SECONDS status=0 result=ok
   local log=$logs/${name//[ \/]/-}.log
   shift
-  "$@" >"$log" 2>&1 || status=$?
+  touch "$log.running"
+  # A server that a test left behind must not hold the locks of this script and of .ci/run.
+  "$@" >"$log" 2>&1 8>&- 9>&- || status=$?
+  rm "$log.running"
   if ((status != 0)); then
     result=FAILED
     echo "$name" >>"$logs/failed"
-    grep -vE '^test .* \.\.\. (ok|ignored)|^lock |^ +Compiling ' "$log" || true
+    grep -vE '^test .* \.\.\. (ok|ignored)|^lock |^ +(Compiling|Checking) ' "$log" || true
   fi
   printf '%-6s %5d s  %s%s\n' "$result" $((SECONDS - start)) "$name" \
     "$(sed -nE 's/^test result: \S+ ([0-9]+ passed); ([0-9]+ failed).*/: \1, \2/p' "$log")"
   grep -oh 'SKIPPED: .*' "$log" | sort -u || true
 }
 
-# Runs a function in the background. It gets a process group, which lets `stop` end all of it.
-lane() {
+# Runs functions side by side. Each gets a process group, which lets `stop` end all of it.
+run_lanes() {
+  local lane leaders=()
   set -m
-  "$@" </dev/null &
+  for lane in "$@"; do
+    "$lane" </dev/null &
+    leaders+=("$!")
+  done
   set +m
+  for lane in "$@"; do
+    wait "${leaders[0]}" || echo "$lane" >>"$logs/failed"
+    leaders=("${leaders[@]:1}")
+  done
 }
 
+# Ends the lanes after an interruption.
 stop() {
   local leader
-  for leader in $(jobs -p); do { kill -- "-$leader" && kill -s CONT -- "-$leader"; } 2>/dev/null || true; done
+  for leader in $(jobs -p); do
+    { kill -- "-$leader" && kill -s CONT -- "-$leader"; } 2>/dev/null || true
+  done
+}
+
+show_unfinished_steps() {
+  local mark
+  for mark in "$logs"/*.running; do
+    if [[ -e $mark ]]; then tail --verbose --lines=10 "${mark%.running}"; fi
+  done
 }
 
 # Builds targets, and lists "FOLDER TARGET PROGRAM" for each test program.
@@ -67,18 +93,20 @@ group_of() {
   esac
 }
 
-# run_tests PATTERN ARGUMENTS...: runs the test programs whose "GROUP PACKAGE/TARGET" matches.
+# run_tests PATTERN LABEL ARGUMENTS...: runs the test programs whose "GROUP PACKAGE/TARGET" matches.
 run_tests() {
-  local pattern=$1 folder target program name
-  shift
+  local pattern=$1 label=$2 folder target program name count=0
+  shift 2
   while IFS=$'\t' read -r -u 3 folder target program; do
     name="$(group_of "${folder##*/}/$target") ${folder##*/}/$target"
     [[ $name =~ $pattern ]] || continue
+    count=$((count + 1))
     # The test harness of a stable compiler reports times only with RUSTC_BOOTSTRAP. Many Go servers run at once, and
     # need less CPU time with one thread each.
-    step "$name${part-}" env --chdir="$folder" RUSTC_BOOTSTRAP=1 INSTA_WORKSPACE_ROOT="$PWD" GOMAXPROCS=1 GOGC=300 \
-      "$program" -Zunstable-options --report-time "$@"
+    step "$name${label:+ $label}" env --chdir="$folder" RUSTC_BOOTSTRAP=1 INSTA_WORKSPACE_ROOT="$PWD" \
+      GOMAXPROCS=1 GOGC=300 "$program" -Zunstable-options --report-time "$@"
   done 3<"$logs/programs"
+  ((count > 0)) || fail "no test program matches $pattern; see $logs/programs"
 }
 
 fetch_peers() {
@@ -101,23 +129,39 @@ build_tests() {
 }
 
 with_nodes() {
-  if has e2e; then run_tests '^e2e ' --test-threads=32; fi
-  if has oldest; then run_tests '^e2e ' --test-threads=8 learning:: roles:: apply:: node_agent:: chart::upgrade; fi
+  if has e2e; then run_tests '^e2e ' '' --test-threads=32; fi
+  if has oldest; then
+    run_tests '^e2e ' workflow --test-threads=8 learning:: roles:: apply:: node_agent:: chart::upgrade
+  fi
 }
 
-# The local cluster needs most CPU time when it starts and near the end of its tests. So tests that check how soon the
-# agent reacts are in the middle.
-without_nodes() {
-  local group
-  for group in unit cli interop; do
-    if has $group; then run_tests "^$group "; fi
-  done
-  if has cluster; then
-    part=" alone" run_tests '/cluster$' control_plane_lifetime::
-    run_tests '/cluster$' --test-threads=6 --skip control_plane_lifetime::
+# These mostly compute, and have ample time limits.
+beside_nodes() {
+  if has unit; then run_tests '^unit ' ''; fi
+  if has cli; then run_tests '^cli ' ''; fi
+  if has interop; then
+    run_tests '/interop$' ''
+    run_tests '/collector$' '' --test-threads=4
   fi
-  if has kernel; then run_tests '^kernel ' --test-threads=4; fi
-  if has cluster oldest; then run_tests '/chart$' --test-threads=3; fi
+  if has cluster oldest; then run_tests '/chart$' '' --test-threads=3; fi
+}
+
+with_api_servers() {
+  has cluster || return 0
+  # These limit the time of a start, so no other test starts a control plane meanwhile.
+  run_tests '/cluster$' starts control_plane_lifetime::
+  run_tests '/cluster$' '' --test-threads=8 --skip control_plane_lifetime::
+}
+
+with_kernel() {
+  if has kernel; then run_tests '^kernel ' '' --test-threads=2; fi
+}
+
+# tests/cluster checks how soon the agent reacts, so it does not run beside the local cluster.
+test_all() {
+  trap stop EXIT
+  run_lanes with_nodes beside_nodes
+  run_lanes with_api_servers with_kernel
 }
 
 lint_and_fuzz() {
@@ -150,19 +194,15 @@ summarize() {
     END {if (found) printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped}' "$logs"/*.log
 }
 
+[[ $groups =~ ^(\ (lint|unit|cli|fuzz|interop|cluster|kernel|e2e|oldest))+\ $ ]] || fail "unknown group in:$groups"
 if has lint interop cluster kernel e2e oldest; then tests/require.sh go; fi
 if has lint fuzz; then tests/require.sh g++; fi
-rm -rf "$logs"
 mkdir -p "$logs"
-trap stop EXIT
-lane fetch_peers
-lane build_tests
-wait
-if [[ ! -e $logs/failed ]]; then
-  lane lint_and_fuzz
-  lane with_nodes
-  lane without_nodes
-  wait
-fi
+exec 8>"$logs.lock"
+flock --nonblock 8 || fail "another run uses $logs; wait for it"
+rm -f "$logs"/*
+trap 'stop; show_unfinished_steps' EXIT
+run_lanes fetch_peers build_tests
+if [[ ! -e $logs/failed ]]; then run_lanes lint_and_fuzz test_all; fi
 summarize
 [[ ! -e $logs/failed ]]

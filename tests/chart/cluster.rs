@@ -80,6 +80,10 @@ impl Cluster {
         let blocks = rest.split("\n##").next().unwrap().split("```sh\n").skip(1);
         let script: String = blocks.map(|block| block.split_once("```").unwrap().0).collect();
         assert!(!script.is_empty(), "no commands below {heading}");
+        if self.shell("helm version --short").starts_with("v3.") {
+            // The page says so.
+            return self.shell(&script.replace("--force-conflicts", ""));
+        }
         self.shell(&script)
     }
 

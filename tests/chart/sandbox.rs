@@ -14,15 +14,12 @@ const IS_INSIDE: &str = "NETENF_TEST_SANDBOX";
 const PEERS: [&str; 6] = ["control-plane", "etcd", "helm", "hubble", "kubectl", "otelcol"];
 
 /// Starts the current test again in a sandbox, and calls `test` there.
-#[expect(clippy::print_stderr, reason = "a skipped test prints the reason")]
 pub(crate) fn sandboxed(test: impl FnOnce()) {
     if env::var_os(IS_INSIDE).is_some() {
         return test();
     }
     if let Err(error) = run(sandbox().arg("true")) {
-        let reason = format!("needs user namespaces, unshare and ip: {error}");
-        assert!(env::var_os("CI").is_none(), "CI {reason}");
-        return eprintln!("SKIPPED: {reason}");
+        return netenf_testkit::skip(&format!("needs user namespaces, unshare and ip: {error}"));
     }
     drop(PEERS.map(peer_program));
     let thread = std::thread::current();

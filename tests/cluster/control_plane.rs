@@ -2,9 +2,12 @@
 
 use std::time::Duration;
 
-use netenf_testkit::control_plane::ControlPlane;
+use netenf_testkit::binary::peer_program;
+use netenf_testkit::control_plane::{ControlPlane, Options};
 use netenf_testkit::deadline::wait_for;
+use serde_json::json;
 
+use crate::kubectl::Kubectl;
 use crate::{admin, apply, create_namespace, refusal};
 
 const TIMEOUT: Duration = Duration::from_mins(1);
@@ -13,10 +16,35 @@ const TIMEOUT: Duration = Duration::from_mins(1);
 fn server_and_kubectl_have_the_expected_versions() {
     let versions = admin().kubectl(&["version"]).unwrap();
     let versions: Vec<&str> = versions.lines().collect();
-    let packaged =
-        ["Client Version: v1.34.3", "Kustomize Version: v5.7.1", "Server Version: v1.34.3"];
-    let built = ["Client Version: v1.36.4", "Kustomize Version: v5.8.1", "Server Version: v1.36.3"];
-    assert!(versions == packaged || versions == built, "{versions:?}");
+    let is_packaged = peer_program("control-plane").ends_with("kubernetes-server-1.34.3");
+    let expected = if is_packaged {
+        ["Client Version: v1.34.3", "Kustomize Version: v5.7.1", "Server Version: v1.34.3"]
+    } else {
+        ["Client Version: v1.36.4", "Kustomize Version: v5.8.1", "Server Version: v1.36.3"]
+    };
+    assert_eq!(versions, expected);
+}
+
+/// Options that no other test has, so that none of them takes the control plane.
+#[test]
+fn a_borrowed_control_plane_is_reused_only_as_a_new_one() {
+    let options = Options { schemaless_kinds: vec!["Issuer"], ..Options::default() };
+    let borrow = || ControlPlane::borrow(&options).unwrap();
+    let first = borrow();
+    let folder = first.folder().to_owned();
+    let shop = Kubectl::in_new_namespace(first.admin(), "shop");
+    shop.run("create configmap settings");
+    shop.patch("configmap/settings", &json!({"metadata": {"finalizers": ["example.com/never"]}}));
+    std::fs::write(folder.join("left"), "").unwrap();
+    drop(first);
+
+    let second = borrow();
+    assert_eq!((second.folder(), folder.join("left").exists()), (&*folder, false));
+    assert_eq!(Kubectl::in_new_namespace(second.admin(), "shop").get("configmap/settings"), None);
+    second.admin().kubectl(&["label", "namespace/default", "changed=yes"]).unwrap();
+    drop(second);
+
+    assert_ne!(borrow().folder(), folder);
 }
 
 #[test]

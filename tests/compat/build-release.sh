@@ -4,14 +4,13 @@
 # Builds the plugin and the agent of a release from the history, and prints the folder for NETENF_TEST_RELEASE.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
-commit=$1
-folder=${XDG_CACHE_HOME:-$HOME/.cache}/netenf/releases/$commit
+if ! commit=$(git rev-parse --quiet --verify "$1^{commit}"); then
+  echo "error: this clone lacks the commit $1; fetch it with: git fetch --unshallow" >&2
+  exit 3
+fi
+folder=${XDG_CACHE_HOME:-$HOME/.cache}/netenf/releases/${commit:0:8}
 
 if [[ ! -d $folder ]]; then
-  if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
-    echo "error: this clone lacks the commit $commit; fetch it with: git fetch --unshallow" >&2
-    exit 3
-  fi
   mkdir -p "${folder%/*}"
   part=$(mktemp -d "$folder.XXXXXX")
   trap 'rm -rf "$part"' EXIT

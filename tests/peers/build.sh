@@ -30,7 +30,8 @@ choose_package() {
 install_package() {
   echo "installing $package from conda-forge" >&2
   local create=(micromamba create --yes --no-deps --override-channels --channel conda-forge)
-  "${create[@]}" --quiet --prefix "$part/prefix" "$package" >&2 ||
+  # The prefix is temporary, so it stays out of the list of the user's environments.
+  MAMBA_REGISTER_ENVS=false "${create[@]}" --quiet --prefix "$part/prefix" "$package" >&2 ||
     fail 3 "cannot install $package; see why with: ${create[*]} --dry-run --name netenf $package"
   mv "$part"/prefix/bin/* "$part"
   rm -rf "$part/prefix"

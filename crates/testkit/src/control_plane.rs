@@ -144,7 +144,6 @@ impl ControlPlane {
         )?;
         etcd.await_ready(|etcd| etcd.has_logged("ready to serve client requests"))?;
         let mut arguments = argument::api_server(&base.secrets, etcd_port, api_server_port);
-        arguments.extend(argument::WITHOUT_FLOW_CONTROL.map(String::from));
         arguments.extend(options.admission.iter().map(|plugin| argument::admission(plugin)));
         if options.audit {
             arguments.extend(argument::audit(base.folder())?);

@@ -1,6 +1,7 @@
 //! Test support: a Kubernetes control plane, a cluster with nodes, an OpenTelemetry Collector,
 //! servers that report flows, synthetic recordings of flows, and the shared test data.
 
+use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 pub mod background;
@@ -28,17 +29,21 @@ pub mod tmux;
 /// # Panics
 /// If `CI` is set and the folder is missing.
 #[must_use]
-#[expect(clippy::print_stderr, reason = "a skipped test prints the reason")]
 pub fn shared() -> Option<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared");
     if folder.join("corpora").is_dir() {
         return Some(folder);
     }
-    assert!(
-        std::env::var_os("CI").is_none(),
-        "CI needs the shared test data at {}",
-        folder.display()
-    );
-    eprintln!("SKIPPED: needs the shared test data at {}", folder.display());
+    skip(&format!("needs the shared test data at {}", folder.display()));
     None
+}
+
+/// Prints why a test is skipped.
+///
+/// # Panics
+/// If the variable `CI` is set.
+pub fn skip(reason: &str) {
+    assert!(std::env::var_os("CI").is_none(), "no test is skipped in CI: {reason}");
+    // The test harness would hide the output of `eprintln!`.
+    let _ = writeln!(io::stderr(), "SKIPPED: {reason}");
 }

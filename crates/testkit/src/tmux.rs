@@ -34,11 +34,9 @@ pub struct Tmux {
 
 impl Tmux {
     /// Starts a shell in the home folder. Without tmux this is `None`, or a failure if `CI` is set.
-    #[expect(clippy::print_stderr, reason = "a skipped test prints the reason")]
     pub fn start(width: u16, height: u16) -> Option<Self> {
         if run(Command::new("tmux").arg("-V")).is_err() {
-            assert!(std::env::var_os("CI").is_none(), "CI needs tmux");
-            eprintln!("SKIPPED: needs tmux");
+            crate::skip("needs tmux");
             return None;
         }
         let tmux = Self { home: tempfile::tempdir().unwrap() };

@@ -73,7 +73,8 @@ fn connections(entries: &Value) -> Vec<String> {
         let text = |pointer| entry.pointer(pointer).and_then(Value::as_str);
         let peer = ["/peer/name", "/peer/names/0", "/peer/address"].into_iter().find_map(text);
         let (port, count) = (&entry["port"], &entry["count"]);
-        let [protocol, reason] = ["/protocol", "/reason"].map(|it| text(it).unwrap_or_default());
+        let [protocol, reason] =
+            ["/protocol", "/reason"].map(|pointer| text(pointer).unwrap_or_default());
         format!("{} {port}/{protocol} x{count} {reason}", peer.unwrap()).trim_end().to_owned()
     };
     let mut lines: Vec<String> = entries.as_array().unwrap().iter().map(describe).collect();

@@ -50,7 +50,7 @@ impl Machine {
         let output =
             command.env("PATH", self.0.path()).env("HOME", self.0.path()).output().unwrap();
         let [stdout, stderr] =
-            [output.stdout, output.stderr].map(|it| String::from_utf8(it).unwrap());
+            [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
         let last_line = stderr.lines().last().unwrap_or_default();
         (output.status.code(), stdout.trim_end().to_owned(), last_line.to_owned())
     }

@@ -1,6 +1,5 @@
 //! Checks that this machine can run a cluster. Each error names what is missing, and the fix.
 
-use std::io::{self, Write as _};
 use std::path::PathBuf;
 use std::process::Command;
 use std::{env, fs};
@@ -31,9 +30,7 @@ const KERNEL: [[&str; 3]; 6] = [
 /// If they cannot, and the variable `CI` is set.
 pub fn is_supported() -> bool {
     let Err(error) = check() else { return true };
-    assert!(env::var_os("CI").is_none(), "{error}");
-    // The test harness would hide the output of `eprintln!`.
-    let _ = writeln!(io::stderr(), "SKIPPED: {error}");
+    crate::skip(&error.to_string());
     false
 }
 

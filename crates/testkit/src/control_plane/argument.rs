@@ -23,12 +23,6 @@ const CONTROLLERS: [&str; 8] = [
 
 const SERVICES: &str = "--service-cluster-ip-range=10.96.0.0/16";
 
-/// A server with few clients needs no queues for them, and starts faster without their objects.
-pub(super) const WITHOUT_FLOW_CONTROL: [&str; 2] = [
-    "--enable-priority-and-fairness=false",
-    "--runtime-config=flowcontrol.apiserver.k8s.io/v1=false",
-];
-
 /// Arguments of etcd. Its data is temporary, so it does not sync to the disk.
 pub(crate) fn etcd(folder: &Path, [clients, peers]: [u16; 2]) -> Vec<String> {
     vec![

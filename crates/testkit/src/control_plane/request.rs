@@ -5,7 +5,7 @@ use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::TcpStream;
 use std::sync::Arc;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, bail, ensure};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned};
@@ -14,14 +14,14 @@ use serde_json::Value;
 use super::START_TIMEOUT;
 use super::client::{Client, Credential};
 
-const OURS: &str = "apis/networkenforcer.kubewarden.io/v1alpha1";
+const NETENF_API: &str = "apis/networkenforcer.kubewarden.io/v1alpha1";
 
 /// The names of a namespaced resource for kubectl, of which the first is its plural, and its group.
 const RESOURCES: [(&[&str], &str); 14] = [
-    (&["workloadnetworkpolicies", "wnp", "workloadnetworkpolicy"], OURS),
-    (&["workloadnetworkpolicyproposals", "wnpp", "workloadnetworkpolicyproposal"], OURS),
-    (&["workloadnetworkpolicyrevisions", "workloadnetworkpolicyrevision"], OURS),
-    (&["flowsources", "flowsource"], OURS),
+    (&["workloadnetworkpolicies", "wnp", "workloadnetworkpolicy"], NETENF_API),
+    (&["workloadnetworkpolicyproposals", "wnpp", "workloadnetworkpolicyproposal"], NETENF_API),
+    (&["workloadnetworkpolicyrevisions", "workloadnetworkpolicyrevision"], NETENF_API),
+    (&["flowsources", "flowsource"], NETENF_API),
     (&["networkpolicies", "networkpolicy"], "apis/networking.k8s.io/v1"),
     (&["authorizationpolicies", "authorizationpolicy"], "apis/security.istio.io/v1"),
     (&["ciliumnetworkpolicies", "ciliumnetworkpolicy"], "apis/cilium.io/v2"),
@@ -35,8 +35,8 @@ const RESOURCES: [(&[&str], &str); 14] = [
 ];
 
 impl Client {
-    /// Returns what `kubectl get -o=json --ignore-not-found WORDS` prints, or null. The usual
-    /// resources are read without kubectl, if the words are only `TYPE[/NAME]`, `-n=` and `-l=`.
+    /// Reads an object or a list like `kubectl get WORDS`; null if the object does not exist. The
+    /// usual resources are read without kubectl, if the words are only `TYPE[/NAME]`, `-n=` and `-l=`.
     pub fn get(&self, words: &str) -> anyhow::Result<Value> {
         let Some(path) = resource_path(words) else {
             let get = ["get", "-o=json", "--ignore-not-found"].into_iter();
@@ -44,6 +44,7 @@ impl Client {
             return Ok(serde_json::from_str(&json).unwrap_or_default());
         };
         let mut object = self.request("GET", &path, &Value::Null)?;
+        ensure!(!object.is_null() || !path.contains('?'), "{path} is not served");
         if let Some(metadata) = object.get_mut("metadata").and_then(Value::as_object_mut) {
             metadata.remove("managedFields");
         }
@@ -122,14 +123,14 @@ impl Client {
     }
 }
 
-/// The path for words of kubectl; `None` if they need kubectl.
+/// The path for words of kubectl, with a query if it is a list; `None` if they need kubectl.
 fn resource_path(words: &str) -> Option<String> {
-    let (mut namespace, mut query, mut object) = ("default", String::new(), None);
+    let (mut namespace, mut labels, mut object) = ("default", "", None);
     for word in words.split(' ') {
         if let Some(name) = word.strip_prefix("-n=") {
             namespace = name;
         } else if let Some(selector) = word.strip_prefix("-l=") {
-            query = format!("?labelSelector={selector}");
+            labels = selector;
         } else if object.replace(word).is_some() {
             return None;
         }
@@ -138,7 +139,8 @@ fn resource_path(words: &str) -> Option<String> {
     let (kind, name) = object.split_at(object.find('/').unwrap_or(object.len()));
     let kind = kind.to_lowercase();
     let (names, group) = RESOURCES.iter().find(|(names, _)| names.contains(&kind.as_str()))?;
-    Some(format!("/{group}/namespaces/{namespace}/{}{name}{query}", names[0]))
+    let end = if name.is_empty() { &format!("?labelSelector={labels}") } else { name };
+    Some(format!("/{group}/namespaces/{namespace}/{}{end}", names[0]))
 }
 
 #[cfg(test)]
@@ -151,6 +153,7 @@ mod tests {
     #[case("Pod/web", Some("/api/v1/namespaces/default/pods/web"))]
     #[case("-n=a -n=b pod/web/status", Some("/api/v1/namespaces/b/pods/web/status"))]
     #[case("pods -l=app=db -n=a", Some("/api/v1/namespaces/a/pods?labelSelector=app=db"))]
+    #[case("pods", Some("/api/v1/namespaces/default/pods?labelSelector="))]
     #[case("pods -A", None)]
     #[case("pods web", None)]
     #[case("pods,services", None)]

@@ -7,6 +7,7 @@ spec:
     resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]
   matchConditions: [{name: has-volumes, expression: has(object.spec.volumes)}]
   reinvocationPolicy: Never
+  # Kubernetes 1.34 has no function for a range. No pod of the chart has more than eight volumes.
   variables:
   - name: indexes
     expression: |

@@ -1,4 +1,4 @@
-/* The first process of a pod. It holds the pod's namespaces until it is told to end. */
+/* The first process of a pod. It holds the pod's namespaces until it receives SIGTERM or SIGINT. */
 #include <signal.h>
 
 int main(void) {
