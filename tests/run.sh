@@ -143,7 +143,6 @@ beside_nodes() {
     run_tests '/interop$' ''
     run_tests '/collector$' '' --test-threads=4
   fi
-  if has cluster oldest; then run_tests '/chart$' '' --test-threads=3; fi
 }
 
 with_api_servers() {
@@ -157,14 +156,23 @@ with_kernel() {
   if has kernel; then run_tests '^kernel ' '' --test-threads=2; fi
 }
 
-# tests/cluster checks how soon the agent reacts, so it does not run beside the local cluster.
+fuzz() {
+  if has fuzz; then step "fuzz run" bash fuzz/run.sh fresh -runs=5000 -seed=1; fi
+}
+
+with_chart() {
+  if has cluster oldest; then run_tests '/chart$' '' --test-threads=4; fi
+}
+
+# Two suites with servers at once are no faster on two cores, and miss their time limits.
 test_all() {
   trap stop EXIT
   run_lanes with_nodes beside_nodes
   run_lanes with_api_servers with_kernel
+  run_lanes with_chart fuzz
 }
 
-lint_and_fuzz() {
+lint_and_build_fuzzers() {
   # Compilers have no time limit, so they get only the CPU time that the tests leave.
   local idle=(nice -n 19)
   if has lint; then
@@ -175,10 +183,7 @@ lint_and_fuzz() {
     step "lint doc" "${idle[@]}" env RUSTDOCFLAGS="-D warnings" \
       cargo doc "${workspace[@]}" --no-deps --lib --bins --example=recording
   fi
-  if has fuzz; then
-    step "fuzz build" "${idle[@]}" bash fuzz/run.sh build
-    step "fuzz run" bash fuzz/run.sh fresh -runs=5000 -seed=1
-  fi
+  if has fuzz; then step "fuzz build" "${idle[@]}" bash fuzz/run.sh build; fi
 }
 
 summarize() {
@@ -203,6 +208,6 @@ flock --nonblock 8 || fail "another run uses $logs; wait for it"
 rm -f "$logs"/*
 trap 'stop; show_unfinished_steps' EXIT
 run_lanes fetch_peers build_tests
-if [[ ! -e $logs/failed ]]; then run_lanes lint_and_fuzz test_all; fi
+if [[ ! -e $logs/failed ]]; then run_lanes lint_and_build_fuzzers test_all; fi
 summarize
 [[ ! -e $logs/failed ]]

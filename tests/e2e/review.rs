@@ -5,7 +5,7 @@ use netenf_testkit::tmux::Tmux;
 
 use crate::namespace::{Namespace, POLICY, client};
 use crate::release::Release;
-use crate::{await_equal, summary};
+use crate::{await_equal, summary, wait};
 
 #[test]
 fn a_refused_rule_becomes_a_violation_and_is_acknowledged() {
@@ -18,11 +18,15 @@ fn a_refused_rule_becomes_a_violation_and_is_acknowledged() {
     tmux.await_text("observed");
     shop.await_workloads();
     assert!(shop.connects("web", "db:8081"));
-    tmux.await_text("8081/TCP  1");
+    // Both rules must be in the spec before a key refuses them.
+    wait("the rule is shown as new", || {
+        tmux.screen().lines().any(|row| row.contains(" new ") && row.contains("8081/TCP  1"))
+    });
     tmux.await_text("new since you opened");
 
     // Refuse both rules, and accept the first one again.
-    tmux.press_until("Enter a Space w", "Write (y)");
+    tmux.press_until("Enter a", "2 pending");
+    tmux.press_until("Space w", "Write (y)");
     tmux.press_until("y", "Write decisions: done");
     let expected = [format!("{POLICY} (app=db): review/app=web TCP/8080")];
     await_equal(|| summary::proposal(&shop.get(&format!("wnpp/{POLICY}"))), &expected);
