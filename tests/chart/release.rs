@@ -143,11 +143,13 @@ fn create_objects(cluster: &Cluster, files: &[&str], count: usize) -> Vec<Value>
     for metadata in objects.iter_mut().map(|object| &mut object["metadata"]) {
         *metadata = json!({"name": metadata["name"], "namespace": metadata["namespace"]});
     }
-    let list = |objects: &[Value]| json!({"apiVersion": "v1", "kind": "List", "items": objects});
-    cluster.apply(&list(&objects));
-    objects.retain(|object| object.get("status").is_some());
-    let status = ["apply", "--server-side", "--subresource=status", "-f=-"];
-    cluster.plane.admin().kubectl_with_input(&list(&objects).to_string(), &status).unwrap();
+    cluster.apply(&json!({"apiVersion": "v1", "kind": "List", "items": objects}));
+    for object in objects.iter().filter(|object| object.get("status").is_some()) {
+        let metadata = &object["metadata"];
+        let path = format!("{}/{}/status", text(&object["kind"]), text(&metadata["name"]));
+        let status = json!({"status": object["status"]});
+        cluster.plane.admin().patch(text(&metadata["namespace"]), &path, &status).unwrap();
+    }
     let stored = stored_objects(cluster);
     assert_eq!(stored.len(), count);
     stored

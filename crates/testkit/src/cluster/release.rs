@@ -23,7 +23,7 @@ pub fn prepare(cluster: &Cluster) -> anyhow::Result<()> {
     cluster.apply(include_str!("files/hubble.yaml"))?;
     cluster.load(&image::of_program("otelcol", &peer_program("otelcol"))?)?;
     cluster.apply(
-        "{apiVersion: v1, kind: Namespace, metadata: {name: netenf, labels: {pod-security.kubernetes.io/enforce: restricted}}}",
+        "apiVersion: v1\nkind: Namespace\nmetadata: {name: netenf, labels: {pod-security.kubernetes.io/enforce: restricted}}",
     )?;
     create_secrets(cluster)?;
     cluster.admin().await_definitions()?;
