@@ -97,11 +97,14 @@ fn upgrade_and_uninstall_keep_policies_and_protection() {
         .unwrap();
     let kinds =
         "all,serviceaccount,networkpolicy,clusterrole,clusterrolebinding,validatingadmissionpolicy";
+    // With Kubernetes 1.30, kubectl prints this for an empty list of admission policies.
+    let empty_list = "validatingadmissionpolicylist.admissionregistration.k8s.io/<unknown>\n";
     await_equal(
         || {
             kubectl(&format!(
                 "get {kinds} -A -o=name -l=app.kubernetes.io/instance=network-enforcer"
             ))
+            .replace(empty_list, "")
         },
         &"",
     );
