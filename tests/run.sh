@@ -143,6 +143,7 @@ beside_nodes() {
     run_tests '/interop$' ''
     run_tests '/collector$' '' --test-threads=4
   fi
+  if has cluster oldest; then run_tests '/chart$' '' --test-threads=3; fi
 }
 
 with_api_servers() {
@@ -152,24 +153,16 @@ with_api_servers() {
   run_tests '/cluster$' '' --test-threads=8 --skip control_plane_lifetime::
 }
 
-with_kernel() {
+beside_api_servers() {
   if has kernel; then run_tests '^kernel ' '' --test-threads=2; fi
-}
-
-fuzz() {
   if has fuzz; then step "fuzz run" bash fuzz/run.sh fresh -runs=5000 -seed=1; fi
 }
 
-with_chart() {
-  if has cluster oldest; then run_tests '/chart$' '' --test-threads=4; fi
-}
-
-# Two suites with servers at once are no faster on two cores, and miss their time limits.
+# The two largest suites at once are no faster on two cores, and miss their time limits.
 test_all() {
   trap stop EXIT
   run_lanes with_nodes beside_nodes
-  run_lanes with_api_servers with_kernel
-  run_lanes with_chart fuzz
+  run_lanes with_api_servers beside_api_servers
 }
 
 lint_and_build_fuzzers() {
