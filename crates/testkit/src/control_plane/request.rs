@@ -13,6 +13,7 @@ use serde_json::Value;
 
 use super::START_TIMEOUT;
 use super::client::{Client, Credential};
+use crate::deadline::wait_for;
 
 const NETENF_API: &str = "apis/networkenforcer.kubewarden.io/v1alpha1";
 
@@ -77,7 +78,12 @@ impl Client {
              Content-Type: application/{format}\r\nContent-Length: {}\r\n\r\n{body}",
             body.len()
         );
-        let answer = self.exchange(&request).with_context(|| format!("{method} {path}"))?;
+        // A new resource is answered with 429 until its cache is filled. kubectl waits for that too.
+        let answer = wait_for(START_TIMEOUT, "an answer other than 429", || {
+            let answer = self.exchange(&request)?;
+            Ok(Some(answer).filter(|answer| !answer.starts_with("HTTP/1.0 429")))
+        });
+        let answer = answer.with_context(|| format!("{method} {path}"))?;
         let (head, body) = answer.split_once("\r\n\r\n").unwrap_or_default();
         match head.split(' ').nth(1) {
             Some("404") if method == "GET" => Ok(Value::Null),
