@@ -87,8 +87,10 @@ async fn writes_only_changes_under_load() {
         rate: 2_000,
         ..Traffic::default()
     };
+    // Saving the counts is one more flush, up to a status interval after the last flow.
+    let intervals = ["--learning-flush-interval=1s", "--wnp-status-update-interval=1h"];
     let Cluster { plane: _plane, client, agent, feed, .. } =
-        Cluster::start(&traffic, &["--learning-flush-interval=1s"]).await;
+        Cluster::start(&traffic, &intervals).await;
     let counter = write_counter::WriteCounter::start(proposals(&client)).await;
     let before = agent.writes();
     let flow_writer = feed.write(&traffic);
