@@ -70,7 +70,7 @@ impl Controller {
         (cache, queue): (SharedObjectCache, Arc<Queue<ObjectKey>>),
         leadership: Leadership,
     ) -> Self {
-        let pending_kinds = watch::Sender::new(Kind::ALL.into());
+        let pending_kinds = watch::Sender::new(Kind::all().collect());
         Self { changes, index, enforcement, cache, queue, leadership, pending_kinds }
     }
 

@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use netenf_analysis::monitor::MonitoredPolicy;
+use netenf_analysis::monitor::Monitor;
 use netenf_api::Backend;
 use netenf_cluster::Kind;
 use netenf_cluster::lease::Leadership;
@@ -90,12 +90,9 @@ struct LimitedService {
     watchers: Arc<Semaphore>,
     queries: Arc<Semaphore>,
     proposal_queries: Arc<Semaphore>,
-    /// The policies, and when they were prepared.
-    monitored_policies: Arc<Mutex<Option<(Instant, MonitoredPolicies)>>>,
+    /// When the policies were last compiled, and the result.
+    monitor: Arc<Mutex<(Option<Instant>, Monitor)>>,
 }
-
-/// Our policies, ready to evaluate connections.
-type MonitoredPolicies = Arc<Vec<MonitoredPolicy>>;
 
 /// Serves `service` until the process ends.
 pub(crate) async fn serve(address: LoopbackAddress, service: Service) -> anyhow::Result<()> {
@@ -175,7 +172,7 @@ impl LimitedService {
             watchers: Arc::new(Semaphore::new(MAX_WATCHERS)),
             queries: Arc::new(Semaphore::new(MAX_QUERIES)),
             proposal_queries: Arc::new(Semaphore::new(MAX_PROPOSAL_QUERIES)),
-            monitored_policies: Arc::default(),
+            monitor: Arc::default(),
         }
     }
 
@@ -204,18 +201,19 @@ impl LimitedService {
         Err(Status::unavailable(format!("not indexed yet: {kinds}; try again in a few seconds")))
     }
 
-    /// Our policies, at most [`POLICY_LIFETIME`] old.
-    fn monitored_policies(&self) -> MonitoredPolicies {
-        let mut prepared = self.monitored_policies.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((time, policies)) = &*prepared
-            && time.elapsed() < POLICY_LIFETIME
-        {
-            return policies.clone();
+    /// The compiled policies, at most [`POLICY_LIFETIME`] old.
+    fn monitor(&self) -> Monitor {
+        let (updated_at, monitor) =
+            &mut *self.monitor.lock().unwrap_or_else(PoisonError::into_inner);
+        if updated_at.is_none_or(|time| time.elapsed() >= POLICY_LIFETIME) {
+            let policies = monitored_policies(&self.service.cache.lock(), self.service.backend);
+            monitor.update(
+                self.service.index.read().unwrap_or_else(PoisonError::into_inner),
+                &policies,
+            );
+            *updated_at = Some(Instant::now());
         }
-        let policies = monitored_policies(&self.service.cache.lock(), self.service.backend);
-        let policies = Arc::new(policies);
-        *prepared = Some((Instant::now(), policies.clone()));
-        policies
+        monitor.clone()
     }
 }
 

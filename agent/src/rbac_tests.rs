@@ -24,6 +24,24 @@ fn kinds_with(verbs: &[&str]) -> BTreeSet<String> {
 #[test]
 fn the_agent_may_read_exactly_what_it_watches() {
     let definitions = "customresourcedefinitions.apiextensions.k8s.io";
-    let watched = Kind::ALL.map(Kind::resource).into_iter().chain([definitions]);
+    let watched = Kind::all().map(Kind::resource).chain([definitions]);
     assert_eq!(kinds_with(&["list", "watch"]), watched.map(str::to_owned).collect());
+}
+
+#[test]
+fn the_role_of_readers_may_list_each_kind_of_policy() {
+    let roles = include_str!("../../charts/network-enforcer/templates/user-roles.yaml");
+    let rules = roles.lines().filter_map(|line| line.strip_prefix("- {apiGroups:"));
+    let rules: Vec<Vec<&str>> =
+        rules.map(|rule| rule.split(['[', ']', ',', ' ']).collect()).collect();
+    for kind in netenf_objects::object::PolicyKind::all() {
+        let (plural, group) = kind.plural_and_group();
+        let allows =
+            |rule: &Vec<&str>| [group, plural, "list"].iter().all(|word| rule.contains(word));
+        assert!(
+            rules.iter().any(allows),
+            "user-roles.yaml has no rule to list {}",
+            kind.resource()
+        );
+    }
 }

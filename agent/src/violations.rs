@@ -9,7 +9,7 @@ use std::mem;
 use std::sync::{PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
-use netenf_analysis::monitor::{DeniedTraffic, MonitoredPolicy, find_violations, to_violation};
+use netenf_analysis::monitor::{DeniedTraffic, Monitor, MonitoredPolicy, to_violation};
 use netenf_api::{Backend, Violation};
 use netenf_learn::Timestamp;
 use netenf_learn::proposal::{Funnel, LearningResult};
@@ -39,6 +39,8 @@ pub(crate) struct ViolationTracker {
     evaluated_until: Option<Timestamp>,
     /// Observations that are violations, by the outcome that the learner gives them.
     reclassified: Funnel,
+    /// The policies of the last evaluation. Only what changed since is compiled again.
+    monitor: Monitor,
 }
 
 /// The policies of `backend` in the cache that are not being deleted, ready to evaluate
@@ -72,7 +74,8 @@ impl ViolationTracker {
         self.evaluated_until = self.evaluated_until.max(result.window.map(|(_, last)| last));
         let has_traffic = !result.edges.is_empty() || !result.denials.is_empty();
         let denied = if has_traffic && !policies.is_empty() {
-            find_in_parts(index, policies, &mut result)
+            self.monitor.update(index.read().unwrap_or_else(PoisonError::into_inner), policies);
+            find_in_parts(index, &self.monitor, &mut result)
         } else {
             Vec::new()
         };
@@ -102,7 +105,7 @@ impl ViolationTracker {
         });
     }
 
-    /// Adds the observations that [`find_violations`] counted as violations.
+    /// Adds the observations that [`Monitor::find_violations`] counted as violations.
     fn add_reclassified(&mut self, before: &Funnel, after: &Funnel) {
         self.reclassified.learned += before.learned - after.learned;
         self.reclassified.uncovered += before.uncovered - after.uncovered;
@@ -129,11 +132,11 @@ impl ViolationTracker {
     }
 }
 
-/// Calls [`find_violations`] for a part of the traffic at a time, and unlocks the index in between:
-/// learning needs the index too, and waits while another thread waits to change it.
+/// Calls [`Monitor::find_violations`] for a part of the traffic at a time, and unlocks the index in
+/// between: learning needs the index too, and waits while another thread waits to change it.
 fn find_in_parts(
     index: &RwLock<Index>,
-    policies: &[MonitoredPolicy],
+    monitor: &Monitor,
     result: &mut LearningResult,
 ) -> Vec<DeniedTraffic> {
     let (edges, denials) = (mem::take(&mut result.edges), mem::take(&mut result.denials));
@@ -147,9 +150,9 @@ fn find_in_parts(
         }
         let started = Instant::now();
         let index = index.read().unwrap_or_else(PoisonError::into_inner);
-        denied.extend(find_violations(&index, policies, result));
+        denied.extend(monitor.find_violations(&index, result));
         drop(index);
-        // Preparing the policies takes a part of the time, so small parts would take long in total.
+        // Each part compiles its endpoints, so small parts would take long in total.
         size = if started.elapsed() < LOCK_TIME / 2 { size * 2 } else { (size / 2).max(1) };
     }
 }

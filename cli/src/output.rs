@@ -24,7 +24,7 @@ pub(crate) use print::{
     BufferedPrinter, colored, has_template, is_colored, print, report, report_error, set_color,
     set_template,
 };
-pub(crate) use rule::{cluster_peer, cluster_ports, peers, ports};
+pub(crate) use rule::{peers, ports};
 pub(crate) use serialize::{
     YAML_SEPARATOR, json, json_line, spec_difference, yaml, yaml_documents, yaml_value,
 };

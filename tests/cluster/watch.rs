@@ -131,10 +131,10 @@ async fn next_admin_policies(watches: &mut Watches) -> Vec<String> {
     loop {
         let change = timeout(TIMEOUT, watches.changes.recv()).await.unwrap().unwrap();
         match change {
-            Change::Listed(Kind::AdminNetworkPolicy, names) => {
+            Change::Listed(kind, names) if kind.resource().starts_with("adminnetworkpolicies.") => {
                 return names.iter().map(|(_, name)| name.to_owned()).collect();
             }
-            Change::Applied(Object::ClusterPolicy(policy)) => {
+            Change::Applied(Object::PolicyDocument(policy)) => {
                 return vec![policy.name().to_owned()];
             }
             _ => {}
@@ -147,7 +147,9 @@ async fn watches_a_kind_while_its_definition_is_installed() {
     let mut watches = watches(admin()).await;
     assert_eq!(next_admin_policies(&mut watches).await, [""; 0]);
     let states = watches.states.clone();
-    let state = || states.borrow()[&Kind::AdminNetworkPolicy].clone();
+    let kind =
+        Kind::Evaluated(netenf_objects::object::PolicyKind::named("AdminNetworkPolicy").unwrap());
+    let state = || states.borrow()[&kind].clone();
     eventually(TIMEOUT, "the kind is absent", || state() == State::Absent).await;
 
     apply(DEFINITION);

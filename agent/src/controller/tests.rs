@@ -74,5 +74,8 @@ fn the_index_holds_the_workloads_after_each_change() {
         assert_eq!(names.join(" "), expected, "after {description}");
     }
     let indexed = [Kind::Deployment, Kind::Job].into();
-    assert_eq!(*controller.pending_kinds().borrow(), &BTreeSet::from(Kind::ALL) - &indexed);
+    assert_eq!(
+        *controller.pending_kinds().borrow(),
+        &Kind::all().collect::<BTreeSet<_>>() - &indexed
+    );
 }

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use netenf_analysis::flow::{EvaluatedFlow, FlowOutcome};
+use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_analysis::query;
 use netenf_api::Mode;
 use netenf_flows::protobuf_timestamp;
@@ -11,10 +12,9 @@ use netenf_learn::proposal::Peer;
 use netenf_learn::{
     Direction, Endpoint, Icmp, LostEvents, NodeState, Observation, PodName, Transport, Verdict,
 };
+use netenf_objects::translation::api_tier;
 use netenf_policy::{DecisionReason, ExplainedDecision, PolicyObject, RuleId, Tier};
 use netenf_proto::netenf::v1;
-
-use super::MonitoredPolicies;
 
 pub(super) fn direction(direction: Direction) -> v1::Direction {
     match direction {
@@ -102,7 +102,7 @@ pub(super) fn loss(lost: &LostEvents, provider: v1::Provider) -> v1::Loss {
 pub(super) fn observation(
     observation: &Observation,
     flow: &EvaluatedFlow,
-    policies: &MonitoredPolicies,
+    policies: &[MonitoredPolicy],
 ) -> v1::Observation {
     let (source, destination) = if flow.is_reversed {
         (&observation.destination, &observation.source)
@@ -204,13 +204,13 @@ fn workload_of_node(peer: &Peer) -> Option<v1::Workload> {
 }
 
 /// Converts a decision. The mode is set if one of our policies decided.
-pub(super) fn decision(decision: &ExplainedDecision, policies: &MonitoredPolicies) -> v1::Decision {
+pub(super) fn decision(decision: &ExplainedDecision, policies: &[MonitoredPolicy]) -> v1::Decision {
     let (tier, policy, rule) = match &decision.reason {
         DecisionReason::NotAPod
         | DecisionReason::SamePod
         | DecisionReason::OwnNode
         | DecisionReason::Default => (v1::Tier::None, None, None),
-        DecisionReason::Rule(rule) => (tier(rule.tier), Some(&rule.policy), Some(index(rule))),
+        DecisionReason::Rule(rule) => (tier(&rule.tier), Some(&rule.policy), Some(index(rule))),
         DecisionReason::Isolated(isolating) => (v1::Tier::NetworkPolicy, isolating.first(), None),
     };
     v1::Decision {
@@ -238,15 +238,15 @@ fn index(rule: &RuleId) -> u32 {
     u32::try_from(rule.index).unwrap_or(u32::MAX)
 }
 
-fn tier(tier: Tier) -> v1::Tier {
-    match tier {
-        Tier::Admin => v1::Tier::Admin,
-        Tier::NetworkPolicy => v1::Tier::NetworkPolicy,
-        Tier::Baseline => v1::Tier::Baseline,
+fn tier(tier: &Tier) -> v1::Tier {
+    match api_tier(tier) {
+        netenf_api::Tier::Admin => v1::Tier::Admin,
+        netenf_api::Tier::NetworkPolicy => v1::Tier::NetworkPolicy,
+        netenf_api::Tier::Baseline => v1::Tier::Baseline,
     }
 }
 
-fn mode(policy: &PolicyObject, policies: &MonitoredPolicies) -> v1::Mode {
+fn mode(policy: &PolicyObject, policies: &[MonitoredPolicy]) -> v1::Mode {
     if &*policy.kind != "WorkloadNetworkPolicy" {
         return v1::Mode::Unspecified;
     }

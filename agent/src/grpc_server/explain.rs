@@ -4,17 +4,18 @@
 use std::sync::{Arc, PoisonError};
 
 use netenf_analysis::error::{Hint, QueryError, QueryErrorKind};
+use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_analysis::query::{
     ApplicablePolicies, NoRecordedSelectors, PolicyScope, Query, QueryAnswer, QueryContext,
-    applicable_policies, without_rules,
+    applicable_policies, trust_domain, without_rules,
 };
 use netenf_analysis::reachability::Reachability;
-use netenf_policy::{Endpoint, ExplainedDecision, PolicyObject, Protocol, RuleDirection, Tier};
+use netenf_policy::{Direction, Endpoint, ExplainedDecision, Layer, Protocol};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proto::netenf::v1;
 use tonic::Status;
 
-use super::{MonitoredPolicies, Service, convert};
+use super::{Service, convert};
 use crate::object_key::ObjectKey;
 use crate::violations::monitored_policies;
 
@@ -85,17 +86,17 @@ pub(super) fn response(
 ) -> Result<v1::ExplainResponse, Status> {
     let OwnObjects { resources, applicable, monitored_policies } =
         own_objects(service, query.scope);
-    let index = service.index.read().unwrap_or_else(PoisonError::into_inner);
-    let own = applicable.policies.iter().map(|policy| (&*policy.namespace, &*policy.name));
-    let native = index.other_native_policies(own);
-    let cluster = index.cluster_policies().iter().map(|policy| &**policy);
-    let reachability = Reachability::new(native.chain(&applicable.policies), cluster);
+    let lock_index = || service.index.read().unwrap_or_else(PoisonError::into_inner);
+    let policies = lock_index().policies_with(&applicable.policies);
+    // The index is unlocked meanwhile, so that changes of the cluster and learning do not wait.
+    let reachability = Reachability::new(&policies);
+    let index = lock_index();
     let context = QueryContext {
         index: &index,
         resources: &resources,
         namespace: None,
         recorded_selectors: &NoRecordedSelectors,
-        istio_policies: &applicable.istio_policies,
+        trust_domain: trust_domain(&policies),
     };
     let port = (query.protocol, query.port);
     let parsed = Query::parse(&context, &query.source, &query.destination, port);
@@ -111,7 +112,7 @@ pub(super) struct OwnObjects {
     /// The policies that the query evaluates.
     pub(super) applicable: ApplicablePolicies,
     /// Our policies with their modes.
-    monitored_policies: MonitoredPolicies,
+    monitored_policies: Vec<MonitoredPolicy>,
 }
 
 /// Reads our objects from the cache.
@@ -136,7 +137,7 @@ pub(super) fn own_objects(service: &Service, scope: PolicyScope) -> OwnObjects {
         cache.policies.contains_key(&ObjectKey::new(namespace, name))
     });
     let policies: Vec<Resource> = cache.policies.values().cloned().map(Resource::from).collect();
-    let monitored_policies = Arc::new(monitored_policies(&cache, service.backend));
+    let monitored_policies = monitored_policies(&cache, service.backend);
     drop(cache);
     applicable.extend(applicable_policies(&policies, scope));
     resources.extend(policies);
@@ -144,10 +145,10 @@ pub(super) fn own_objects(service: &Service, scope: PolicyScope) -> OwnObjects {
 }
 
 fn to_response(
-    reachability: &Reachability<'_>,
+    reachability: &Reachability,
     answer: &QueryAnswer,
     note: Option<String>,
-    policies: &MonitoredPolicies,
+    policies: &[MonitoredPolicy],
 ) -> v1::ExplainResponse {
     let (source, destination) = &answer.endpoints;
     let (egress, ingress) = (&answer.explanation.egress, &answer.explanation.ingress);
@@ -164,16 +165,16 @@ fn to_response(
     };
     v1::ExplainResponse {
         verdict: convert::query_verdict(answer.verdict).into(),
-        egress: Some(explanation(RuleDirection::Egress, source, egress)),
-        ingress: Some(explanation(RuleDirection::Ingress, destination, ingress)),
+        egress: Some(explanation(Direction::Egress, source, egress)),
+        ingress: Some(explanation(Direction::Ingress, destination, ingress)),
     }
 }
 
 fn explanation(
-    reachability: &Reachability<'_>,
-    (direction, subject): (RuleDirection, &Endpoint),
+    reachability: &Reachability,
+    (direction, subject): (Direction, &Endpoint),
     decision: &ExplainedDecision,
-    (notes, policies): (&[String], &MonitoredPolicies),
+    (notes, policies): (&[String], &[MonitoredPolicy]),
 ) -> v1::Explanation {
     let mut text = decision.reason.to_string();
     if let Some(nearest) = &decision.nearest_rule {
@@ -182,34 +183,19 @@ fn explanation(
     for note in notes {
         text.push_str(&format!("; {note}"));
     }
-    let considered = considered_policies(reachability, direction, subject);
+    let subject = std::slice::from_ref(subject);
+    let applying =
+        Layer::ALL.map(|layer| reachability.applying(layer, direction, subject).policies);
     v1::Explanation {
         decision: Some(convert::decision(decision, policies)),
-        considered: considered.iter().map(convert::policy_ref).collect(),
+        considered: applying
+            .iter()
+            .flatten()
+            .map(|applying| convert::policy_ref(&applying.policy.object))
+            .collect(),
         nearest: decision.nearest_rule.as_ref().map(|nearest| convert::rule_ref(&nearest.rule)),
         text,
     }
-}
-
-/// The policies that select the subject in that direction, in the order of their tiers.
-fn considered_policies(
-    reachability: &Reachability<'_>,
-    direction: RuleDirection,
-    subject: &Endpoint,
-) -> Vec<PolicyObject> {
-    let selecting = reachability.policies().selecting(subject);
-    let cluster_policies = |tier: Tier| {
-        let policies = selecting.cluster_policies().iter().filter(move |policy| {
-            policy.precedence().0 == tier && !policy.rules(direction).is_empty()
-        });
-        policies.map(|policy| PolicyObject::of_cluster_policy(policy)).collect::<Vec<_>>()
-    };
-    let network_policies = selecting.network_policies().iter();
-    let network_policies = network_policies.filter(|policy| policy.rules(direction).is_some());
-    let mut all = cluster_policies(Tier::Admin);
-    all.extend(network_policies.map(|policy| PolicyObject::of_network_policy(policy)));
-    all.extend(cluster_policies(Tier::Baseline));
-    all
 }
 
 /// Converts an error, with hints that apply to the gRPC API.

@@ -1,6 +1,6 @@
 use netenf_analysis::query::PolicyScope;
 use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
-use netenf_policy::RuleDirection;
+use netenf_policy::Direction;
 use netenf_proto::netenf::v1;
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -60,8 +60,8 @@ fn service() -> Service {
 fn a_query_evaluates_the_rules_of_proposals_but_does_not_keep_them() {
     let own = explain::own_objects(&service(), PolicyScope::AssumeProtect);
     let egress_rules = own.applicable.policies.iter().map(|policy| {
-        let rules = policy.rules(RuleDirection::Egress).map(<[_]>::len);
-        (&*policy.kind, &*policy.name, rules)
+        let rules = policy.rules(Direction::Egress).map(<[_]>::len);
+        (&*policy.object.kind, &*policy.object.name, rules)
     });
     let proposal = ("WorkloadNetworkPolicyProposal", "web", Some(1));
     let policy = ("WorkloadNetworkPolicy", "api", Some(1));

@@ -148,7 +148,7 @@ fn messages(
     selection: &FlowSelection,
     events: &[Arc<Event>],
 ) -> Vec<Message> {
-    let policies = service.monitored_policies();
+    let monitor = service.monitor();
     let config = &service.service.config;
     let index = service.service.index.read().unwrap_or_else(PoisonError::into_inner);
     let mut flows = Vec::new();
@@ -169,14 +169,14 @@ fn messages(
             }
         }
     }
-    flow::evaluate_flows(&index, &policies, &mut flows);
+    flow::evaluate_flows(&index, &monitor, &mut flows);
     let messages = candidates.into_iter().filter_map(|candidate| match candidate {
         Err(loss) => Some(Message::Loss(loss)),
         Ok((observation, position)) => {
             let flow = &flows[position];
             let is_selected = selection.matches(FlowContext { observation, flow, index: &index });
             is_selected.then(|| {
-                let mut message = convert::observation(observation, flow, &policies);
+                let mut message = convert::observation(observation, flow, monitor.policies());
                 if selection.with_json {
                     message.json = record::json(observation, flow);
                 }

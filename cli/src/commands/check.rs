@@ -4,7 +4,7 @@ use netenf_analysis::endpoint::endpoint_name;
 use netenf_analysis::query::{Query, QueryAnswer, Verdict};
 use netenf_api::Tier as ApiTier;
 use netenf_policy::{
-    DecisionReason, ExplainedDecision, Explanation, PolicyObject, Protocol, RuleId, Tier,
+    DecisionReason, ExplainedDecision, Explanation, PolicyObject, Protocol, RuleId,
 };
 use serde_json::{Value, json};
 
@@ -64,7 +64,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let (Some(from), Some(to)) = (&args.from, &args.to) else { return all::run(global, args) };
     let (destination, port, protocol) = parse_destination(to)?;
     let global = &args.input.with_store(global)?;
-    let policies = args.input.read_for_query(global)?;
+    let policies = args.input.read(global)?;
     let context = policies.query_context(global);
     let query = Query::parse(&context, from, destination, (protocol, port))?;
     query.note.iter().for_each(|note| report_note(note));
@@ -212,7 +212,7 @@ pub(crate) fn reason_json(reason: &DecisionReason) -> Value {
 
 fn rule_json(rule: &RuleId) -> Value {
     let mut value = json!({
-        "tier": tier(rule.tier),
+        "tier": netenf_objects::translation::api_tier(&rule.tier),
         "policy": object_json(&rule.policy),
         "rule": rule.index,
     });
@@ -228,14 +228,6 @@ pub(crate) fn object_json(object: &PolicyObject) -> Value {
         value["namespace"] = json!(&**namespace);
     }
     value
-}
-
-pub(crate) fn tier(tier: Tier) -> ApiTier {
-    match tier {
-        Tier::Admin => ApiTier::Admin,
-        Tier::NetworkPolicy => ApiTier::NetworkPolicy,
-        Tier::Baseline => ApiTier::Baseline,
-    }
 }
 
 fn add_fields(value: &mut Value, more: Value) {

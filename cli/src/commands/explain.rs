@@ -2,13 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use netenf_analysis::query::{
-    ApplicablePolicies, PolicyScope, QueryContext, applicable_policies, qualified_name,
-};
+use netenf_analysis::query::{PolicyScope, QueryContext, applicable_policies, qualified_name};
 use netenf_analysis::reachability::{Link, LinkEndpoint, Reachability};
 use netenf_api::Mode;
 use netenf_learn::Workload;
-use netenf_policy::{AddressRange, Endpoint, RuleDirection, address_range};
+use netenf_policy::{AddressRange, Direction, Endpoint, Layer, address_range};
 use netenf_store::Resource;
 use serde_json::{Value, json};
 
@@ -18,11 +16,9 @@ use crate::output::{self, JsonFormat, Table, escaped, print};
 use crate::wiring::policies::PolicyInput;
 
 mod all_links;
-mod istio;
 mod rules;
 
-use istio::IstioRules;
-use rules::DirectionRules;
+use rules::{DirectionRules, MeshRules};
 
 /// Explain which connections policies allow
 ///
@@ -60,7 +56,7 @@ struct Explained {
     workload: Workload,
     egress: ExplainedDirection,
     ingress: ExplainedDirection,
-    istio: Vec<IstioRules>,
+    istio: Vec<MeshRules>,
     links: Vec<Link>,
 }
 
@@ -119,37 +115,44 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 
 impl Args {
     /// The policies in monitor mode, unless they are evaluated as if they protected.
-    fn monitoring_policies(&self, context: &QueryContext<'_>) -> ApplicablePolicies {
+    fn monitoring_policies(&self, context: &QueryContext<'_>) -> Reachability {
         let is_monitoring = |object: &&Resource| {
             let mode = object.as_policy().map(|policy| policy.spec.mode);
             mode == Some(Mode::Monitor) && !self.input.assume_protect
         };
         let monitoring: Vec<Resource> =
             context.resources.iter().filter(is_monitoring).cloned().collect();
-        applicable_policies(&monitoring, PolicyScope::AssumeProtect)
+        let policies = applicable_policies(&monitoring, PolicyScope::AssumeProtect).policies;
+        let policies: Vec<_> =
+            policies.iter().map(|policy| context.index.with_mesh_scope(policy)).collect();
+        Reachability::new(&policies)
     }
 }
 
 fn explain(
     context: &QueryContext<'_>,
-    reachability: &Reachability<'_>,
-    monitoring: &ApplicablePolicies,
+    reachability: &Reachability,
+    monitoring: &Reachability,
     all: &[(Workload, Vec<Endpoint>)],
     workload: Workload,
 ) -> Result<Explained, CommandError> {
     let endpoints = context.endpoints_of(&workload)?;
-    let protecting =
-        IstioRules::of((context.index, context.istio_policies), Mode::Protect, &endpoints);
-    let istio =
-        IstioRules::of((context.index, &monitoring.istio_policies), Mode::Monitor, &endpoints);
-    let istio = protecting.chain(istio).collect();
-    let monitoring = Reachability::new(&monitoring.policies, []);
-    let explain_direction = |direction| ExplainedDirection {
-        rules: DirectionRules::new(reachability, direction, &endpoints),
-        monitoring: DirectionRules::new(&monitoring, direction, &endpoints),
+    let in_mesh = |policies: &Reachability, mode| {
+        let applying = policies.applying(Layer::Mesh, Direction::Ingress, &endpoints).policies;
+        applying.into_iter().map(move |applying| MeshRules { applying, mode })
     };
-    let egress = explain_direction(RuleDirection::Egress);
-    let ingress = explain_direction(RuleDirection::Ingress);
+    let istio =
+        in_mesh(reachability, Mode::Protect).chain(in_mesh(monitoring, Mode::Monitor)).collect();
+    let in_network = |policies: &Reachability, direction| DirectionRules {
+        direction,
+        applying: policies.applying(Layer::Network, direction, &endpoints),
+    };
+    let explain_direction = |direction| ExplainedDirection {
+        rules: in_network(reachability, direction),
+        monitoring: in_network(monitoring, direction),
+    };
+    let egress = explain_direction(Direction::Egress);
+    let ingress = explain_direction(Direction::Ingress);
     let mut all = all.to_vec();
     if !all.iter().any(|(other, _)| *other == workload) {
         all.push((workload.clone(), endpoints));
@@ -162,11 +165,11 @@ fn explain(
 
 impl Explained {
     /// The peers that are allowed in a direction, with the allowed ports.
-    fn peers(&self, direction: RuleDirection) -> impl Iterator<Item = (&LinkEndpoint, &Link)> {
+    fn peers(&self, direction: Direction) -> impl Iterator<Item = (&LinkEndpoint, &Link)> {
         self.links.iter().filter_map(move |link| {
             let (subject, peer) = match direction {
-                RuleDirection::Egress => (&link.source, &link.destination),
-                RuleDirection::Ingress => (&link.destination, &link.source),
+                Direction::Egress => (&link.source, &link.destination),
+                Direction::Ingress => (&link.destination, &link.source),
             };
             let is_workload =
                 matches!(subject, LinkEndpoint::Workload(subject) if *subject == self.workload);
@@ -178,16 +181,16 @@ impl Explained {
 fn text(explained: &Explained) -> String {
     let mut text = format!("{}\n", qualified_name(&explained.workload));
     for (direction, ExplainedDirection { rules, monitoring }) in
-        [(RuleDirection::Ingress, &explained.ingress), (RuleDirection::Egress, &explained.egress)]
+        [(Direction::Ingress, &explained.ingress), (Direction::Egress, &explained.egress)]
     {
-        text.push_str(&rules.text(direction));
+        text.push_str(&rules.text());
         text.push_str(&monitoring.monitoring_text());
-        if direction == RuleDirection::Ingress {
-            text.extend(explained.istio.iter().map(IstioRules::text));
+        if direction == Direction::Ingress {
+            text.extend(explained.istio.iter().map(MeshRules::text));
         }
         let (preposition, mut table) = match direction {
-            RuleDirection::Ingress => ("from", Table::new(&["", "FROM", "PORTS"])),
-            RuleDirection::Egress => ("to", Table::new(&["", "TO", "PORTS"])),
+            Direction::Ingress => ("from", Table::new(&["", "FROM", "PORTS"])),
+            Direction::Egress => ("to", Table::new(&["", "TO", "PORTS"])),
         };
         for (peer, link) in explained.peers(direction) {
             table.row(vec![
@@ -196,9 +199,7 @@ fn text(explained: &Explained) -> String {
                 output::ports_text(&link.allowed),
             ]);
         }
-        let is_restricted = direction == RuleDirection::Ingress
-            && explained.istio.iter().any(IstioRules::are_enforced);
-        text.push_str(if is_restricted { "  effect without Istio:\n" } else { "  effect:\n" });
+        text.push_str("  effect:\n");
         if table.is_empty() {
             text.push_str("    no known peer is allowed\n");
         }
@@ -250,9 +251,9 @@ fn as_json(explained: &Explained) -> Value {
     };
     json!({
         "workload": workload_json(&explained.workload),
-        "istio": explained.istio.iter().map(IstioRules::json).collect::<Vec<_>>(),
-        "ingress": direction_json(RuleDirection::Ingress, &explained.ingress),
-        "egress": direction_json(RuleDirection::Egress, &explained.egress),
+        "istio": explained.istio.iter().map(MeshRules::json).collect::<Vec<_>>(),
+        "ingress": direction_json(Direction::Ingress, &explained.ingress),
+        "egress": direction_json(Direction::Egress, &explained.egress),
     })
 }
 

@@ -1,7 +1,7 @@
 //! Peers and ports of policy rules as text.
 
 use netenf_policy::{
-    ClusterPeer, ClusterPort, Operator, Peer, PodSet, PortMatch, PortRange, Selector,
+    Entity, Namespaces, Operator, Peer, Port, PortMatch, PortRange, Rule, Selector,
 };
 
 use super::transports::protocol_name;
@@ -9,58 +9,40 @@ use super::transports::protocol_name;
 /// The label with the name of a namespace.
 const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";
 
-/// The peers of a rule of a NetworkPolicy in `namespace`; `None` means everyone.
-pub(crate) fn peers(namespace: &str, peers: Option<&[Peer]>) -> Vec<String> {
-    peers.map_or_else(
-        || vec!["everyone".to_owned()],
-        |peers| peers.iter().map(|one| peer(namespace, one)).collect(),
-    )
-}
-
-/// The ports of a rule of a NetworkPolicy; `None` means every port.
-pub(crate) fn ports(ports: Option<&[PortMatch]>) -> Vec<String> {
-    ports.map_or_else(|| vec![ANY_PORT.to_owned()], |ports| ports.iter().map(port).collect())
-}
-
-/// A peer of a rule of a cluster-wide policy.
-pub(crate) fn cluster_peer(peer: &ClusterPeer) -> String {
-    match peer {
-        ClusterPeer::Pods(set) => pod_set(set),
-        ClusterPeer::Nodes(selector) if selector.is_empty() => "all nodes".to_owned(),
-        ClusterPeer::Nodes(selector) => format!("nodes {}", self::selector(selector)),
-        ClusterPeer::Networks(networks) => join(networks),
-        ClusterPeer::Domains(patterns) => join(patterns),
-        ClusterPeer::Unknown => UNKNOWN.to_owned(),
-    }
-}
-
-/// The ports of a rule of a cluster-wide policy; `None` means every port.
-pub(crate) fn cluster_ports(ports: Option<&[ClusterPort]>) -> Vec<String> {
-    let one = |port: &ClusterPort| match port {
-        ClusterPort::Protocol(port) => self::port(port),
-        ClusterPort::Named(name) => format!("port {name}"),
-        ClusterPort::Unknown => UNKNOWN.to_owned(),
-    };
-    ports.map_or_else(|| vec![ANY_PORT.to_owned()], |ports| ports.iter().map(one).collect())
-}
-
-const ANY_PORT: &str = "every port";
 const UNKNOWN: &str = "unsupported";
 
-fn peer(namespace: &str, peer: &Peer) -> String {
-    match peer {
-        Peer::Pods { namespaces, pods } => {
-            let namespaces =
-                namespaces.as_ref().map_or_else(|| namespace.to_owned(), self::namespaces);
-            format!("{} in {namespaces}", self::pods(pods.as_ref().unwrap_or(&Selector::default())))
-        }
-        Peer::Block { cidr, except } if except.is_empty() => cidr.to_string(),
-        Peer::Block { cidr, except } => format!("{cidr} except {}", join(except)),
+/// The peers of a rule.
+pub(crate) fn peers(rule: &Rule) -> Vec<String> {
+    rule.peers.iter().map(peer).collect()
+}
+
+/// The ports of a rule.
+pub(crate) fn ports(rule: &Rule) -> Vec<String> {
+    let text = |port: &Port| match port {
+        Port::Protocol(port) => self::port(port),
+        Port::Named(name) => format!("port {name}"),
+        Port::Unknown => UNKNOWN.to_owned(),
+    };
+    match &rule.ports {
+        None => vec!["every port".to_owned()],
+        Some(ports) => ports.iter().map(text).collect(),
     }
 }
 
-fn pod_set(set: &PodSet) -> String {
-    format!("{} in {}", pods(&set.pods), namespaces(&set.namespaces))
+fn peer(peer: &Peer) -> String {
+    match peer {
+        Peer::Pods(set) => format!("{} in {}", pods(&set.pods), namespaces(&set.namespaces)),
+        Peer::Nodes(selector) if selector.is_empty() => "all nodes".to_owned(),
+        Peer::Nodes(selector) => format!("nodes {}", self::selector(selector)),
+        Peer::Networks { blocks, except } if except.is_empty() => join(blocks),
+        Peer::Networks { blocks, except } => format!("{} except {}", join(blocks), join(except)),
+        Peer::Domains(patterns) => join(patterns),
+        Peer::Principal(principal) => principal.0.to_string(),
+        Peer::Entity(Entity::All) => "everyone".to_owned(),
+        Peer::Entity(Entity::Cluster) => "all pods and nodes".to_owned(),
+        Peer::Entity(Entity::World) => "everyone outside the cluster".to_owned(),
+        Peer::Unknown => UNKNOWN.to_owned(),
+    }
 }
 
 fn pods(selector: &Selector) -> String {
@@ -71,7 +53,11 @@ fn pods(selector: &Selector) -> String {
     }
 }
 
-fn namespaces(selector: &Selector) -> String {
+fn namespaces(namespaces: &Namespaces) -> String {
+    let selector = match namespaces {
+        Namespaces::Named(name) => return name.to_string(),
+        Namespaces::Labels(selector) => selector,
+    };
     if selector.is_empty() {
         return "all namespaces".to_owned();
     }

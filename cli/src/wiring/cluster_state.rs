@@ -4,9 +4,10 @@ use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use netenf_client::Connection;
+use netenf_client::{Connection, ListedResource};
 use netenf_input::Input;
 use netenf_objects::object::{Detail, Entry, read_objects};
+use netenf_objects::translation::{PolicyKind, Scope};
 use netenf_objects::{Diagnostic, Index, Object};
 
 use crate::error::CommandError;
@@ -66,7 +67,7 @@ impl ClusterObjects {
         namespace: Option<&str>,
     ) -> Result<(), CommandError> {
         let location = "the cluster";
-        let forbidden = cluster.list_objects(namespace, |list| {
+        let forbidden = cluster.list_objects(namespace, policy_resources(), |list| {
             // Reading from memory does not fail.
             let _ = read_objects(location, list.as_bytes(), Detail::Used, &mut |entry| {
                 self.add(entry, None);
@@ -136,7 +137,7 @@ impl ClusterObjects {
             // Core kinds, such as ConfigMaps, are no policies.
             Object::Other(document) if document["apiVersion"] == "v1" => {}
             Object::NetworkPolicy(_)
-            | Object::ClusterPolicy(_)
+            | Object::PolicyDocument(_)
             | Object::Proposal(_)
             | Object::Policy(_)
             | Object::Broken { .. }
@@ -219,4 +220,14 @@ fn has_objects(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
     let name = [".gz", ".zst"].iter().find_map(|end| name.strip_suffix(end)).unwrap_or(&name);
     [".yaml", ".yml", ".json"].iter().any(|end| name.ends_with(end))
+}
+
+/// The resources of all kinds of policies that other projects define.
+pub(super) fn policy_resources() -> impl Iterator<Item = ListedResource> {
+    PolicyKind::all().map(|kind| {
+        let (plural, group) = kind.plural_and_group();
+        let api_versions =
+            kind.versions().iter().map(|version| format!("{group}/{version}")).collect();
+        ListedResource { plural, api_versions, is_namespaced: kind.scope() == Scope::Namespace }
+    })
 }

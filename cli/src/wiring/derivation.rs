@@ -201,7 +201,11 @@ impl Inputs {
         let mut add = |list: &str| {
             drop(self.cluster.read("the cluster", list.as_bytes(), Detail::Used, namespace));
         };
-        self.forbidden = cluster.list_objects(Some(namespace), &mut add)?;
+        self.forbidden = cluster.list_objects(
+            Some(namespace),
+            super::cluster_state::policy_resources(),
+            &mut add,
+        )?;
         cluster.list_route_classes(&mut add)?;
         Ok(())
     }

@@ -4,17 +4,19 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
+use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_analysis::query::{
-    IstioPolicy, PolicyScope, QueryContext, RecordedSelectors, applicable_policies,
+    PolicyScope, QueryContext, RecordedSelectors, applicable_policies, trust_domain,
+    written_authorization_policy,
 };
 use netenf_analysis::reachability::Reachability;
 use netenf_api::PeerRef;
 use netenf_learn::Workload;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::{Diagnostic, Index, Object};
-use netenf_policy::{ClusterPolicy, NetworkPolicy, PodEndpoint, Policies};
+use netenf_policy::{Labels, Layer, PodEndpoint, Policies, Policy};
 use netenf_store::{Resource, ResourceKey};
 
 use super::cluster_state::{ClusterObjects, GET_STATE, report_diagnostics};
@@ -53,15 +55,18 @@ pub(crate) struct LoadedPolicies {
     resources: Vec<Resource>,
     /// The connections that were learned into the folder, read when they are first needed.
     edges: OnceCell<Vec<ObservedEdge>>,
-    /// Kubernetes NetworkPolicies, and those made from `resources`.
-    network_policies: Vec<NetworkPolicy>,
-    /// Those for Istio made from `resources`.
-    istio_policies: Vec<IstioPolicy>,
+    /// The service accounts in these connections.
+    accounts: OnceCell<RecordedAccounts>,
+    /// The policies of the cluster, and those made from `resources`.
+    policies: Vec<Arc<Policy>>,
     diagnostics: Vec<Diagnostic>,
     ignored: Vec<IgnoredPolicy>,
     /// Whether the user may not list some objects of the cluster.
     is_incomplete: bool,
 }
+
+/// The labels of pods with their service account, by namespace.
+type RecordedAccounts = BTreeMap<Arc<str>, Vec<(Labels, String)>>;
 
 /// What was read, before it is known which of our policies count.
 struct Sources {
@@ -89,20 +94,22 @@ impl PolicyInput {
 
     /// Reads policies and objects, and reports problems.
     pub(crate) fn read(&self, global: &GlobalArgs) -> Result<LoadedPolicies, CommandError> {
-        let mut policies = self.load(global)?;
-        policies.ignore_istio_policies();
+        let policies = self.load(global)?;
         report_diagnostics(policies.diagnostics.iter());
         Ok(policies)
     }
 
-    /// Reads policies and objects for a query, which also evaluates our policies for Istio.
-    pub(crate) fn read_for_query(
+    /// Like [`Self::read`], for manifests, whose pods have no mesh identity: our policies for Istio
+    /// are reported and left out.
+    pub(crate) fn read_network_policies(
         &self,
         global: &GlobalArgs,
     ) -> Result<LoadedPolicies, CommandError> {
-        let policies = self.load(global)?;
-        report_diagnostics(policies.diagnostics.iter());
-        Ok(policies)
+        let mut loaded = self.load(global)?;
+        let of_mesh = loaded.policies.extract_if(.., |policy| policy.tier.layer == Layer::Mesh);
+        loaded.ignored.extend(ignore_istio_policies(of_mesh, &mut loaded.diagnostics));
+        report_diagnostics(loaded.diagnostics.iter());
+        Ok(loaded)
     }
 
     /// Reads the policies before and after a change, and reports each problem once: those of the
@@ -112,7 +119,7 @@ impl PolicyInput {
         global: &GlobalArgs,
         older: Option<&Path>,
     ) -> Result<(LoadedPolicies, LoadedPolicies), CommandError> {
-        let (mut before, mut after) = match older {
+        let (before, after) = match older {
             Some(older) => {
                 let input = Self { filename: vec![older.to_owned()], ..self.clone() };
                 (input.load(&GlobalArgs { dir: None, ..global.clone() })?, self.load(global)?)
@@ -125,8 +132,6 @@ impl PolicyInput {
                 )
             }
         };
-        before.ignore_istio_policies();
-        after.ignore_istio_policies();
         let new = after.diagnostics.iter().filter(|one| !before.diagnostics.contains(one));
         report_diagnostics(before.diagnostics.iter().chain(new));
         Ok((before, after))
@@ -183,24 +188,19 @@ impl Sources {
         let mut diagnostics = self.diagnostics.clone();
         let resources = unique_resources(policies, session.as_deref());
         let applicable = applicable_policies(&resources, scope);
-        let mut istio_policies = applicable.istio_policies;
-        istio_policies.extend(other_istio_policies(policies, &istio_policies));
-        let ignored = find_ignored(policies, &istio_policies, &mut diagnostics);
+        let mut ours = applicable.policies;
+        ours.extend(other_istio_policies(policies, &ours));
+        let ignored = find_ignored(policies, &ours, &mut diagnostics);
         diagnostics.extend(applicable.diagnostics);
-        let own = applicable.policies;
-        let names = || own.iter().map(|policy| (&*policy.namespace, &*policy.name));
-        diagnostics.extend(index.conflicts(names()));
-        let mut network_policies: Vec<NetworkPolicy> =
-            index.other_native_policies(names()).cloned().collect();
-        network_policies.extend(own);
+        diagnostics.extend(index.conflicts(&ours));
         let edges = OnceCell::new();
         LoadedPolicies {
             index: Rc::clone(index),
             session: session.clone(),
             resources,
             edges,
-            network_policies,
-            istio_policies,
+            accounts: OnceCell::new(),
+            policies: index.policies_with(&ours),
             diagnostics,
             ignored,
             is_incomplete: self.is_incomplete,
@@ -226,16 +226,18 @@ fn unique_resources(objects: &[Object], session: Option<&Session>) -> Vec<Resour
 }
 
 /// The `AuthorizationPolicies` that were written for other policies than `evaluated`.
-fn other_istio_policies(objects: &[Object], evaluated: &[IstioPolicy]) -> Vec<IstioPolicy> {
+fn other_istio_policies(objects: &[Object], evaluated: &[Arc<Policy>]) -> Vec<Arc<Policy>> {
     let natives = objects.iter().filter_map(|object| match object {
-        Object::Other(document) => IstioPolicy::from_native(document),
+        Object::Other(document) => written_authorization_policy(document),
         _ => None,
     });
-    let name = |policy: &IstioPolicy| (policy.object.namespace.clone(), policy.object.name.clone());
-    let evaluated: BTreeSet<_> = evaluated.iter().map(name).collect();
+    let of_mesh = evaluated.iter().filter(|policy| policy.tier.layer == Layer::Mesh);
+    let evaluated: BTreeSet<_> = of_mesh.map(|policy| policy.object.key()).collect();
+    let others = natives.filter(|policy| !evaluated.contains(&policy.object.key()));
     // Later objects replace earlier ones of the same name.
-    let natives: BTreeMap<_, IstioPolicy> = natives.map(|policy| (name(&policy), policy)).collect();
-    natives.into_iter().filter(|(name, _)| !evaluated.contains(name)).map(|(_, one)| one).collect()
+    let by_object: BTreeMap<_, _> =
+        others.map(|policy| (policy.object.clone(), Arc::new(policy))).collect();
+    by_object.into_values().collect()
 }
 
 /// Reports the policies of `--cluster-state` that `--filename` replaces.
@@ -253,7 +255,7 @@ fn policy_name(object: &Object) -> Option<String> {
             let namespace = metadata.namespace.as_deref().unwrap_or("default");
             Some(format!("NetworkPolicy {namespace}/{}", metadata.name.as_deref()?))
         }
-        Object::ClusterPolicy(policy) => {
+        Object::PolicyDocument(policy) => {
             let name = policy.document.pointer("/metadata/name")?.as_str()?;
             Some(format!("{} {name}", policy.kind))
         }
@@ -264,22 +266,40 @@ fn policy_name(object: &Object) -> Option<String> {
 /// Cluster-wide policies of the same tier and priority. The API does not define which of them
 /// applies first.
 fn equal_priorities(index: &Index) -> Vec<Diagnostic> {
-    let mut by_priority: BTreeMap<_, Vec<&ClusterPolicy>> = BTreeMap::new();
-    for policy in index.cluster_policies() {
-        by_priority.entry((policy.precedence().0, policy.priority)).or_default().push(policy);
+    let mut by_priority: BTreeMap<_, Vec<&Policy>> = BTreeMap::new();
+    for policy in index.policies().filter(|policy| policy.object.namespace.is_none()) {
+        by_priority.entry((&policy.tier, policy.priority)).or_default().push(policy);
     }
     let equal = by_priority.into_values().filter(|policies| policies.len() > 1);
     let diagnostics = equal.map(|policies| {
-        let names: Vec<&str> = policies.iter().map(|policy| &*policy.name).collect();
+        let names: Vec<&str> = policies.iter().map(|policy| &*policy.object.name).collect();
         let priority = policies[0].priority;
         Diagnostic {
-            location: format!("{} {}", policies[0].kind, names.join(", ")),
+            location: format!("{} {}", policies[0].object.kind, names.join(", ")),
             message: format!(
                 "same priority {priority}: the API defines no order, so they apply by name here"
             ),
         }
     });
     diagnostics.collect()
+}
+
+fn recorded_accounts(edges: &[ObservedEdge]) -> RecordedAccounts {
+    let mut accounts = RecordedAccounts::new();
+    let mut seen = BTreeSet::new();
+    for endpoint in edges.iter().flat_map(|edge| [&edge.source, &edge.destination]) {
+        if let (Some(namespace), Some(labels)) = (&endpoint.peer.namespace, &endpoint.labels)
+            && let Some((_, account)) =
+                endpoint.peer.identity.as_deref().and_then(|identity| identity.rsplit_once("/sa/"))
+            && seen.insert((namespace, labels))
+        {
+            accounts
+                .entry(namespace.clone())
+                .or_default()
+                .push((labels.clone(), account.to_owned()));
+        }
+    }
+    accounts
 }
 
 /// Prints a note on standard error.
@@ -301,13 +321,10 @@ impl RecordedSelectors for LoadedPolicies {
     }
 
     fn service_account(&self, pod: &PodEndpoint) -> Option<String> {
-        let endpoints = self.edges().iter().flat_map(|edge| [&edge.source, &edge.destination]);
-        let mut own = endpoints.filter(|endpoint| {
-            endpoint.peer.namespace.as_deref() == Some(&*pod.namespace)
-                && endpoint.labels.as_ref().is_some_and(|labels| labels.contains_all(&pod.labels))
-        });
-        let identity = own.find_map(|endpoint| endpoint.peer.identity.as_deref())?;
-        Some(identity.rsplit_once("/sa/")?.1.to_owned())
+        let accounts =
+            self.accounts.get_or_init(|| recorded_accounts(self.edges())).get(&pod.namespace)?;
+        let (_, account) = accounts.iter().find(|(labels, _)| labels.contains_all(&pod.labels))?;
+        Some(account.clone())
     }
 }
 
@@ -320,11 +337,6 @@ impl LoadedPolicies {
         })
     }
 
-    fn ignore_istio_policies(&mut self) {
-        let ignored = ignore_istio_policies(&self.istio_policies, &mut self.diagnostics);
-        self.ignored.extend(ignored);
-    }
-
     /// What a query needs to find workloads and their pods.
     pub(crate) fn query_context<'a>(&'a self, global: &'a GlobalArgs) -> QueryContext<'a> {
         QueryContext {
@@ -332,19 +344,18 @@ impl LoadedPolicies {
             resources: &self.resources,
             namespace: global.selected_namespace(),
             recorded_selectors: self,
-            istio_policies: &self.istio_policies,
+            trust_domain: trust_domain(&self.policies),
         }
     }
 
     /// The connections that these policies allow.
-    pub(crate) fn reachability(&self) -> Reachability<'_> {
-        let cluster = self.index.cluster_policies().iter().map(|policy| &**policy);
-        Reachability::new(&self.network_policies, cluster)
+    pub(crate) fn reachability(&self) -> Reachability {
+        Reachability::new(&self.policies)
     }
 
     /// The policies in the order of their evaluation.
     pub(crate) fn interpreter(&self) -> Policies<'_> {
-        Policies::new(&self.network_policies, self.index.cluster_policies().iter().map(|it| &**it))
+        Policies::new(self.policies.iter().map(|policy| &**policy))
     }
 
     /// The kinds and names of policies that are not evaluated.

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::SystemTime;
 
-use netenf_policy::{Explanation, Packet, RuleDirection};
+use netenf_policy::{Direction, Explanation, Packet};
 
 use self::exception::{DirectionDecision, Exception, rewritten};
 use self::own_engine::{OwnEngine, allowed};
@@ -82,7 +82,7 @@ fn compare(
         }
     }
     for explained in by_destination.values() {
-        for direction in [RuleDirection::Egress, RuleDirection::Ingress] {
+        for direction in [Direction::Egress, Direction::Ingress] {
             check_direction(reference, document, exceptions, &engine, direction, explained)?;
         }
     }
@@ -98,7 +98,7 @@ fn check_direction(
     document: &Document,
     exceptions: &[Exception],
     engine: &OwnEngine,
-    direction: RuleDirection,
+    direction: Direction,
     explained: &[Explained],
 ) -> Result<(), Disagreement> {
     let packets: Vec<Packet> = explained.iter().map(|(packet, _)| *packet).collect();

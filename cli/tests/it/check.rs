@@ -238,8 +238,8 @@ fn warns_about_unknown_fields_and_denies() {
       ingress  deny   ClusterNetworkPolicy guard rule 0 "no-jobs", Admin tier
     ----- stderr -----
     warning: policies.yaml, line 2: NetworkPolicy shop/db: spec.ingress[0].from[0].podSelectors: is not known: the API server drops it, so it has no effect
-    warning: NetworkPolicy shop/db: spec.ingress[0].from[0]: is empty: the peer matches nothing
     warning: ClusterNetworkPolicy guard: spec.ingress[0].from[0].pods.somebody: is not known: the rule denies everything
+    warning: NetworkPolicy shop/db: spec.ingress[0].from[0]: is empty: the peer matches nothing
     "#);
 }
 

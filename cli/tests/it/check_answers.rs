@@ -100,6 +100,7 @@ fn evaluates_our_policies_for_istio() {
     denied  shop/deployment/web -> shop/service/api 80/TCP
       egress   allow  no rule matches: allowed by default
       ingress  deny   no rule of WorkloadNetworkPolicy shop/deployment-api-ingress allows it
+                      nearest: WorkloadNetworkPolicy shop/deployment-api-ingress rule 0, but not this peer
     ----- stderr -----
     note: Service shop/api 80/TCP forwards to 8080/TCP of shop/deployment/api
     ");
@@ -118,6 +119,7 @@ fn evaluates_an_exported_authorization_policy() {
     denied  shop/deployment/web -> shop/deployment/api 8080/TCP
       egress   allow  no rule matches: allowed by default
       ingress  deny   no rule of AuthorizationPolicy shop/deployment-api-ingress allows it
+                      nearest: AuthorizationPolicy shop/deployment-api-ingress rule 0, but not this peer
     ");
     environment.write("policies/shop/api.policy.yaml", ISTIO.replace("protect", "monitor"));
     let with_folder = environment.run(&format!("{check} --dir policies"));
@@ -135,8 +137,8 @@ fn evaluates_an_exported_authorization_policy() {
 fn names_the_rule_of_an_istio_policy_that_allows_a_connection() {
     let environment = Environment::new();
     let rules = "rules:\n    - to: [{operation: {ports: ['80']}}]\n    - from";
-    environment
-        .write("istio.yaml", ISTIO.replace("rules:\n    - from", rules).replace("8080", "8443"));
+    let policy = ISTIO.replace("rules:\n    - from", rules).replace("8080", "8443");
+    environment.write("istio.yaml", policy.replace("sa/cache", "sa/default"));
     let check = "check --from shop/deploy/web --to shop/deploy/api:80 -f istio.yaml --cluster-state state.yaml";
     insta::assert_snapshot!(environment.run(check), @"
     exit 0
@@ -147,9 +149,7 @@ fn names_the_rule_of_an_istio_policy_that_allows_a_connection() {
     ");
     let explain =
         environment.run("explain shop/deploy/api -f istio.yaml --cluster-state state.yaml");
-    let (ingress, egress) = explain.stdout.split_once("egress").unwrap();
-    assert!(ingress.contains("  effect without Istio:\n"), "{explain}");
-    assert!(egress.contains("  effect:\n"), "{explain}");
+    insta::assert_snapshot!("explained_with_istio", explain);
     // A port that no rule allows, and a protocol that Istio does not restrict.
     let run = |port: &str| environment.run(&check.replace(":80", port)).stdout;
     assert!(run(":81").contains("no rule of WorkloadNetworkPolicy"));

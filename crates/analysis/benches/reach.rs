@@ -41,7 +41,7 @@ fn map(criterion: &mut Criterion) {
         .top_workloads()
         .filter_map(|workload| Some((workload.clone(), index.endpoints_of(workload)?)))
         .collect();
-    let reach = Reachability::new(index.policies(), []);
+    let reach = Reachability::new(index.policies());
     let mut group = criterion.benchmark_group("reach");
     group.sample_size(10);
     group.bench_function("map of 500 workloads and policies", |bencher| {

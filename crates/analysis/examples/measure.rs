@@ -102,11 +102,8 @@ fn apply(engine: &mut Engine, cluster: Cluster) {
     for pod in cluster.pods.into_values() {
         engine.apply_pod(pod);
     }
-    for policy in cluster.network_policies.into_values() {
-        engine.apply_network_policy(policy);
-    }
-    for policy in cluster.cluster_policies.into_values() {
-        engine.apply_cluster_policy(policy);
+    for policy in cluster.policies.into_values() {
+        engine.apply_policy(policy);
     }
 }
 

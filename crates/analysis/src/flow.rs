@@ -16,7 +16,7 @@ use netenf_learn::{
 use netenf_policy::{ExplainedDecision, Protocol};
 
 use crate::monitor;
-use crate::monitor::{ConnectionAttempt, MonitoredPolicy};
+use crate::monitor::{ConnectionAttempt, Monitor};
 use netenf_objects::index::Index;
 use netenf_proposals::render;
 
@@ -174,12 +174,8 @@ impl EvaluatedFlow {
     }
 }
 
-/// Adds the decisions of `monitored_policies` and of the policies in the index.
-pub fn evaluate_flows(
-    index: &Index,
-    monitored_policies: &[MonitoredPolicy],
-    all: &mut [EvaluatedFlow],
-) {
+/// Adds the decisions of the policies.
+pub fn evaluate_flows(index: &Index, monitor: &Monitor, all: &mut [EvaluatedFlow]) {
     let needs_verdict = |flow: &&mut EvaluatedFlow| {
         let is_skipped =
             matches!(flow.outcome, FlowOutcome::Skipped(skip) if skip != SkipReason::Denied);
@@ -196,20 +192,15 @@ pub fn evaluate_flows(
             })
         })
         .collect();
-    let verdicts = monitor::evaluate_connections(index, monitored_policies, &attempts);
+    let verdicts = monitor.evaluate_connections(index, &attempts);
     for (evaluated, verdict) in flows.iter_mut().zip(verdicts) {
         evaluated.decision = verdict.decision;
         // A violation on the reported side is shown rather than one on the other side.
         let reported = render::direction(evaluated.direction);
         let first = verdict.denied.iter().find(|denied| denied.direction == reported);
         let Some(denied) = first.or(verdict.denied.first()) else { continue };
-        let mode = monitored_policies
-            .iter()
-            .find(|monitored_policy| {
-                (&monitored_policy.namespace, &monitored_policy.name)
-                    == (&denied.policy.0, &denied.policy.1)
-            })
-            .map_or(netenf_api::Mode::Monitor, |monitored_policy| monitored_policy.mode);
+        let policy = monitor.named(&denied.policy.0, &denied.policy.1).next();
+        let mode = policy.map_or(netenf_api::Mode::Monitor, |policy| policy.mode);
         if let Some(violation) = monitor::to_violation(denied, mode) {
             evaluated.outcome =
                 FlowOutcome::Violation { reason: violation.reason, id: violation.id };

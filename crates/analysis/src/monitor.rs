@@ -2,26 +2,25 @@
 
 use std::sync::Arc;
 
-use ipnet::IpNet;
 use netenf_api::{Direction, Mode, Provenance, RuleEvidence, WorkloadNetworkPolicySpec};
 use netenf_learn as learn;
 use netenf_learn::proposal::{Denial, Funnel, LearningResult, ObservedEdge};
-use netenf_policy::{ExplainedDecision, NetworkPolicy, RuleDirection, RuleId};
-
 use netenf_objects::index::Index;
 use netenf_objects::object::Diagnostic;
-use netenf_objects::translation;
+use netenf_policy::{ExplainedDecision, Layer, Peer, Policy, RuleId};
 use netenf_proposals::lifecycle::peer::{address_blocks, is_added_for_network};
 use netenf_proposals::native_policy::NativePolicyKind;
-use netenf_proposals::render;
+use netenf_proposals::{policy_body, render};
 
+mod compiled;
 mod denial_by_others;
 mod endpoint;
-mod evaluator;
+mod traffic;
 mod violation;
 
+pub use compiled::Monitor;
 pub use denial_by_others::denials_by_others;
-use evaluator::{PolicyEvaluator, domain_cache};
+use traffic::TrafficEvaluator;
 pub use violation::{merge_violations, record_violations, to_violation, unacknowledged_violations};
 
 /// A `WorkloadNetworkPolicy`, prepared for evaluation.
@@ -33,15 +32,10 @@ pub struct MonitoredPolicy {
     pub name: String,
     /// Its mode.
     pub mode: Mode,
-    body: Body,
+    /// It is staged in monitor mode.
+    model: Arc<Policy>,
     /// Evidence of rules for addresses that a person added.
     added: Vec<RuleEvidence>,
-}
-
-#[derive(Debug, Clone)]
-enum Body {
-    Kubernetes(NetworkPolicy),
-    Istio(Box<netenf_api::IstioPolicySpec>, netenf_policy::Selector),
 }
 
 /// Recorded traffic that a monitored policy does not allow.
@@ -67,37 +61,29 @@ impl MonitoredPolicy {
         name: &str,
         spec: &WorkloadNetworkPolicySpec,
     ) -> Option<Self> {
-        let body = match (&spec.kubernetes, &spec.istio) {
-            (Some(body), _) => {
-                Body::Kubernetes(translation::network_policy(kind, namespace, name, body).0)
-            }
-            (None, Some(body)) => {
-                Body::Istio(Box::new(body.clone()), translation::selector(&body.selector).0)
-            }
-            (None, None) => return None,
-        };
+        let (model, _) = policy_body::translate(
+            (kind, namespace, name),
+            spec.kubernetes.as_ref(),
+            spec.istio.as_ref(),
+        )?;
+        let model = Arc::new(Policy { is_staged: spec.mode == Mode::Monitor, ..model });
         let (namespace, name) = (namespace.to_owned(), name.to_owned());
-        Some(Self { namespace, name, mode: spec.mode, body, added: Vec::new() })
+        Some(Self { namespace, name, mode: spec.mode, model, added: Vec::new() })
     }
 
     /// Adds the evidence of its rules, which shows the peers that a person allowed although no flow
     /// source reports their addresses.
     #[must_use]
     pub fn with_evidence(mut self, evidence: &[RuleEvidence]) -> Self {
-        let Body::Kubernetes(policy) = &self.body else { return self };
-        let rules = [RuleDirection::Egress, RuleDirection::Ingress];
-        let rules = rules.into_iter().flat_map(|side| policy.rules(side).into_iter().flatten());
-        let blocks: Vec<IpNet> = rules
-            .flat_map(|rule| rule.peers.iter().flatten())
-            .filter_map(|peer| match peer {
-                netenf_policy::Peer::Block { cidr, .. } => Some(*cidr),
-                netenf_policy::Peer::Pods { .. } => None,
-            })
-            .collect();
+        let has_block = |block: &_| {
+            self.model
+                .all_peers()
+                .any(|peer| matches!(peer, Peer::Networks { blocks, .. } if blocks.contains(block)))
+        };
         // Somebody may have removed the rule by hand.
         let is_present = |rule: &&RuleEvidence| {
             rule.provenance == Provenance::Manual
-                && address_blocks(&rule.peer).iter().any(|block| blocks.contains(block))
+                && address_blocks(&rule.peer).iter().any(has_block)
         };
         self.added = evidence.iter().filter(is_present).cloned().collect();
         self
@@ -115,27 +101,16 @@ impl MonitoredPolicy {
             .any(|rule| (rule.port, rule.protocol) == port && is_added_for_network(rule, &peer))
     }
 
-    /// Namespace and name of its NetworkPolicy; `None` for Istio.
-    fn native(&self) -> Option<(&str, &str)> {
-        match &self.body {
-            Body::Kubernetes(_) => Some((&self.namespace, &self.name)),
-            Body::Istio(..) => None,
-        }
-    }
-
     /// The direction it applies to. Istio policies only apply to ingress.
     fn direction(&self) -> Direction {
-        match &self.body {
-            Body::Kubernetes(policy) if policy.ingress.is_none() => Direction::Egress,
-            Body::Kubernetes(_) | Body::Istio(..) => Direction::Ingress,
-        }
+        if self.model.ingress.is_none() { Direction::Egress } else { Direction::Ingress }
     }
 
     /// Whether `policy`, which a flow source names, is this policy or its native one.
     fn is_enforced_by(&self, policy: &learn::PolicyRef) -> bool {
-        let kind = match &self.body {
-            Body::Kubernetes(_) => NativePolicyKind::NetworkPolicy,
-            Body::Istio(..) => NativePolicyKind::AuthorizationPolicy,
+        let kind = match self.model.tier.layer {
+            Layer::Network => NativePolicyKind::NetworkPolicy,
+            Layer::Mesh => NativePolicyKind::AuthorizationPolicy,
         };
         // Older sources report no kind, and our node agents report ours.
         let is_kind = ["", "WorkloadNetworkPolicy", kind.as_str()].contains(&&*policy.kind);
@@ -182,61 +157,68 @@ pub struct ConnectionVerdict {
     pub denied: Vec<DeniedTraffic>,
 }
 
-/// Evaluates all policies for each of `attempts`, in their order.
-pub fn evaluate_connections(
-    index: &Index,
-    monitored_policies: &[MonitoredPolicy],
-    attempts: &[ConnectionAttempt<'_>],
-) -> Vec<ConnectionVerdict> {
-    let domains = domain_cache(index, attempts.iter().map(|attempt| attempt.edge));
-    let mut evaluator = PolicyEvaluator::new(index, monitored_policies, &domains);
-    let verdicts = attempts.iter().map(|ConnectionAttempt { edge, direction, denied }| {
-        let decision = evaluator.decision(
-            edge,
-            match direction {
-                learn::Direction::Egress => RuleDirection::Egress,
-                learn::Direction::Ingress => RuleDirection::Ingress,
-            },
-        );
-        let denied = match denied {
-            None => evaluator.denied(edge),
-            Some(by) => evaluator.reported_denial((Some(*direction), by.as_deref()), edge),
-        };
-        ConnectionVerdict { decision, denied }
-    });
-    verdicts.collect()
+impl Monitor {
+    /// Evaluates all policies for each of `attempts`, in their order.
+    pub fn evaluate_connections(
+        &self,
+        index: &Index,
+        attempts: &[ConnectionAttempt<'_>],
+    ) -> Vec<ConnectionVerdict> {
+        let mut evaluator =
+            TrafficEvaluator::new(self, index, attempts.iter().map(|attempt| attempt.edge));
+        let verdicts = attempts.iter().map(|ConnectionAttempt { edge, direction, denied }| {
+            let decision = evaluator.decision(edge, *direction);
+            let denied = match denied {
+                None => evaluator.denied(edge),
+                Some(by) => evaluator.reported_denial((Some(*direction), by.as_deref()), edge),
+            };
+            ConnectionVerdict { decision, denied }
+        });
+        verdicts.collect()
+    }
+
+    /// Finds the learned traffic that monitored policies do not allow, and the traffic that the
+    /// flow source reports as denied by them.
+    ///
+    /// Their observations are counted as violations in the funnel, and no longer where the learner
+    /// counted them.
+    pub fn find_violations(
+        &self,
+        index: &Index,
+        outcome: &mut LearningResult,
+    ) -> Vec<DeniedTraffic> {
+        let mut evaluator = TrafficEvaluator::new(self, index, outcome.edges.iter());
+        let mut all = Vec::new();
+        for edge in &outcome.edges {
+            let found = evaluator.denied(edge);
+            if !found.is_empty() {
+                move_to_violations(&mut outcome.funnel, edge);
+            }
+            all.extend(found);
+        }
+        for denial in &outcome.denials {
+            let Some(edge) = attempted(denial) else { continue };
+            let found = evaluator.reported_denial((denial.direction, denial.by.as_deref()), &edge);
+            if !found.is_empty() {
+                move_to_violations(&mut outcome.funnel, &edge);
+            }
+            all.extend(found);
+        }
+        outcome.funnel.skipped.retain(|_, count| *count > 0);
+        all
+    }
 }
 
-/// Finds the learned traffic that monitored policies do not allow, and the traffic that the flow
-/// source reports as denied by them.
-///
-/// Their observations are counted as violations in the funnel, and no longer where the learner
-/// counted them.
+/// Compiles the policies for one call of [`Monitor::find_violations`].
 pub fn find_violations(
     index: &Index,
     monitored_policies: &[MonitoredPolicy],
     outcome: &mut LearningResult,
 ) -> Vec<DeniedTraffic> {
-    let domains = domain_cache(index, outcome.edges.iter());
-    let mut evaluator = PolicyEvaluator::new(index, monitored_policies, &domains);
-    let mut all = Vec::new();
-    for edge in &outcome.edges {
-        let found = evaluator.denied(edge);
-        if !found.is_empty() {
-            move_to_violations(&mut outcome.funnel, edge);
-        }
-        all.extend(found);
+    if monitored_policies.is_empty() {
+        return Vec::new();
     }
-    for denial in &outcome.denials {
-        let Some(edge) = attempted(denial) else { continue };
-        let found = evaluator.reported_denial((denial.direction, denial.by.as_deref()), &edge);
-        if !found.is_empty() {
-            move_to_violations(&mut outcome.funnel, &edge);
-        }
-        all.extend(found);
-    }
-    outcome.funnel.skipped.retain(|_, count| *count > 0);
-    all
+    Monitor::new(index, monitored_policies).find_violations(index, outcome)
 }
 
 fn move_to_violations(funnel: &mut Funnel, edge: &ObservedEdge) {
@@ -270,11 +252,11 @@ fn attempted(denial: &Denial) -> Option<ObservedEdge> {
 
 /// Warnings about foreign NetworkPolicies that have the name of a monitored policy (see
 /// [`Index::conflicts`]).
-pub fn name_conflicts<'a>(
-    index: &'a Index,
-    monitored_policies: &'a [MonitoredPolicy],
-) -> impl Iterator<Item = Diagnostic> + 'a {
-    index.conflicts(monitored_policies.iter().filter_map(MonitoredPolicy::native))
+pub fn name_conflicts(
+    index: &Index,
+    monitored_policies: &[MonitoredPolicy],
+) -> impl Iterator<Item = Diagnostic> {
+    index.conflicts(monitored_policies.iter().map(|policy| &policy.model)).into_iter()
 }
 
 /// The traffic that each of `monitored_policies` denies, or would deny in protect mode.
@@ -287,8 +269,8 @@ pub fn find_denied_traffic(
     monitored_policies: &[MonitoredPolicy],
     edges: &[ObservedEdge],
 ) -> Vec<DeniedTraffic> {
-    let domains = domain_cache(index, edges.iter());
-    let mut evaluator = PolicyEvaluator::new(index, monitored_policies, &domains);
+    let monitor = Monitor::new(index, monitored_policies);
+    let mut evaluator = TrafficEvaluator::new(&monitor, index, edges.iter());
     edges.iter().flat_map(|edge| evaluator.denied(edge)).collect()
 }
 

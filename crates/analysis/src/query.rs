@@ -30,7 +30,7 @@ mod answer;
 mod cluster_name;
 mod connection;
 mod destination;
-mod istio;
+mod identity;
 mod name_resolution;
 mod network_note;
 mod policies;
@@ -38,8 +38,11 @@ mod unknown_address;
 
 pub use answer::{FamilyVerdicts, QueryAnswer, Verdict};
 pub use connection::Query;
-pub use istio::IstioPolicy;
-pub use policies::{ApplicablePolicies, PolicyScope, applicable_policies, without_rules};
+pub use identity::trust_domain;
+pub use policies::{
+    ApplicablePolicies, PolicyScope, applicable_policies, without_rules,
+    written_authorization_policy,
+};
 
 /// The objects that queries are answered from.
 #[derive(Clone, Copy)]
@@ -53,8 +56,8 @@ pub struct QueryContext<'a> {
     /// Recorded pod selectors, for workloads that neither the cluster's objects nor policies
     /// describe.
     pub recorded_selectors: &'a dyn RecordedSelectors,
-    /// Our policies for Istio that apply. [`Reachability`] has all others.
-    pub istio_policies: &'a [IstioPolicy],
+    /// The [`trust_domain`] of the policies, in which pods get their identities.
+    pub trust_domain: Option<&'a str>,
 }
 
 /// Pod selectors that were recorded while learning.
@@ -113,7 +116,7 @@ impl QueryContext<'_> {
     pub fn resolve(
         &self,
         pattern: &EndpointPattern,
-        reach: &Reachability<'_>,
+        reach: &Reachability,
     ) -> Result<ResolvedEndpoints, QueryError> {
         let index = self.index;
         let endpoints = match pattern {
@@ -137,10 +140,10 @@ impl QueryContext<'_> {
                 found(nodes.collect(), "node", "nodes")
             }
             EndpointPattern::IpBlock(block) if block.prefix_len() == block.max_prefix_len() => {
-                Ok(vec![index.endpoint_at(block.addr())])
+                Ok(self.with_identities(vec![index.endpoint_at(block.addr())]))
             }
             EndpointPattern::IpBlock(block) => {
-                Ok(reach.endpoints_within(index, AddressRange::from(*block)))
+                Ok(self.with_identities(reach.endpoints_within(index, AddressRange::from(*block))))
             }
             EndpointPattern::World => Ok(reach.external_endpoints(index)),
             EndpointPattern::DomainName(name) => match dns::DomainName::parse(name) {
@@ -284,9 +287,8 @@ impl QueryContext<'_> {
 
     /// The pods of a workload from the cluster's objects, or else a pod that its policies select.
     fn find_endpoints(&self, workload: &Workload) -> Option<Vec<Endpoint>> {
-        self.index
-            .endpoints_of(workload)
-            .or_else(|| Some(vec![Endpoint::Pod(self.pod_from_selector(workload)?)]))
+        let from_selector = || Some(vec![Endpoint::Pod(self.pod_from_selector(workload)?)]);
+        Some(self.with_identities(self.index.endpoints_of(workload).or_else(from_selector)?))
     }
 
     fn workload(

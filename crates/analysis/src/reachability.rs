@@ -2,22 +2,26 @@
 //!
 //! ```text
 //! Index -> endpoints of workloads ─┐
-//! policies -> address ranges ──────┴─ explain, transport_decisions -> Answer, Link
+//! policies -> Engine ──────────────┴─ Answer, Link
 //! ```
+//!
+//! The engine decides, and the interpreter explains the one connection that an answer shows.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use netenf_learn::Workload;
 use netenf_policy::address_range::{self, AddressRange};
+use netenf_policy::endpoint::unrestricted_reason;
 use netenf_policy::{
-    ClusterPolicy, Connection, DecisionReason, DomainCache, Endpoint, ExplainedDecision,
-    Explanation, NetworkPolicy, Policies, Protocol, RuleDirection, Selector, TransportSet,
-    connectivity,
+    CompiledEndpoint, Connection, Direction, DomainCache, Endpoint, Engine, Explanation, Layer,
+    Policies, Policy, Protocol, Selector, Transport, TransportSet,
 };
 
 use netenf_objects::index::Index;
 
+mod applying;
 mod change;
 mod equivalence;
 mod external;
@@ -26,26 +30,29 @@ mod link;
 mod non_workload;
 mod pairs;
 
+pub use applying::{ApplyingPolicies, ApplyingPolicy, Isolation};
 pub use change::{ReachabilityChange, ReachabilitySnapshot, compare};
-use equivalence::EquivalenceClass;
+use equivalence::{EndpointPair, EquivalenceClass, representative_pairs};
 pub use group::{Group, GroupLink};
 pub use link::LinkEndpoint;
 use non_workload::NonWorkloadEndpoints;
 use pairs::Pairs;
 
 /// Policies, and all addresses in ranges that the policies treat alike.
-#[derive(Debug)]
-pub struct Reachability<'a> {
-    policies: Policies<'a>,
+#[derive(Debug, Clone)]
+pub struct Reachability {
+    engine: Arc<Engine>,
+    /// The addresses of domain names.
+    domains: DomainCache,
     world: Vec<AddressRange>,
     /// Whether a policy contains IPv6 addresses.
     names_ipv6: bool,
     /// All node selectors of the policies.
-    node_selectors: Vec<&'a Selector>,
+    node_selectors: BTreeSet<Selector>,
 }
 
 /// A workload with its endpoints in groups that policies treat alike.
-type ClassifiedWorkload<'a, 'e> = (&'e Workload, Vec<EquivalenceClass<'a>>);
+type ClassifiedWorkload<'e> = (&'e Workload, Vec<EquivalenceClass>);
 
 /// Whether a connection is allowed between all pairs of endpoints of a query.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -82,57 +89,36 @@ pub struct AllowedTransports {
 
 // === impl Reachability ===
 
-impl<'a> Reachability<'a> {
-    /// Prepares the policies.
-    pub fn new(
-        network: impl IntoIterator<Item = &'a NetworkPolicy>,
-        cluster: impl IntoIterator<Item = &'a ClusterPolicy>,
-    ) -> Self {
-        let cluster: Vec<&ClusterPolicy> = cluster.into_iter().collect();
-        let node_selectors = equivalence::node_selectors(&cluster);
-        let policies = Policies::new(network, cluster);
-        let blocks = policies.blocks();
-        let names_ipv6 = blocks.iter().any(|block| block.addr().is_ipv6());
+impl Reachability {
+    /// Compiles the policies.
+    pub fn new<'a>(policies: impl IntoIterator<Item = &'a Arc<Policy>>) -> Self {
+        let policies: Vec<Arc<Policy>> = policies.into_iter().cloned().collect();
+        let blocks: BTreeSet<_> = policies.iter().flat_map(|policy| policy.blocks()).collect();
+        let mut engine = Engine::default();
+        engine.set_policies(&policies);
         Self {
+            engine: Arc::new(engine),
+            domains: DomainCache::default(),
             world: address_range::split_at_blocks(&blocks),
-            policies,
-            names_ipv6,
-            node_selectors,
+            names_ipv6: blocks.iter().any(|block| block.addr().is_ipv6()),
+            node_selectors: equivalence::node_selectors(&policies),
         }
     }
 
     /// The policies that select one of `endpoints`. For connections of these with anything that no
     /// policy selects, they decide like all policies, with fewer ranges of addresses.
     pub(crate) fn selecting(&self, endpoints: &[Endpoint]) -> Self {
-        let (mut network, mut cluster) = (BTreeMap::new(), BTreeMap::new());
-        for endpoint in endpoints {
-            let policies = self.policies.selecting(endpoint);
-            let own = policies.network_policies().iter();
-            network.extend(own.map(|one| ((&one.kind, &one.namespace, &one.name), *one)));
-            let own = policies.cluster_policies().iter();
-            cluster.extend(own.map(|one| ((&one.kind, &one.name), *one)));
-        }
-        Self::new(network.into_values(), cluster.into_values())
+        Self::new(self.selecting_any(endpoints))
     }
 
     /// The same policies, with the addresses that `domains` holds for the names in their rules.
-    pub(crate) fn with_domains<'b>(&self, domains: &'b DomainCache) -> Reachability<'b>
-    where
-        'a: 'b,
-    {
-        let network = self.policies.network_policies().iter().copied();
-        let cluster = self.policies.cluster_policies().iter().copied();
-        Reachability {
-            policies: Policies::new(network, cluster).with_domains(domains, Duration::ZERO),
-            world: self.world.clone(),
-            names_ipv6: self.names_ipv6,
-            node_selectors: self.node_selectors.clone(),
-        }
+    pub(crate) fn with_domains(&self, domains: DomainCache) -> Self {
+        Self { domains, ..self.clone() }
     }
 
-    /// The policies.
-    pub fn policies(&self) -> &Policies<'a> {
-        &self.policies
+    /// The interpreter of the policies.
+    pub fn policies(&self) -> Policies<'_> {
+        self.interpreter(self.engine.cluster().policies.values())
     }
 
     /// Whether `port` is allowed from each of `sources` to each of `destinations`, over IPv4 and
@@ -141,58 +127,43 @@ impl<'a> Reachability<'a> {
         &self,
         sources: &[Endpoint],
         destinations: &[Endpoint],
-        transport: (Protocol, u16),
-    ) -> Option<Answer> {
-        self.check_with(sources, destinations, transport, |_| None)
-    }
-
-    /// Like [`check`](Self::check), with further policies for the ingress of destinations.
-    ///
-    /// A connection needs the permission of both. `decision` returns that of the further policies;
-    /// `None` if none applies. It must treat all `sources` alike, and destinations with the same
-    /// labels.
-    pub(crate) fn check_with(
-        &self,
-        sources: &[Endpoint],
-        destinations: &[Endpoint],
         (protocol, port): (Protocol, u16),
-        decision: impl Fn(&Connection) -> Option<ExplainedDecision>,
     ) -> Option<Answer> {
         let (sources, destinations) =
             (self.equivalence_classes(sources), self.equivalence_classes(destinations));
-        let mut answer: Option<Answer> = None;
-        for (source, destination) in pairs(&sources, &destinations) {
-            let endpoints = (source.clone(), destination.clone());
-            let (source, destination) = endpoints.clone();
-            let connection = Connection { source, destination, protocol, port };
-            let mut explanation = self.policies.explain(&connection);
-            let further = match explanation.ingress.reason {
-                DecisionReason::SamePod | DecisionReason::OwnNode | DecisionReason::Isolated(_) => {
-                    None
-                }
-                DecisionReason::Default => decision(&connection),
-                // A rule that allows the connection too needs no further name.
-                DecisionReason::NotAPod | DecisionReason::Rule(_) => {
-                    decision(&connection).filter(|further| !further.is_allowed)
-                }
-            };
-            if let Some(further) = further.filter(|_| explanation.ingress.is_allowed) {
-                explanation.ingress = further;
-            }
-            let is_denied = !explanation.is_allowed();
-            let known = answer.get_or_insert_with(|| Answer {
-                explanation: explanation.clone(),
-                endpoints: endpoints.clone(),
-                pairs: 0,
-                denied: 0,
-            });
-            if is_denied && known.denied == 0 {
-                (known.explanation, known.endpoints) = (explanation, endpoints);
-            }
-            known.pairs += 1;
-            known.denied += usize::from(is_denied);
-        }
-        answer
+        let pairs: Vec<_> = representative_pairs(&sources, &destinations).collect();
+        let is_denied = |pair: &&EndpointPair<'_>| {
+            let mut rules = pair.rules(&self.engine);
+            !rules.all(|rules| {
+                rules.allows(Transport::Port(protocol, port), pair.destination.named_ports())
+            })
+        };
+        let denied: Vec<_> = pairs.iter().filter(is_denied).collect();
+        let shown = denied.first().copied().or(pairs.first())?;
+        let (source, destination) = (shown.source.clone(), shown.destination.clone());
+        let interpreter = self.interpreter(self.selecting_any([&source, &destination]));
+        let connection = Connection { source, destination, protocol, port };
+        Some(Answer {
+            explanation: interpreter.explain(&connection),
+            endpoints: (connection.source, connection.destination),
+            pairs: pairs.len(),
+            denied: denied.len(),
+        })
+    }
+
+    /// Whether the network layer allows one direction of a connection.
+    pub(crate) fn network_allows(&self, direction: Direction, connection: &Connection) -> bool {
+        let Connection { source, destination, protocol, port } = connection;
+        let (from, to) = (self.compile(source), self.compile(destination));
+        let rules = self.engine.between(direction, &from, &to);
+        unrestricted_reason(direction, source, destination).is_some()
+            || rules
+                .decide(
+                    Layer::Network,
+                    Transport::Port(*protocol, *port),
+                    destination.named_ports(),
+                )
+                .is_allowed()
     }
 
     /// The protocols and ports that are allowed from `sources` to `destinations`.
@@ -201,7 +172,10 @@ impl<'a> Reachability<'a> {
         sources: &[Endpoint],
         destinations: &[Endpoint],
     ) -> AllowedTransports {
-        allowed_between(&self.equivalence_classes(sources), &self.equivalence_classes(destinations))
+        self.allowed_between(
+            &self.equivalence_classes(sources),
+            &self.equivalence_classes(destinations),
+        )
     }
 
     /// All allowed connections between workloads, and between them and nodes, domain names and
@@ -216,7 +190,7 @@ impl<'a> Reachability<'a> {
         wanted: impl Fn(&Workload) -> bool,
     ) -> Vec<Link> {
         let known = self.classify(workloads);
-        let mut links = between(&known, &wanted);
+        let mut links = self.between(&known, &wanted);
         links.extend(self.links_to_others(index, &known, &wanted));
         links.sort();
         links
@@ -226,26 +200,104 @@ impl<'a> Reachability<'a> {
     fn links_to_others(
         &self,
         index: &Index,
-        known: &[ClassifiedWorkload<'a, '_>],
+        known: &[ClassifiedWorkload<'_>],
         wanted: impl Fn(&Workload) -> bool,
     ) -> Vec<Link> {
         let outside = NonWorkloadEndpoints {
             ranges: self.external_ranges(index),
             nodes: self.resolve_node_groups(index, self.node_groups(index)),
-            names: non_workload::domain_patterns(known),
+            names: self.domain_patterns(known),
         };
         let wanted = known.iter().filter(|(workload, _)| wanted(workload));
-        wanted.flat_map(|one| self.links_outside(one, &outside)).map(Link::joined).collect()
+        wanted
+            .flat_map(|workload| self.links_outside(workload, &outside))
+            .map(Link::joined)
+            .collect()
     }
 
     fn classify<'e>(
         &self,
         workloads: &'e [(Workload, Vec<Endpoint>)],
-    ) -> Vec<ClassifiedWorkload<'a, 'e>> {
+    ) -> Vec<ClassifiedWorkload<'e>> {
         workloads
             .iter()
             .map(|(workload, endpoints)| (workload, self.equivalence_classes(endpoints)))
             .collect()
+    }
+
+    /// Links between workloads of which at least one is `wanted`.
+    fn between(
+        &self,
+        known: &[ClassifiedWorkload<'_>],
+        wanted: impl Fn(&Workload) -> bool,
+    ) -> Vec<Link> {
+        let mut pairs = Pairs::new(self, known);
+        let mut links = Vec::new();
+        for (from, (source, _)) in known.iter().enumerate() {
+            for (to, (destination, _)) in known.iter().enumerate() {
+                if from == to || !(wanted(source) || wanted(destination)) {
+                    continue;
+                }
+                if let Some(allowed) = pairs.allowed(from, to) {
+                    let place = |workload: &Workload| LinkEndpoint::Workload(workload.clone());
+                    let (source, destination) = (place(source), place(destination));
+                    links.push(Link { source, destination, allowed: pairs.transports(allowed) });
+                }
+            }
+        }
+        links
+    }
+
+    /// The protocols and ports that are allowed between the endpoints.
+    fn allowed_between(
+        &self,
+        sources: &[EquivalenceClass],
+        destinations: &[EquivalenceClass],
+    ) -> AllowedTransports {
+        let of_pairs = representative_pairs(sources, destinations).map(|pair| {
+            let named_ports = pair.destination.named_ports();
+            let sides = pair.rules(&self.engine).map(|rules| rules.allowed_transports(named_ports));
+            let allowed = sides
+                .reduce(|egress, ingress| egress.intersection(&ingress))
+                .unwrap_or_else(TransportSet::all);
+            AllowedTransports { any_pair: allowed.clone(), every_pair: allowed }
+        });
+        let all = of_pairs.reduce(|all, pair| AllowedTransports {
+            any_pair: all.any_pair.union(&pair.any_pair),
+            every_pair: all.every_pair.intersection(&pair.every_pair),
+        });
+        all.unwrap_or_default()
+    }
+
+    fn compile(&self, endpoint: &Endpoint) -> CompiledEndpoint {
+        self.engine.compile_endpoint(endpoint, &self.domains)
+    }
+
+    /// The policies that select one of `endpoints`, each once.
+    fn selecting_any<'e>(
+        &self,
+        endpoints: impl IntoIterator<Item = &'e Endpoint>,
+    ) -> Vec<&Arc<Policy>> {
+        let mut policies = BTreeMap::new();
+        for endpoint in endpoints {
+            let compiled = self.compile(endpoint);
+            for direction in Direction::BOTH {
+                policies.extend(
+                    self.engine
+                        .selecting(direction, &compiled)
+                        .map(|policy| (&policy.object, policy)),
+                );
+            }
+        }
+        policies.into_values().collect()
+    }
+
+    fn interpreter<'a>(
+        &'a self,
+        policies: impl IntoIterator<Item = &'a Arc<Policy>>,
+    ) -> Policies<'a> {
+        let policies = Policies::new(policies.into_iter().map(|policy| &**policy));
+        policies.with_domains(&self.domains, Duration::ZERO)
     }
 }
 
@@ -274,63 +326,6 @@ impl Link {
             ..self
         }
     }
-}
-
-/// Pairs of endpoints that represent all others.
-fn pairs<'s>(
-    sources: &'s [EquivalenceClass<'_>],
-    destinations: &'s [EquivalenceClass<'_>],
-) -> impl Iterator<Item = (&'s Endpoint, &'s Endpoint)> {
-    sources.iter().flat_map(|from| destinations.iter().flat_map(|to| from.representative_pairs(to)))
-}
-
-/// Links between workloads of which at least one is `wanted`.
-fn between(known: &[ClassifiedWorkload<'_, '_>], wanted: impl Fn(&Workload) -> bool) -> Vec<Link> {
-    let mut pairs = Pairs::new(known);
-    let mut links = Vec::new();
-    for (from, (source, _)) in known.iter().enumerate() {
-        for (to, (destination, _)) in known.iter().enumerate() {
-            if from == to || !(wanted(source) || wanted(destination)) {
-                continue;
-            }
-            if let Some(allowed) = pairs.allowed(from, to) {
-                let place = |workload: &Workload| LinkEndpoint::Workload(workload.clone());
-                let (source, destination) = (place(source), place(destination));
-                links.push(Link { source, destination, allowed: pairs.transports(allowed) });
-            }
-        }
-    }
-    links
-}
-
-/// The protocols and ports that are allowed between the endpoints.
-fn allowed_between(
-    sources: &[EquivalenceClass<'_>],
-    destinations: &[EquivalenceClass<'_>],
-) -> AllowedTransports {
-    let mut known: Option<AllowedTransports> = None;
-    for from in sources {
-        for to in destinations {
-            for (source, destination) in from.representative_pairs(to) {
-                let out =
-                    from.policies.transport_decisions(RuleDirection::Egress, source, destination);
-                let into =
-                    to.policies.transport_decisions(RuleDirection::Ingress, source, destination);
-                let passes = connectivity::allowed_transports(&out)
-                    .intersection(&connectivity::allowed_transports(&into));
-                known = Some(match known {
-                    None => AllowedTransports { any_pair: passes.clone(), every_pair: passes },
-                    Some(AllowedTransports { any_pair: some, every_pair: all }) => {
-                        AllowedTransports {
-                            any_pair: some.union(&passes),
-                            every_pair: all.intersection(&passes),
-                        }
-                    }
-                });
-            }
-        }
-    }
-    known.unwrap_or_default()
 }
 
 #[cfg(test)]

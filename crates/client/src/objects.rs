@@ -11,18 +11,18 @@ use crate::list::{Collection, Page};
 /// Resources with the API versions that may serve them, the preferred one first.
 type Resources = &'static [(&'static str, &'static [&'static str])];
 
-const CLUSTER_WIDE: Resources = &[
-    ("namespaces", &["v1"]),
-    ("nodes", &["v1"]),
-    ("adminnetworkpolicies", &["policy.networking.k8s.io/v1alpha1"]),
-    ("baselineadminnetworkpolicies", &["policy.networking.k8s.io/v1alpha1"]),
-    (
-        "clusternetworkpolicies",
-        &["policy.networking.k8s.io/v1beta1", "policy.networking.k8s.io/v1alpha2"],
-    ),
-    ("ciliumclusterwidenetworkpolicies", &["cilium.io/v2"]),
-    ("globalnetworkpolicies", &["crd.projectcalico.org/v1"]),
-];
+/// A resource to list.
+#[derive(Debug)]
+pub struct ListedResource {
+    /// Its plural name, without the group.
+    pub plural: &'static str,
+    /// The API versions that may serve it, the preferred one first.
+    pub api_versions: Vec<String>,
+    /// Whether its objects have a namespace.
+    pub is_namespaced: bool,
+}
+
+const CLUSTER_WIDE: Resources = &[("namespaces", &["v1"]), ("nodes", &["v1"])];
 
 const NAMESPACED: Resources = &[
     ("pods", &["v1"]),
@@ -35,9 +35,6 @@ const NAMESPACED: Resources = &[
     ("jobs", &["batch/v1"]),
     ("endpointslices", &["discovery.k8s.io/v1"]),
     ("networkpolicies", &["networking.k8s.io/v1"]),
-    ("authorizationpolicies", &["security.istio.io/v1", "security.istio.io/v1beta1"]),
-    ("ciliumnetworkpolicies", &["cilium.io/v2"]),
-    ("networkpolicies", &["crd.projectcalico.org/v1"]),
 ];
 
 const ROUTE_CLASSES: Resources = &[
@@ -51,21 +48,26 @@ const ROUTE_CLASSES: Resources = &[
 // === impl Connection ===
 
 impl Connection {
-    /// Passes workloads, Services, nodes and the policies of others to `add`, as JSON lists.
+    /// Passes workloads, Services, nodes, NetworkPolicies and `policies` to `add`, as JSON lists.
     ///
     /// Returns the resources that the user may not list in the whole cluster. Those of `namespace`
     /// are read instead, if that is allowed.
     pub fn list_objects(
         &self,
         namespace: Option<&str>,
+        policies: impl IntoIterator<Item = ListedResource>,
         mut add: impl FnMut(&str),
     ) -> Result<Vec<&'static str>, ClientError> {
-        self.list_resources(&[(CLUSTER_WIDE, None), (NAMESPACED, namespace)], &mut add)
+        let mut resources: Vec<_> =
+            listed(CLUSTER_WIDE, false).chain(listed(NAMESPACED, true)).collect();
+        resources.extend(policies);
+        resources.sort_by_key(|resource| resource.is_namespaced);
+        self.list_resources(resources, namespace, &mut add)
     }
 
     /// Passes the classes and gateways that routes refer to, as far as the user may list them.
     pub fn list_route_classes(&self, mut add: impl FnMut(&str)) -> Result<(), ClientError> {
-        self.list_resources(&[(ROUTE_CLASSES, None)], &mut add).map(drop)
+        self.list_resources(listed(ROUTE_CLASSES, false), None, &mut add).map(drop)
     }
 
     /// The names of all namespaces.
@@ -82,24 +84,25 @@ impl Connection {
         sources.into_iter().filter_map(|source| Some(source.status?.last_flow?.0)).max()
     }
 
-    /// Lists each group of resources, or where that is forbidden, those of the group's namespace.
+    /// Lists each resource, or where that is forbidden, its objects in `fallback`.
     fn list_resources(
         &self,
-        groups: &[(Resources, Option<&str>)],
+        resources: impl IntoIterator<Item = ListedResource>,
+        fallback: Option<&str>,
         add: &mut impl FnMut(&str),
     ) -> Result<Vec<&'static str>, ClientError> {
         let served = self.served_versions()?;
         let mut forbidden = Vec::new();
-        for (resources, fallback) in groups {
-            for (resource, versions) in *resources {
-                let is_served = |version: &&&str| served.iter().any(|known| known == **version);
-                let Some(version) = versions.iter().find(is_served) else { continue };
-                let mut list = |namespace| {
-                    self.list_if_allowed(&Collection::new(version, resource, namespace), add)
-                };
-                if !list(None)? {
-                    forbidden.push(*resource);
-                    fallback.map(|namespace| list(Some(namespace))).transpose()?;
+        for ListedResource { plural, api_versions, is_namespaced } in resources {
+            let Some(version) = api_versions.iter().find(|version| served.contains(version)) else {
+                continue;
+            };
+            let mut list =
+                |namespace| self.list_if_allowed(&Collection::new(version, plural, namespace), add);
+            if !list(None)? {
+                forbidden.push(plural);
+                if is_namespaced && fallback.is_some() {
+                    list(fallback)?;
                 }
             }
         }
@@ -126,4 +129,11 @@ impl Connection {
             Ok(_) | Err(_) => Ok(true),
         }
     }
+}
+
+fn listed(resources: Resources, is_namespaced: bool) -> impl Iterator<Item = ListedResource> {
+    resources.iter().map(move |(plural, versions)| {
+        let api_versions = versions.iter().map(ToString::to_string).collect();
+        ListedResource { plural, api_versions, is_namespaced }
+    })
 }

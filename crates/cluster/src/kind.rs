@@ -3,7 +3,7 @@
 use std::fmt;
 
 use netenf_objects::object;
-use netenf_objects::object::ClusterKind;
+use netenf_objects::object::PolicyKind;
 
 /// A kind that is watched. It is displayed as the name of its resource, as in `kubectl get` and
 /// RBAC rules.
@@ -37,12 +37,8 @@ pub enum Kind {
     Proposal,
     /// Our policies.
     Policy,
-    /// Cluster-wide policies of the Admin tier, v1alpha1.
-    AdminNetworkPolicy,
-    /// Cluster-wide policies of the Baseline tier, v1alpha1.
-    BaselineAdminNetworkPolicy,
-    /// Cluster-wide policies of either tier, v1alpha2 and v1beta1.
-    ClusterNetworkPolicy,
+    /// Policies of others that are evaluated.
+    Evaluated(PolicyKind),
     /// Istio's policies.
     AuthorizationPolicy,
 }
@@ -60,26 +56,26 @@ pub enum Presence {
 
 impl Kind {
     /// Every kind.
-    pub const ALL: [Self; 18] = [
-        Self::Namespace,
-        Self::Node,
-        Self::Pod,
-        Self::ReplicaSet,
-        Self::Deployment,
-        Self::StatefulSet,
-        Self::DaemonSet,
-        Self::Job,
-        Self::CronJob,
-        Self::Service,
-        Self::EndpointSlice,
-        Self::NetworkPolicy,
-        Self::Proposal,
-        Self::Policy,
-        Self::AdminNetworkPolicy,
-        Self::BaselineAdminNetworkPolicy,
-        Self::ClusterNetworkPolicy,
-        Self::AuthorizationPolicy,
-    ];
+    pub fn all() -> impl Iterator<Item = Self> {
+        let required = [
+            Self::Namespace,
+            Self::Node,
+            Self::Pod,
+            Self::ReplicaSet,
+            Self::Deployment,
+            Self::StatefulSet,
+            Self::DaemonSet,
+            Self::Job,
+            Self::CronJob,
+            Self::Service,
+            Self::EndpointSlice,
+            Self::NetworkPolicy,
+            Self::Proposal,
+            Self::Policy,
+        ];
+        let evaluated = PolicyKind::evaluated().map(Self::Evaluated);
+        required.into_iter().chain(evaluated).chain([Self::AuthorizationPolicy])
+    }
 
     /// The name of its resource and group. It is also the name of its custom resource definition,
     /// if it has one.
@@ -99,11 +95,7 @@ impl Kind {
             Self::NetworkPolicy => "networkpolicies.networking.k8s.io",
             Self::Proposal => "workloadnetworkpolicyproposals.networkenforcer.kubewarden.io",
             Self::Policy => "workloadnetworkpolicies.networkenforcer.kubewarden.io",
-            Self::AdminNetworkPolicy => "adminnetworkpolicies.policy.networking.k8s.io",
-            Self::BaselineAdminNetworkPolicy => {
-                "baselineadminnetworkpolicies.policy.networking.k8s.io"
-            }
-            Self::ClusterNetworkPolicy => "clusternetworkpolicies.policy.networking.k8s.io",
+            Self::Evaluated(kind) => kind.resource(),
             Self::AuthorizationPolicy => "authorizationpolicies.security.istio.io",
         }
     }
@@ -125,10 +117,7 @@ impl Kind {
             | Self::NetworkPolicy
             | Self::Proposal
             | Self::Policy => Presence::Required,
-            Self::AdminNetworkPolicy
-            | Self::BaselineAdminNetworkPolicy
-            | Self::ClusterNetworkPolicy
-            | Self::AuthorizationPolicy => Presence::Optional,
+            Self::Evaluated(_) | Self::AuthorizationPolicy => Presence::Optional,
         }
     }
 }
@@ -150,11 +139,7 @@ impl From<Kind> for object::Kind {
             Kind::NetworkPolicy => Self::NetworkPolicy,
             Kind::Proposal => Self::Proposal,
             Kind::Policy => Self::Policy,
-            Kind::AdminNetworkPolicy => Self::ClusterPolicy(ClusterKind::AdminNetworkPolicy),
-            Kind::BaselineAdminNetworkPolicy => {
-                Self::ClusterPolicy(ClusterKind::BaselineAdminNetworkPolicy)
-            }
-            Kind::ClusterNetworkPolicy => Self::ClusterPolicy(ClusterKind::ClusterNetworkPolicy),
+            Kind::Evaluated(kind) => Self::PolicyDocument(kind),
             Kind::AuthorizationPolicy => Self::Other("AuthorizationPolicy".into()),
         }
     }

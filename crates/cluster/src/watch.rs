@@ -144,13 +144,13 @@ impl Watches {
     pub fn start(client: &Client, metrics: Metrics) -> Self {
         let (sender, changes) = mpsc::channel(CAPACITY);
         let (states_sender, states) =
-            watch::channel(Kind::ALL.map(|kind| (kind, State::Starting)).into());
+            watch::channel(Kind::all().map(|kind| (kind, State::Starting)).collect());
         let (definitions_sender, definitions) = watch::channel(());
         let context = WatchContext { changes: sender, states: states_sender, definitions, metrics };
         let mut tasks = JoinSet::new();
         tasks.spawn(definition::notify_changes(client.clone(), definitions_sender));
         let mut spawner = Spawner { client: client.clone(), context, tasks };
-        for kind in Kind::ALL {
+        for kind in Kind::all() {
             spawner.start(kind);
         }
         Self { changes, states, tasks: spawner.tasks }

@@ -8,9 +8,7 @@ use netenf_api::Direction;
 use netenf_learn::cluster_dns;
 use netenf_objects::NAMESPACE_NAME;
 use netenf_policy::connectivity::allowed_transports;
-use netenf_policy::{
-    Endpoint, Labels, PodEndpoint, Policies, Protocol, RuleDirection, TransportSet,
-};
+use netenf_policy::{Endpoint, Labels, PodEndpoint, Policies, Protocol, TransportSet};
 
 use crate::derivation::Derivation;
 use crate::edge::Edge;
@@ -112,8 +110,8 @@ pub fn denials(
     };
     // A rule for many pods at one end does not ask that each of them is open.
     let ends = [
-        (Direction::Egress, RuleDirection::Egress, &edge.source),
-        (Direction::Ingress, RuleDirection::Ingress, &edge.destination),
+        (Direction::Egress, netenf_policy::Direction::Egress, &edge.source),
+        (Direction::Ingress, netenf_policy::Direction::Ingress, &edge.destination),
     ];
     let denied =
         ends.into_iter().filter(|(_, direction, own)| !is_group(own) && is_denied(*direction));
@@ -122,8 +120,11 @@ pub fn denials(
 
 /// The pods of a workload as the policy engine sees them.
 pub fn pod(derivation: &Derivation<'_>, workload: &Workload<'_>) -> Endpoint {
-    let ports =
-        workload.ports.iter().map(|(name, port)| (name.as_str().into(), port.protocol, port.first));
+    let ports = workload.ports.iter().map(|(name, port)| netenf_policy::NamedPort {
+        name: name.as_str().into(),
+        protocol: port.protocol,
+        number: port.first,
+    });
     Endpoint::Pod(PodEndpoint {
         ports: ports.collect(),
         ..any_pod(derivation, &workload.id.namespace, &workload.labels)
@@ -176,7 +177,8 @@ fn allowed_ingress(
 ) -> Vec<(Peer, TransportSet)> {
     let server = pod(derivation, workload);
     let own = policies.selecting(&server);
-    let from = |source: &Endpoint| allowed(&own, RuleDirection::Ingress, source, &server);
+    let from =
+        |source: &Endpoint| allowed(&own, netenf_policy::Direction::Ingress, source, &server);
     let from_namespace =
         |name: &Arc<str>| from(&Endpoint::Pod(any_pod(derivation, name, &Labels::default())));
     let (world, all_pods) = (from(&OUTSIDE), from_namespace(&OTHER_NAMESPACE.into()));
@@ -192,7 +194,7 @@ fn allowed_ingress(
             let source = pod(derivation, client);
             let ports = from(&source).difference(&ports);
             if has_ports(&ports) {
-                let egress = allowed(policies, RuleDirection::Egress, &source, &server);
+                let egress = allowed(policies, netenf_policy::Direction::Egress, &source, &server);
                 found.push((Peer::Workload(client.id.clone()), ports.intersection(&egress)));
             }
         }
@@ -208,7 +210,7 @@ fn allowed_egress(
 ) -> Vec<(Peer, TransportSet)> {
     vec![(
         Peer::World,
-        allowed(policies, RuleDirection::Egress, &pod(derivation, workload), &OUTSIDE),
+        allowed(policies, netenf_policy::Direction::Egress, &pod(derivation, workload), &OUTSIDE),
     )]
 }
 
@@ -238,7 +240,7 @@ fn declared_ports(derivation: &Derivation<'_>) -> BTreeMap<(Peer, Peer), Transpo
 
 fn allowed(
     policies: &Policies<'_>,
-    direction: RuleDirection,
+    direction: netenf_policy::Direction,
     source: &Endpoint,
     server: &Endpoint,
 ) -> TransportSet {

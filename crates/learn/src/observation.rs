@@ -7,6 +7,8 @@ use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
+pub use netenf_policy::Direction;
+
 use crate::time::Timestamp;
 
 mod flag;
@@ -228,15 +230,6 @@ pub enum DropReason {
     Policy,
     /// Another reason, as the source spells it.
     Other(Arc<str>),
-}
-
-/// The direction of a connection, as seen from one workload.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum Direction {
-    /// Into the workload.
-    Ingress,
-    /// Out of the workload.
-    Egress,
 }
 
 /// The side of a connection that reported it.

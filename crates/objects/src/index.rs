@@ -19,11 +19,11 @@ use netenf_api::Backend;
 use netenf_learn::cluster_lookup::AddressMatching;
 use netenf_learn::{Timestamp, Workload};
 use netenf_policy::cluster::{self, Phase};
-use netenf_policy::{Labels, Protocol, Selector};
+use netenf_policy::{Labels, PolicyObject, Protocol, Selector};
 
 use crate::NAMESPACE_NAME;
 use crate::enforcer::{self, DetectedPlugin, Enforcer, Provider};
-use crate::object::{Diagnostic, Kind, Object};
+use crate::object::{Kind, Object};
 use crate::translation::UnsupportedPolicy;
 
 mod ambient;
@@ -96,8 +96,7 @@ pub struct Index {
     node_addresses: HashMap<IpAddr, BTreeSet<(NodeAddress, Arc<str>)>>,
     /// Ports and addresses of the API server by the object that lists them.
     api_server: BTreeMap<KindAndName, Vec<PortsAndAddresses>>,
-    /// Sorted by namespace and name.
-    policies: Vec<netenf_policy::NetworkPolicy>,
+    policies: BTreeMap<PolicyObject, policy::IndexedPolicy>,
     /// Network plugins by the object that shows them.
     detected_plugins: BTreeMap<(Kind, ObjectKey), DetectedPlugin>,
     /// Which pods and nodes these plugins match by address; `None` if none enforces policies.
@@ -105,14 +104,6 @@ pub struct Index {
     istio: IstioObjects,
     /// Policies that decide about connections and are not evaluated, by their objects.
     unsupported_policies: BTreeMap<(Kind, ObjectKey), UnsupportedPolicy>,
-    /// Native policies that are controlled by a `WorkloadNetworkPolicy` of the same name, or were
-    /// exported.
-    marked_as_ours: BTreeSet<ObjectKey>,
-    diagnostics: BTreeMap<ObjectKey, Vec<Diagnostic>>,
-    /// Sorted by kind and name.
-    cluster_policies: Vec<Arc<netenf_policy::ClusterPolicy>>,
-    /// By kind and name.
-    cluster_diagnostics: BTreeMap<ObjectKey, Vec<Diagnostic>>,
 }
 
 /// Why an address belongs to a node, the most certain reason first.
@@ -288,16 +279,6 @@ impl Index {
         !self.objects_by_namespace.values().any(has_more_than_policies)
             && self.nodes.is_empty()
             && self.namespaces.is_empty()
-    }
-
-    /// The native policies, sorted by namespace and name.
-    pub fn policies(&self) -> &[netenf_policy::NetworkPolicy] {
-        &self.policies
-    }
-
-    /// Diagnostics of the policies.
-    pub fn diagnostics(&self) -> impl Iterator<Item = &Diagnostic> {
-        self.diagnostics.values().chain(self.cluster_diagnostics.values()).flatten()
     }
 
     /// What enforces the policies of `backend`: the provider of flows, or else a plugin found among

@@ -16,7 +16,7 @@ mod unknown_field;
 mod value_type;
 
 pub use crate::diagnostic::Diagnostic;
-pub use crate::translation::{ClusterKind, ClusterPolicy};
+pub use crate::translation::{PolicyDocument, PolicyKind};
 pub use kind::Kind;
 pub use reader::{Detail, Entry, MAX_OBJECT, RawEntry, read_documents, read_objects};
 
@@ -56,8 +56,8 @@ pub enum Object {
     Namespace(Namespace),
     /// A Kubernetes `NetworkPolicy`.
     NetworkPolicy(NetworkPolicy),
-    /// A cluster-wide policy.
-    ClusterPolicy(ClusterPolicy),
+    /// A policy of a kind that has a translation.
+    PolicyDocument(PolicyDocument),
     /// A `WorkloadNetworkPolicyProposal`.
     Proposal(WorkloadNetworkPolicyProposal),
     /// A `WorkloadNetworkPolicy`.
@@ -153,9 +153,9 @@ fn add_kind(item: &mut Value, kind: Option<&str>, version: Option<&Value>) {
 /// Gives a document of `kind` its type. The error says which value is not valid.
 pub fn parse_object(kind: &str, mut document: Value) -> Result<Object, String> {
     let corrected = value_type::correct(&mut document);
-    if let Some(policy) = ClusterPolicy::read(kind, &document) {
+    if let Some(policy) = PolicyDocument::read(kind, &document) {
         // Its translation closes the rules with values that remain invalid.
-        return policy.map(Object::ClusterPolicy);
+        return policy.map(Object::PolicyDocument);
     }
     let version = document.get("apiVersion").and_then(Value::as_str);
     if !is_known(kind, version) {

@@ -2,14 +2,17 @@
 //!
 //! A part of a policy that is not understood is reported, and never allows more than the cluster
 //! does. In a NetworkPolicy, whose rules only allow, such a peer or port matches nothing. In a
-//! cluster-wide policy it is [`ClusterPeer::Unknown`](netenf_policy::ClusterPeer::Unknown) or
-//! [`ClusterPort::Unknown`](netenf_policy::ClusterPort::Unknown), which close the whole rule.
+//! cluster-wide policy it is [`Peer::Unknown`](netenf_policy::Peer::Unknown) or
+//! [`Port::Unknown`](netenf_policy::Port::Unknown), which close the whole rule.
 //!
-//! To add a policy language, write a module here that translates its documents, as `cluster_policy`
-//! does, list its kinds in `kind.rs`, and call the module in [`cluster_policy()`]. Reading,
-//! indexing and diagnostics follow the list. The agent watches the kinds of `netenf_cluster::Kind`.
-//! Policies of other APIs that also decide are listed in `unsupported.rs`, so that answers name them.
+//! To add a kind of policy, write a module here that translates its documents, as `cluster_policy`
+//! does, and a row in `kind.rs`. Reading, indexing, the agent's watches and the plugin's lists
+//! follow the table, and a test names the RBAC rules that are missing. Policies of other APIs that
+//! also decide are listed in `unsupported.rs`, so that answers name them.
 
+use netenf_policy::{Layer, Tier};
+
+mod authorization_policy;
 mod cidr;
 mod cluster_policy;
 mod field;
@@ -19,22 +22,20 @@ mod policy_types;
 mod selector;
 mod unsupported;
 
+pub use authorization_policy::authorization_policy;
 pub use cidr::parse_cidr;
-use cluster_policy::Schema;
-pub use kind::{ClusterKind, ClusterPolicy};
+pub use kind::{PolicyDocument, PolicyKind, Scope};
 pub use network_policy::{is_port_name, network_policy};
 pub use selector::selector;
 pub use unsupported::UnsupportedPolicy;
 
-use crate::diagnostic::Diagnostic;
-
-/// Translates a cluster-wide policy.
-pub fn cluster_policy(policy: &ClusterPolicy) -> (netenf_policy::ClusterPolicy, Vec<Diagnostic>) {
-    match policy.kind {
-        ClusterKind::AdminNetworkPolicy => cluster_policy::translate(policy, Schema::Admin),
-        ClusterKind::BaselineAdminNetworkPolicy => {
-            cluster_policy::translate(policy, Schema::Baseline)
+/// The name of a tier in our APIs, which only say whether it comes before or after NetworkPolicies.
+pub fn api_tier(tier: &Tier) -> netenf_api::Tier {
+    match (tier.layer, tier.order.cmp(&Tier::NETWORK_POLICY.order)) {
+        (Layer::Mesh, _) | (Layer::Network, std::cmp::Ordering::Equal) => {
+            netenf_api::Tier::NetworkPolicy
         }
-        ClusterKind::ClusterNetworkPolicy => cluster_policy::translate(policy, Schema::Cluster),
+        (Layer::Network, std::cmp::Ordering::Less) => netenf_api::Tier::Admin,
+        (Layer::Network, std::cmp::Ordering::Greater) => netenf_api::Tier::Baseline,
     }
 }

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use crate::cluster_policy::ClusterPolicy;
 use crate::dns::{DnsClient, DomainCache};
 use crate::label::Labels;
-use crate::network_policy::{NetworkPolicy, Protocol};
+use crate::policy::{Policy, PolicyObject};
+use crate::port::NamedPort;
 
-/// The namespace and name of an object; for cluster-wide policies the kind and name.
+/// The namespace and name of an object.
 pub type ObjectKey = (Arc<str>, Arc<str>);
 
 /// The pods, namespaces, nodes, policies and resolved domain names of a cluster.
@@ -21,10 +21,8 @@ pub struct Cluster {
     pub pods: BTreeMap<ObjectKey, Pod>,
     /// Nodes by name.
     pub nodes: BTreeMap<Arc<str>, Node>,
-    /// NetworkPolicies by namespace and name.
-    pub network_policies: BTreeMap<ObjectKey, Arc<NetworkPolicy>>,
-    /// Cluster-wide policies by kind and name.
-    pub cluster_policies: BTreeMap<ObjectKey, Arc<ClusterPolicy>>,
+    /// Policies of all kinds.
+    pub policies: BTreeMap<PolicyObject, Arc<Policy>>,
     /// The domain names that DNS resolved.
     pub dns: DomainCache,
 }
@@ -48,17 +46,6 @@ pub struct Pod {
     pub ports: Arc<[NamedPort]>,
     /// The node that it runs on.
     pub node: Option<Arc<str>>,
-}
-
-/// A container port with a name.
-#[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct NamedPort {
-    /// Name.
-    pub name: Arc<str>,
-    /// Protocol.
-    pub protocol: Protocol,
-    /// Port number.
-    pub number: u16,
 }
 
 /// The phase of a pod. If several pods claim an address, the first phase in this order owns it.

@@ -2,9 +2,9 @@
 //!
 //! # How a verdict is found
 //!
-//! Each direction has a `RuleTable` with the rules of all tiers in the order of evaluation. The
-//! index of a rule is its position. One position, after the rules of the NetworkPolicies, stands
-//! for the isolation by NetworkPolicies: it denies.
+//! Each direction has a `RuleTable` with the rules of all layers and tiers in the order of
+//! evaluation. The index of a rule is its position. A tier that isolates ends with one more
+//! position, which denies.
 //!
 //! A `RuleSet` holds positions as bits. There is one for the rules that apply to a pod, one for the
 //! rules whose peers match the other endpoint, and one for the rules whose ports match. The lowest
@@ -26,14 +26,16 @@
 //! | `name_class` | the domain names that have the same rules |
 //! | `prefix`, `port` | the rules that match an address or a port |
 //! | `copy_on_write` | collections whose copies share unchanged parts |
-//! | `snapshot`, `snapshot/search` | the verdict |
+//! | `search` | the first matching rule |
+//! | `snapshot` | the verdict on a packet, by its addresses |
+//! | `endpoint`, `pair` | the verdict on a connection between described endpoints |
 //!
 //! # What a change costs
 //!
-//! The owner changes the [`Engine`] and publishes [`Snapshot`]s.
+//! The owner changes the [`Engine`], and compiles it or publishes a [`Snapshot`].
 //!
 //! - A changed pod, namespace, node or domain name updates only its own entries.
-//! - A changed policy rebuilds, at the next [`Engine::publish`], the table of each direction in
+//! - A changed policy rebuilds, at the next [`Engine::compile`], the table of each direction in
 //!   which its rules differ. The table of the other direction stays.
 //! - Pods are matched again only against pod selectors that are new.
 //! - Addresses of a domain name are looked up again only if rules begin or cease to contain the name
@@ -44,32 +46,39 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::cluster::{Cluster, ObjectKey};
-use crate::cluster_policy::{ClusterPeer, ClusterPolicy, PodSet, Tier};
-use crate::direction::RuleDirection;
+use crate::cluster::Cluster;
+use crate::direction::Direction;
 use crate::dns::{Answer, AnswerError};
 use crate::explanation::Explanation;
 use crate::label::Labels;
-use crate::network_policy::{NetworkPolicy, Peer, Rule};
 use crate::packet::Packet;
+use crate::peer::Peer;
+use crate::policy::{Policy, PolicyObject};
+use crate::rule::Rule;
 
 mod address_owner;
 mod copy_on_write;
+mod endpoint;
 mod identity;
 mod name_class;
+mod pair;
 mod pod_selector;
 mod port;
 mod prefix;
 mod rule_set;
 mod rule_table;
+mod search;
 mod snapshot;
 
+pub use endpoint::CompiledEndpoint;
 use identity::Identities;
 use name_class::NameClasses;
-use pod_selector::{NamespaceSelector, PodSelector, PodSelectors};
+pub use pair::{MatchingRules, PairRules};
+use pod_selector::PodSelectors;
 use rule_set::RuleSetUnion;
-use rule_table::{CompiledPolicy, RuleTable, SelectorIndex, SourcePolicy, direction_index};
-pub use snapshot::{Decision, Snapshot, Verdict};
+use rule_table::{CompiledPolicy, SelectorIndex, direction_index};
+pub use search::Decision;
+pub use snapshot::{Snapshot, Verdict};
 
 /// The policies of a cluster in compiled form.
 #[derive(Debug, Default)]
@@ -78,29 +87,19 @@ pub struct Engine {
     pod_selectors: PodSelectors,
     identities: Identities,
     name_classes: NameClasses,
-    policies: BTreeMap<PolicyKey, CompiledPolicy>,
+    policies: BTreeMap<PolicyObject, CompiledPolicy>,
     selector_indexes: [SelectorIndex; 2],
     snapshot: Snapshot,
     /// Directions whose policies changed since their tables were built.
-    stale: Vec<RuleDirection>,
+    stale: Vec<Direction>,
     address_claims: address_owner::AddressClaims,
     scratch: RuleSetUnion,
 }
 
-/// Identifies a policy: NetworkPolicies by namespace and name, cluster-wide policies by kind and
-/// name.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-enum PolicyKey {
-    Network(ObjectKey),
-    Cluster(ObjectKey),
-}
-
-// === impl Engine ===
-
 impl Engine {
     /// Compiles a cluster.
     pub fn new(cluster: Cluster) -> Self {
-        let Cluster { namespaces, pods, nodes, network_policies, cluster_policies, dns } = cluster;
+        let Cluster { namespaces, pods, nodes, policies, dns } = cluster;
         let mut engine = Self::default();
         engine.cluster.dns = dns;
         for (name, labels) in namespaces {
@@ -109,11 +108,8 @@ impl Engine {
         for node in nodes.into_values() {
             engine.apply_node(node);
         }
-        for policy in network_policies.into_values() {
-            engine.apply_network_policy(policy);
-        }
-        for policy in cluster_policies.into_values() {
-            engine.apply_cluster_policy(policy);
+        for policy in policies.into_values() {
+            engine.apply_policy(policy);
         }
         for pod in pods.into_values() {
             engine.apply_pod(pod);
@@ -128,12 +124,17 @@ impl Engine {
         &self.cluster
     }
 
-    /// Returns a snapshot of the current state.
-    pub fn publish(&mut self) -> Arc<Snapshot> {
+    /// Compiles the policies that changed.
+    pub fn compile(&mut self) {
         let stale = std::mem::take(&mut self.stale);
         if !stale.is_empty() {
             self.rebuild(&stale);
         }
+    }
+
+    /// Compiles the policies that changed, and returns a snapshot of the current state.
+    pub fn publish(&mut self) -> Arc<Snapshot> {
+        self.compile();
         self.snapshot.identities = self.identities.rules.clone();
         self.snapshot.name_classes = self.name_classes.rule_sets.clone();
         Arc::new(self.snapshot.clone())
@@ -169,55 +170,47 @@ impl Engine {
         );
     }
 
-    /// Adds or replaces a NetworkPolicy.
-    pub fn apply_network_policy(&mut self, policy: impl Into<Arc<NetworkPolicy>>) {
-        let policy = policy.into();
-        let key = (policy.namespace.clone(), policy.name.clone());
-        if self.cluster.network_policies.get(&key) == Some(&policy) {
+    /// Adds or replaces a policy.
+    pub fn apply_policy(&mut self, policy: impl Into<Arc<Policy>>) {
+        let source = policy.into();
+        let object = source.object.clone();
+        let previous = self.cluster.policies.insert(object.clone(), source.clone());
+        if previous.as_ref() == Some(&source) {
             return;
         }
-        let namespaces = NamespaceSelector::Named(policy.namespace.clone());
-        let subject = PodSelector { namespaces, pods: policy.pods.clone() };
-        let peers = [RuleDirection::Egress, RuleDirection::Ingress].map(|direction| {
-            let rules = policy.rules(direction).into_iter().flatten();
-            rules.map(|rule| network_peers(&policy, rule)).collect()
+        let subject = self.pod_selectors.add(&source.subject);
+        let peers = Direction::BOTH.map(|direction| {
+            let rules = source.rules(direction).into_iter().flatten();
+            rules.map(|rule| add_pod_selectors(&mut self.pod_selectors, rule)).collect()
         });
-        let source = SourcePolicy::Network(policy.clone());
-        self.compile(PolicyKey::Network(key.clone()), source, subject, peers);
-        self.cluster.network_policies.insert(key, policy);
+        self.replace(&object, Some(CompiledPolicy { source, subject, peers }));
     }
 
-    /// Removes a NetworkPolicy.
-    pub fn delete_network_policy(&mut self, namespace: &str, name: &str) {
-        let key: ObjectKey = (namespace.into(), name.into());
-        if self.cluster.network_policies.remove(&key).is_some() {
-            self.replace(PolicyKey::Network(key), None);
+    /// Removes a policy.
+    pub fn delete_policy(&mut self, object: &PolicyObject) {
+        if self.cluster.policies.remove(object).is_some() {
+            self.replace(object, None);
         }
     }
 
-    /// Adds or replaces a cluster-wide policy.
-    pub fn apply_cluster_policy(&mut self, policy: impl Into<Arc<ClusterPolicy>>) {
-        let policy = policy.into();
-        let key = (policy.kind.clone(), policy.name.clone());
-        if self.cluster.cluster_policies.get(&key) == Some(&policy) {
-            return;
-        }
-        let peers = [RuleDirection::Egress, RuleDirection::Ingress].map(|direction| {
-            let rules = policy.rules(direction).iter();
-            rules.map(|rule| cluster_peers(&rule.peers)).collect()
-        });
-        let (source, subject) =
-            (SourcePolicy::Cluster(policy.clone()), pod_selector_of(&policy.subject));
-        self.compile(PolicyKey::Cluster(key.clone()), source, subject, peers);
-        self.cluster.cluster_policies.insert(key, policy);
+    /// Whether the engine has exactly these policies, each of which is of another object.
+    pub fn has_policies(&self, policies: &[Arc<Policy>]) -> bool {
+        let known = &self.cluster.policies;
+        known.len() == policies.len()
+            && policies.iter().all(|policy| known.get(&policy.object) == Some(policy))
     }
 
-    /// Removes a cluster-wide policy.
-    pub fn delete_cluster_policy(&mut self, kind: &str, name: &str) {
-        let key: ObjectKey = (kind.into(), name.into());
-        if self.cluster.cluster_policies.remove(&key).is_some() {
-            self.replace(PolicyKey::Cluster(key), None);
+    /// Applies the differences to these policies, and compiles them.
+    pub fn set_policies(&mut self, policies: &[Arc<Policy>]) {
+        let kept: BTreeSet<&PolicyObject> = policies.iter().map(|policy| &policy.object).collect();
+        let removed = self.policies.keys().filter(|object| !kept.contains(object));
+        for object in removed.cloned().collect::<Vec<_>>() {
+            self.delete_policy(&object);
         }
+        for policy in policies {
+            self.apply_policy(policy.clone());
+        }
+        self.compile();
     }
 
     /// Adds the addresses of a DNS answer that was received at `now`.
@@ -237,35 +230,26 @@ impl Engine {
         self.refresh_names(changed);
     }
 
-    /// Adds a policy. `peers` holds the pod selectors of each rule, for each direction.
-    fn compile(
-        &mut self,
-        key: PolicyKey,
-        source: SourcePolicy,
-        subject: PodSelector,
-        peers: [Vec<Vec<PodSelector>>; 2],
-    ) {
-        let mut number = |pod_selector| self.pod_selectors.add(pod_selector);
-        let subject = number(subject);
-        let mut numbers =
-            |pod_selectors: Vec<PodSelector>| pod_selectors.into_iter().map(&mut number).collect();
-        let peers = peers.map(|rules| rules.into_iter().map(&mut numbers).collect());
-        self.replace(key, Some(CompiledPolicy { source, subject, peers }));
-    }
-
     /// Adds, replaces or removes a policy. The pod selectors of the new policy must already be
     /// counted, so that those that both use are kept.
-    fn replace(&mut self, key: PolicyKey, compiled: Option<CompiledPolicy>) {
-        for direction in [RuleDirection::Egress, RuleDirection::Ingress] {
-            let [before, after] = [self.policies.get(&key), compiled.as_ref()]
-                .map(|compiled| compiled.and_then(|compiled| compiled.source.rules(direction)));
+    fn replace(&mut self, object: &PolicyObject, compiled: Option<CompiledPolicy>) {
+        for direction in Direction::BOTH {
+            let [before, after] = [self.policies.get(object), compiled.as_ref()].map(|compiled| {
+                let policy = &*compiled?.source;
+                Some((
+                    policy.rules(direction)?,
+                    policy.precedence(),
+                    policy.is_staged,
+                    &policy.subject,
+                ))
+            });
             if before != after && !self.stale.contains(&direction) {
                 self.stale.push(direction);
             }
         }
         let before = match compiled {
-            Some(compiled) => self.policies.insert(key, compiled),
-            None => self.policies.remove(&key),
+            Some(compiled) => self.policies.insert(object.clone(), compiled),
+            None => self.policies.remove(object),
         };
         if let Some(before) = before {
             self.pod_selectors.release(before.subject);
@@ -277,10 +261,13 @@ impl Engine {
     }
 
     /// Builds the tables of these directions, and updates everything that depends on them.
-    fn rebuild(&mut self, directions: &[RuleDirection]) {
+    fn rebuild(&mut self, directions: &[Direction]) {
         let mut has_node_peers = false;
         for direction in directions {
-            let (table, index) = self.build(*direction);
+            let mut policies: Vec<&CompiledPolicy> = self.policies.values().collect();
+            policies.retain(|policy| policy.source.rules(*direction).is_some());
+            policies.sort_by_key(|policy| policy.source.precedence());
+            let (table, index) = rule_table::build(*direction, &policies, self.pod_selectors.len());
             self.snapshot.tables[direction_index(*direction)] = Arc::new(table);
             has_node_peers |= !index.nodes.is_empty();
             has_node_peers |=
@@ -297,67 +284,21 @@ impl Engine {
         if has_node_peers {
             self.refresh_all_nodes();
         }
-        if directions.contains(&RuleDirection::Egress) {
+        if directions.contains(&Direction::Egress) {
             self.rebuild_name_classes();
         }
     }
-
-    /// Builds the table of a direction from the policies of all tiers.
-    fn build(&self, direction: RuleDirection) -> (RuleTable, SelectorIndex) {
-        let of_tier = |wanted: Tier| {
-            let own = self.policies.values().filter_map(|compiled| match &compiled.source {
-                SourcePolicy::Cluster(policy) if policy.precedence().0 == wanted => {
-                    Some((policy.precedence(), compiled))
-                }
-                SourcePolicy::Cluster(_) | SourcePolicy::Network(_) => None,
-            });
-            let mut own: Vec<_> = own.collect();
-            own.sort_by_key(|(precedence, _)| *precedence);
-            own.into_iter().map(|(_, compiled)| compiled).collect::<Vec<_>>()
-        };
-        // The keys are sorted by namespace and name.
-        let network: Vec<&CompiledPolicy> = self
-            .policies
-            .iter()
-            .filter(|(key, _)| matches!(key, PolicyKey::Network(_)))
-            .map(|(_, compiled)| compiled)
-            .collect();
-        let (admin, baseline) = (of_tier(Tier::Admin), of_tier(Tier::Baseline));
-        rule_table::build(direction, &admin, &network, &baseline, self.pod_selectors.len())
-    }
 }
 
-fn pod_selector_of(set: &PodSet) -> PodSelector {
-    PodSelector {
-        namespaces: NamespaceSelector::Labels(set.namespaces.clone()),
-        pods: set.pods.clone(),
-    }
-}
-
-/// The pod selectors among the peers of a rule.
-fn network_peers(policy: &NetworkPolicy, rule: &Rule) -> Vec<PodSelector> {
-    let pod_selector = |peer: &Peer| match peer {
-        Peer::Pods { namespaces, pods } => {
-            let namespaces = match namespaces {
-                Some(selector) => NamespaceSelector::Labels(selector.clone()),
-                None => NamespaceSelector::Named(policy.namespace.clone()),
-            };
-            Some(PodSelector { namespaces, pods: pods.clone().unwrap_or_default() })
+/// The numbers of the pod selectors among the peers of a rule.
+fn add_pod_selectors(pod_selectors: &mut PodSelectors, rule: &Rule) -> Vec<u32> {
+    let mut numbers = Vec::new();
+    for peer in &rule.peers {
+        if let Peer::Pods(pods) = peer {
+            numbers.push(pod_selectors.add(pods));
         }
-        Peer::Block { .. } => None,
-    };
-    rule.peers.iter().flatten().filter_map(pod_selector).collect()
-}
-
-fn cluster_peers(peers: &[ClusterPeer]) -> Vec<PodSelector> {
-    let pod_selector = |peer: &ClusterPeer| match peer {
-        ClusterPeer::Pods(set) => Some(pod_selector_of(set)),
-        ClusterPeer::Nodes(_)
-        | ClusterPeer::Networks(_)
-        | ClusterPeer::Domains(_)
-        | ClusterPeer::Unknown => None,
-    };
-    peers.iter().filter_map(pod_selector).collect()
+    }
+    numbers
 }
 
 #[cfg(test)]

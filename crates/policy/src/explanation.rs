@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use crate::cluster_policy::{Action, ClusterPolicy, ClusterRule, Tier};
-use crate::network_policy::NetworkPolicy;
+use crate::policy::{Policy, PolicyObject};
+use crate::rule::{Action, Rule};
+use crate::tier::Tier;
 
 mod display;
 
@@ -38,9 +39,9 @@ pub enum DecisionReason {
     OwnNode,
     /// A rule allows or denies the connection.
     Rule(RuleId),
-    /// These NetworkPolicies isolate the pod, and none allows the connection.
+    /// These policies of one tier isolate the pod, and none allows the connection.
     Isolated(Vec<PolicyObject>),
-    /// No rule matches and no NetworkPolicy isolates the pod: the default is to allow.
+    /// No rule matches and no policy isolates the pod: the default is to allow.
     Default,
 }
 
@@ -57,17 +58,6 @@ pub struct RuleId {
     pub name: Option<Arc<str>>,
     /// The action that was applied.
     pub action: Action,
-}
-
-/// Identifies a policy object.
-#[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct PolicyObject {
-    /// Namespace; `None` for cluster-wide policies.
-    pub namespace: Option<Arc<str>>,
-    /// Name.
-    pub name: Arc<str>,
-    /// Kind.
-    pub kind: Arc<str>,
 }
 
 /// An allow rule that almost matched.
@@ -98,8 +88,6 @@ pub enum Mismatch {
     NotUnderstood,
 }
 
-// === impl Explanation ===
-
 impl Explanation {
     /// Whether the connection is allowed.
     pub fn is_allowed(&self) -> bool {
@@ -107,49 +95,35 @@ impl Explanation {
     }
 }
 
-// === impl ExplainedDecision ===
-
 impl ExplainedDecision {
     pub(crate) fn allowed(reason: DecisionReason) -> Self {
         Self { is_allowed: true, reason, nearest_rule: None }
     }
+
+    /// The decision of two layers together: the first denial, or else the first rule that allows.
+    #[must_use]
+    pub fn and(self, later: Self) -> Self {
+        if self.reason.is_overruled(self.is_allowed, later.is_allowed) { later } else { self }
+    }
 }
 
-// === impl RuleId ===
+impl DecisionReason {
+    /// Whether the decision of a later layer is reported instead of the one with this reason.
+    pub(crate) fn is_overruled(&self, is_allowed: bool, is_allowed_later: bool) -> bool {
+        is_allowed && (!is_allowed_later || *self == Self::Default)
+    }
+}
 
 impl RuleId {
-    /// Identifies the rule at `index` of a NetworkPolicy.
-    pub fn of_network_policy(policy: &NetworkPolicy, index: usize) -> Self {
-        let (tier, object) = (Tier::NetworkPolicy, PolicyObject::of_network_policy(policy));
-        Self { tier, policy: object, index, name: None, action: Action::Accept }
+    /// Identifies the rule at `index` of a policy, with the action that is written in it.
+    pub fn written(policy: &Policy, index: usize, rule: &Rule) -> Self {
+        let (tier, policy) = (policy.tier.clone(), policy.object.clone());
+        Self { tier, policy, index, name: rule.name.clone(), action: rule.action }
     }
 
-    /// Identifies the rule at `index` of a cluster-wide policy, with its written action.
-    pub fn of_cluster_policy(policy: &ClusterPolicy, index: usize, rule: &ClusterRule) -> Self {
-        Self {
-            tier: policy.precedence().0,
-            policy: PolicyObject::of_cluster_policy(policy),
-            index,
-            name: rule.name.clone(),
-            action: rule.action,
-        }
-    }
-}
-
-// === impl PolicyObject ===
-
-impl PolicyObject {
-    /// Identifies a NetworkPolicy.
-    pub fn of_network_policy(policy: &NetworkPolicy) -> Self {
-        Self {
-            namespace: Some(policy.namespace.clone()),
-            name: policy.name.clone(),
-            kind: policy.kind.clone(),
-        }
-    }
-
-    /// Identifies a cluster-wide policy.
-    pub fn of_cluster_policy(policy: &ClusterPolicy) -> Self {
-        Self { namespace: None, name: policy.name.clone(), kind: policy.kind.clone() }
+    /// Identifies a rule that matched, with the action that it has if unknown fields fail closed.
+    pub(crate) fn applied(policy: &Policy, index: usize, rule: &Rule) -> Self {
+        let action = rule.effective_action().unwrap_or(rule.action);
+        Self { action, ..Self::written(policy, index, rule) }
     }
 }

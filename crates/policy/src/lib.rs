@@ -2,28 +2,26 @@
 //!
 //! The crate is pure: it has no I/O, no clock and no Kubernetes types. Time is an argument.
 //!
-//! There are two evaluators for the same model ([`Cluster`], [`NetworkPolicy`], [`ClusterPolicy`]):
+//! Every kind of policy is translated to one model, [`Policy`]. It has two evaluators:
 //!
-//! - [`Policies`] and [`Cluster::explain`] (module [`interpreter`]) follow the text of the APIs and
-//!   return an [`Explanation`]. Their cost grows with the number of policies.
-//! - The [`Engine`] (module [`engine`]) compiles the policies and publishes [`Snapshot`]s, which
-//!   return a [`Verdict`] without locks or allocations.
+//! - The [`Engine`] (module [`engine`]) compiles the policies, so that the cost of a verdict does
+//!   not grow with their number. It decides wherever many connections are evaluated.
+//! - [`Policies`] (module [`interpreter`]) follows the text of the APIs and returns an
+//!   [`Explanation`] with the nearest rule. Its cost grows with the number of policies.
 //!
 //! Property tests check on generated clusters that both choose the same rule.
-//!
-//! [`evaluate()`] covers NetworkPolicies alone. [`Policies::transport_decisions`] evaluates all
-//! ports and protocols between two endpoints at once.
 //!
 //! # Order of evaluation
 //!
 //! A connection needs the permission of the source's egress rules and of the destination's ingress
-//! rules. For each direction the tiers are evaluated in this order:
+//! rules, in every [`Layer`]. A layer evaluates its [`Tier`]s in their order, and skips those in
+//! which no policy applies to the pod in that direction. Within a tier:
 //!
-//! 1. Admin: the first matching rule decides. A Pass rule skips the rest of the tier.
-//! 2. NetworkPolicies: if any of them isolates the pod, one of their rules must allow the
-//!    connection.
-//! 3. Baseline: like Admin, but only for pods that no NetworkPolicy isolates.
-//! 4. Otherwise the connection is allowed.
+//! 1. The first matching rule decides. A Pass rule continues with the next tier.
+//! 2. If no rule matches, the default action of the tier denies or passes.
+//!
+//! After the last tier the connection is allowed. Kubernetes has the tiers Admin, NetworkPolicy and
+//! Baseline, of which the second denies by default.
 //!
 //! # Where the APIs leave a choice
 //!
@@ -41,39 +39,40 @@
 
 pub mod address_range;
 pub mod cluster;
-pub mod cluster_policy;
 pub mod connectivity;
 pub mod direction;
 pub mod dns;
+pub mod endpoint;
 pub mod engine;
-pub mod evaluate;
 pub mod explanation;
 pub mod interpreter;
 pub mod label;
-pub mod network_policy;
 pub mod packet;
+pub mod peer;
+pub mod policy;
+pub mod port;
+pub mod rule;
 pub mod selector;
+pub mod tier;
 pub mod transport_set;
 
 pub use address_range::AddressRange;
 pub use cluster::Cluster;
-pub use cluster_policy::{
-    Action, ClusterPeer, ClusterPolicy, ClusterPort, ClusterRule, PodSet, Tier,
-};
 pub use connectivity::TransportDecision;
-pub use direction::RuleDirection;
+pub use direction::Direction;
 pub use dns::{DomainCache, DomainPattern};
-pub use engine::{Decision, Engine, Snapshot, Verdict};
-pub use evaluate::{
-    Connection, Endpoint, NetworkPolicyDecision, NetworkPolicyVerdict, PodEndpoint, Reason,
-    evaluate,
-};
+pub use endpoint::{Connection, Endpoint, PodEndpoint};
+pub use engine::{CompiledEndpoint, Decision, Engine, MatchingRules, PairRules, Snapshot, Verdict};
 pub use explanation::{
-    DecisionReason, ExplainedDecision, Explanation, Mismatch, NearestRule, PolicyObject, RuleId,
+    DecisionReason, ExplainedDecision, Explanation, Mismatch, NearestRule, RuleId,
 };
 pub use interpreter::Policies;
 pub use label::Labels;
-pub use network_policy::{NetworkPolicy, Peer, PortMatch, PortRange, Protocol, Rule};
 pub use packet::{Packet, Transport};
+pub use peer::{Entity, Namespaces, Peer, PodSet, Principal};
+pub use policy::{Policy, PolicyObject};
+pub use port::{NamedPort, Port, PortMatch, PortRange, Protocol};
+pub use rule::{Action, Rule, RuleEffect};
 pub use selector::{Operator, Requirement, Selector};
+pub use tier::{DefaultAction, Layer, Tier};
 pub use transport_set::TransportSet;

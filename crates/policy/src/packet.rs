@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use crate::network_policy::Protocol;
+use crate::port::Protocol;
 
 /// The first packet of a connection, after the translation of a Service address to a pod address.
 /// "networks" and "ipBlock" match these addresses.

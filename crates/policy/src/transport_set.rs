@@ -4,8 +4,8 @@ use std::ops::RangeInclusive;
 
 use rangemap::RangeInclusiveSet;
 
-use crate::network_policy::Protocol;
 use crate::packet::Transport;
+use crate::port::Protocol;
 
 /// All valid ports; 0 is not one.
 const ALL: RangeInclusive<u16> = 1..=u16::MAX;
@@ -108,6 +108,13 @@ impl TransportSet {
         }
         left.other &= !other.other;
         left
+    }
+
+    /// Removes `other` from the set, and returns the transports that were removed.
+    pub(crate) fn take(&mut self, other: &Self) -> Self {
+        let removed = self.intersection(other);
+        *self = self.difference(other);
+        removed
     }
 
     fn of(&self, protocol: Protocol) -> &RangeInclusiveSet<u16> {

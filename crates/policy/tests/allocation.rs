@@ -12,8 +12,8 @@ use std::time::Duration;
 use ipnet::Ipv4Net;
 use netenf_policy::dns::{Answer, CacheScope, CacheSettings, DnsClient, Record, RecordData};
 use netenf_policy::{
-    ClusterPeer, ClusterPort, DomainCache, DomainPattern, Engine, NetworkPolicy, Packet, Peer,
-    PodSet, PortMatch, PortRange, Protocol, Rule, Selector, Transport,
+    DomainCache, DomainPattern, Engine, Packet, Peer, PodSet, Policy, PolicyObject, Port, Protocol,
+    Rule, Selector, Tier, Transport,
 };
 use world::{Shape, Size, address, cluster, cluster_policy};
 
@@ -31,11 +31,11 @@ fn engine() -> Engine {
     let mut policy = cluster_policy(1_000, Shape::Mixed);
     policy.subject = PodSet::default();
     policy.priority = -1;
-    policy.egress[0].peers =
-        vec![ClusterPeer::Domains(vec![DomainPattern::parse("*.example.com").unwrap()])];
-    policy.egress[1].peers = vec![ClusterPeer::Nodes(Selector::default())];
-    policy.egress[1].ports = Some(vec![ClusterPort::Named("web".into())]);
-    engine.apply_cluster_policy(policy);
+    let egress = policy.egress.as_mut().unwrap();
+    egress[0].peers = vec![Peer::Domains(vec![DomainPattern::parse("*.example.com").unwrap()])];
+    egress[1].peers = vec![Peer::Nodes(Selector::default())];
+    egress[1].ports = Some(vec![Port::Named("web".into())]);
+    engine.apply_policy(policy);
     let data = RecordData::Address("203.0.113.7".parse().unwrap());
     let record = Record { owner: "a.example.com", ttl: Duration::from_mins(1), data };
     let client = DnsClient::Pod("namespace-0".into(), "workload-0-00000000-00000".into());
@@ -75,30 +75,25 @@ fn a_verdict_does_not_allocate() {
 }
 
 /// A very large policy: 100 rules, each with 100 blocks with exceptions and 100 wide port ranges.
-fn large_policy() -> NetworkPolicy {
+fn large_policy() -> Policy {
     let cidr = |rule: u32, peer: u32| {
         let network = Ipv4Net::new((0x0B00_0000 + (rule * 100 + peer) * 256).into(), 24).unwrap();
         let except = Ipv4Net::new(network.network(), 25).unwrap();
-        Peer::Block { cidr: network.into(), except: vec![except.into()] }
+        Peer::block(network.into(), vec![except.into()])
     };
     let port = |rule: u32, port: u32| {
         let first = (rule * 331 + port * 7) as u16;
-        PortMatch {
-            protocol: Protocol::Tcp,
-            range: PortRange::Numbers(first, u16::MAX - first / 2),
-        }
+        Port::numbers(Protocol::Tcp, first, u16::MAX - first / 2)
     };
-    let rule = |rule| Rule {
-        peers: Some((0..100).map(|peer| cidr(rule, peer)).collect()),
-        ports: Some((0..100).map(|at| port(rule, at)).collect()),
+    let rule = |rule| {
+        let peers = (0..100).map(|peer| cidr(rule, peer)).collect();
+        Rule::accept(Some(peers), Some((0..100).map(|at| port(rule, at)).collect()))
     };
-    NetworkPolicy {
-        kind: "NetworkPolicy".into(),
-        namespace: "namespace-0".into(),
-        name: "large".into(),
-        pods: Selector::default(),
-        ingress: None,
+    let object = PolicyObject::namespaced("NetworkPolicy", "namespace-0", "large");
+    let subject = PodSet::in_namespace("namespace-0", Selector::default());
+    Policy {
         egress: Some((0..100).map(rule).collect()),
+        ..Policy::new(object, Tier::NETWORK_POLICY, subject)
     }
 }
 
@@ -109,7 +104,7 @@ fn a_large_policy_needs_little_memory() {
     let mut engine = Engine::new(cluster(size, Shape::Mixed));
     let policy = Arc::new(large_policy());
     let measured = allocation_counter::measure(|| {
-        engine.apply_network_policy(policy);
+        engine.apply_policy(policy);
         drop(engine.publish());
     });
     let (peak, kept) = (measured.bytes_max / 1_000_000, measured.bytes_current / 1_000_000);

@@ -5,36 +5,36 @@ use std::collections::BTreeSet;
 
 use k8s_openapi::api::networking::v1::NetworkPolicySpec;
 use netenf_api::IstioPolicySpec;
-use netenf_learn::Direction;
 use netenf_learn::proposal::RulePeer;
-use netenf_policy::{
-    Connection, Endpoint, Labels, NetworkPolicy, Operator, Peer, PodEndpoint, PortRange, Protocol,
-    Rule, Selector, evaluate,
-};
-
 use netenf_objects::translation;
-
-use crate::backend::authorization_policy;
-
-pub use crate::backend::authorization_policy::{istio_allows, istio_rule};
+use netenf_policy::{
+    Direction, Endpoint, Labels, Layer, Operator, Peer, PodEndpoint, Policy, Port, PortMatch,
+    PortRange, Protocol, Rule, Selector, Transport,
+};
 
 /// A policy body and the direction in which it is evaluated.
 pub(super) struct PolicyBody {
     direction: Direction,
-    body: BodyModel,
+    /// `None` if the object has no body.
+    policy: Option<Policy>,
+    /// The same policy with every named port as any port; `None` if it has no named ports.
+    without_port_names: Option<Policy>,
 }
 
-enum BodyModel {
-    Kubernetes {
-        policy: Box<NetworkPolicy>,
-        /// The same policy with every named port as any port; `None` if it has no named ports.
-        without_port_names: Option<Box<NetworkPolicy>>,
-    },
-    Istio(IstioPolicySpec),
-    Nothing,
+/// Translates the body of a policy or proposal; `kind` is the kind of its object.
+pub fn translate(
+    (kind, namespace, name): (&str, &str, &str),
+    kubernetes: Option<&NetworkPolicySpec>,
+    istio: Option<&IstioPolicySpec>,
+) -> Option<(Policy, Vec<netenf_objects::Diagnostic>)> {
+    match (kubernetes, istio) {
+        (Some(spec), _) => Some(translation::network_policy(kind, namespace, name, spec)),
+        (None, Some(spec)) => {
+            Some((translation::authorization_policy(kind, namespace, name, spec), Vec::new()))
+        }
+        (None, None) => None,
+    }
 }
-
-// === impl PolicyBody ===
 
 impl PolicyBody {
     pub(super) fn new(
@@ -43,166 +43,123 @@ impl PolicyBody {
         kubernetes: Option<&NetworkPolicySpec>,
         istio: Option<&IstioPolicySpec>,
     ) -> Self {
-        let body = match (kubernetes, istio) {
-            (Some(spec), _) => {
-                let policy = translation::network_policy("", namespace, "", spec).0;
-                let without_port_names = without_port_names(&policy).map(Box::new);
-                BodyModel::Kubernetes { policy: Box::new(policy), without_port_names }
-            }
-            (None, Some(spec)) => BodyModel::Istio(spec.clone()),
-            (None, None) => BodyModel::Nothing,
+        let policy = translate(("", namespace, ""), kubernetes, istio).map(|(policy, _)| policy);
+        Self { direction, without_port_names: policy.as_ref().and_then(without_port_names), policy }
+    }
+
+    /// Whether the body can have such a rule: those of a mesh name identities, those of the
+    /// network pods and addresses.
+    pub(super) fn can_express(&self, peer: &RulePeer) -> bool {
+        let layer = match peer {
+            RulePeer::Account(_) => Layer::Mesh,
+            RulePeer::Pods { .. } | RulePeer::Block(_) => Layer::Network,
         };
-        Self { direction, body }
+        self.policy.as_ref().is_some_and(|policy| policy.tier.layer == layer)
     }
 
-    /// Whether the body can have such a rule: Istio's rules name identities, those of a
-    /// `NetworkPolicy` pods and addresses.
-    pub(super) fn can_express(&self, rule: &RulePeer) -> bool {
-        match (rule, &self.body) {
-            (RulePeer::Account(_), BodyModel::Istio(_))
-            | (RulePeer::Pods { .. } | RulePeer::Block(_), BodyModel::Kubernetes { .. }) => true,
-            (RulePeer::Account(_), BodyModel::Kubernetes { .. } | BodyModel::Nothing)
-            | (
-                RulePeer::Pods { .. } | RulePeer::Block(_),
-                BodyModel::Istio(_) | BodyModel::Nothing,
-            ) => false,
-        }
+    /// Whether the body allows all connections that a rule for `peer` would allow at `at`.
+    pub(super) fn allows(&self, peer: &RulePeer, at: (Protocol, u16)) -> bool {
+        self.policy.as_ref().is_some_and(|policy| self.policy_allows(policy, peer, at))
     }
 
-    /// Whether the body allows all connections that `rule` would allow at `at`.
-    pub(super) fn allows(&self, rule: &RulePeer, at: (Protocol, u16)) -> bool {
-        match (rule, &self.body) {
-            (RulePeer::Account(account), BodyModel::Istio(spec)) => {
-                istio_allows(spec, account, at.1)
-            }
-            (RulePeer::Pods { .. } | RulePeer::Block(_), BodyModel::Kubernetes { policy, .. }) => {
-                self.policy_allows(policy, rule, at)
-            }
-            _ => false,
-        }
-    }
-
-    /// Whether the body allows `rule` on all `ports`, from the first to the last. A named port
+    /// Whether the body allows `peer` on all `ports`, from the first to the last. A named port
     /// counts as any port: its number is unknown without the pods, and a person who wrote the name
     /// did not remove the rule.
-    pub(super) fn may_allow(&self, rule: &RulePeer, protocol: Protocol, ports: (u16, u16)) -> bool {
-        self.representative_ports(protocol, ports).into_iter().all(|port| {
-            let at = (protocol, port);
-            let by_name = match &self.body {
-                BodyModel::Kubernetes { without_port_names: Some(policy), .. } => {
-                    self.policy_allows(policy, rule, at)
-                }
-                BodyModel::Kubernetes { without_port_names: None, .. }
-                | BodyModel::Istio(_)
-                | BodyModel::Nothing => false,
-            };
-            by_name || self.allows(rule, at)
+    pub(super) fn may_allow(&self, peer: &RulePeer, protocol: Protocol, ports: (u16, u16)) -> bool {
+        let Some(policy) = self.without_port_names.as_ref().or(self.policy.as_ref()) else {
+            return false;
+        };
+        let mut ports = self.representative_ports(policy, protocol, ports).into_iter();
+        ports.all(|port| self.policy_allows(policy, peer, (protocol, port)))
+    }
+
+    /// Whether a rule of the body allows connections with this endpoint.
+    pub(super) fn allows_endpoint(
+        &self,
+        endpoint: &Endpoint,
+        (protocol, port): (Protocol, u16),
+    ) -> bool {
+        let transport = Transport::Port(protocol, port);
+        self.policy.as_ref().is_some_and(|policy| {
+            policy.tier.layer.restricts(transport)
+                && policy.allows(self.direction_in(policy), endpoint, transport)
         })
     }
 
-    /// Whether the body allows connections with this endpoint, which has no mesh identity.
-    pub(super) fn allows_endpoint(&self, endpoint: &Endpoint, at: (Protocol, u16)) -> bool {
-        match &self.body {
-            BodyModel::Kubernetes { policy, .. } => {
-                network_policy_allows(policy, self.direction, endpoint, at)
+    fn policy_allows(
+        &self,
+        policy: &Policy,
+        peer: &RulePeer,
+        (protocol, port): (Protocol, u16),
+    ) -> bool {
+        let (direction, transport) = (self.direction_in(policy), Transport::Port(protocol, port));
+        let allows = |endpoint: &Endpoint| policy.allows(direction, endpoint, transport);
+        self.can_express(peer)
+            && match peer {
+                RulePeer::Account(identity) => allows(&Endpoint::mesh_client(identity)),
+                RulePeer::Pods { .. } | RulePeer::Block(_) => {
+                    let mut rules = policy.rules(direction).into_iter().flatten();
+                    rules.any(|rule| names_block(rule, peer, transport))
+                        || sample_endpoints(peer).iter().all(allows)
+                }
             }
-            BodyModel::Istio(spec) => at.0 == Protocol::Tcp && istio_allows(spec, "", at.1),
-            BodyModel::Nothing => false,
+    }
+
+    /// A policy of a mesh has rules for ingress only.
+    fn direction_in(&self, policy: &Policy) -> Direction {
+        match policy.tier.layer {
+            Layer::Network => self.direction,
+            Layer::Mesh => Direction::Ingress,
         }
-    }
-
-    fn policy_allows(&self, policy: &NetworkPolicy, rule: &RulePeer, at: (Protocol, u16)) -> bool {
-        self.rules(policy).any(|one| names_block(one, rule, at))
-            || sample_endpoints(rule)
-                .iter()
-                .all(|endpoint| network_policy_allows(policy, self.direction, endpoint, at))
-    }
-
-    fn rules<'a>(&self, policy: &'a NetworkPolicy) -> impl Iterator<Item = &'a Rule> {
-        let rules = match self.direction {
-            Direction::Egress => &policy.egress,
-            Direction::Ingress => &policy.ingress,
-        };
-        rules.iter().flatten()
     }
 
     /// The ports to check for the range from `first` to `last`: the first one, and each port after
     /// the end of a range in the body, because only there can an allowed range stop.
-    fn representative_ports(&self, protocol: Protocol, (first, last): (u16, u16)) -> BTreeSet<u16> {
-        let last_ports: Vec<u16> = match &self.body {
-            _ if first == last => Vec::new(),
-            BodyModel::Kubernetes { policy, .. } => {
-                let ports = self.rules(policy).flat_map(|rule| rule.ports.iter().flatten());
-                let own = ports.filter(|port| port.protocol == protocol);
-                own.filter_map(|port| match port.range {
-                    PortRange::Numbers(_, end) => Some(end),
-                    PortRange::Any | PortRange::Named(_) => None,
-                })
-                .collect()
+    fn representative_ports(
+        &self,
+        policy: &Policy,
+        protocol: Protocol,
+        (first, last): (u16, u16),
+    ) -> BTreeSet<u16> {
+        let mut found = BTreeSet::from([first]);
+        if first == last {
+            return found;
+        }
+        let rules = policy.rules(self.direction_in(policy)).into_iter().flatten();
+        for port in rules.flat_map(|rule| rule.ports.iter().flatten()) {
+            if let Port::Protocol(PortMatch { protocol: listed, range: PortRange::Numbers(_, end) }) =
+                port
+                && *listed == protocol
+            {
+                found.extend(end.checked_add(1).filter(|next| (first..=last).contains(next)));
             }
-            BodyModel::Istio(spec) => authorization_policy::ports(spec).collect(),
-            BodyModel::Nothing => Vec::new(),
-        };
-        let next = last_ports.into_iter().filter_map(|port| port.checked_add(1));
-        next.filter(|port| (first..=last).contains(port)).chain([first]).collect()
-    }
-}
-
-/// Whether the policy allows connections between its pods and `peer` on the port.
-pub fn network_policy_allows(
-    policy: &NetworkPolicy,
-    direction: Direction,
-    peer: &Endpoint,
-    (protocol, port): (Protocol, u16),
-) -> bool {
-    let subject = Endpoint::Pod(PodEndpoint {
-        namespace: policy.namespace.clone(),
-        namespace_labels: name_label(&policy.namespace),
-        labels: sample_labels(&policy.pods).into_iter().next().unwrap_or_default(),
-        ..PodEndpoint::default()
-    });
-    let policies = std::slice::from_ref(policy);
-    let peer = peer.clone();
-    match direction {
-        Direction::Egress => {
-            let connection = Connection { source: subject, destination: peer, protocol, port };
-            evaluate(policies, &connection).egress.is_allowed
         }
-        Direction::Ingress => {
-            let connection = Connection { source: peer, destination: subject, protocol, port };
-            evaluate(policies, &connection).ingress.is_allowed
-        }
+        found
     }
 }
 
 /// Whether a rule names the same address block, even if it makes exceptions.
-fn names_block(rule: &Rule, wanted: &RulePeer, at: (Protocol, u16)) -> bool {
+fn names_block(rule: &Rule, wanted: &RulePeer, transport: Transport) -> bool {
     let RulePeer::Block(block) = wanted else { return false };
-    let is_block = |peer: &Peer| matches!(peer, Peer::Block { cidr, .. } if cidr == block);
-    let is_port = |port: &netenf_policy::PortMatch| {
-        port.protocol == at.0
-            && match port.range {
-                PortRange::Any => true,
-                PortRange::Numbers(first, last) => (first..=last).contains(&at.1),
-                PortRange::Named(_) => false,
-            }
-    };
-    rule.peers.iter().flatten().any(is_block)
-        && rule.ports.as_ref().is_none_or(|ports| ports.iter().any(is_port))
+    let is_block =
+        |peer: &Peer| matches!(peer, Peer::Networks { blocks, .. } if blocks.contains(block));
+    rule.peers.iter().any(is_block) && rule.transports(&[]).contains(transport)
 }
 
 /// The policy with every named port as any port of its protocol; `None` if no port is named.
-fn without_port_names(policy: &NetworkPolicy) -> Option<NetworkPolicy> {
+fn without_port_names(policy: &Policy) -> Option<Policy> {
+    let is_named =
+        |port: &Port| matches!(port, Port::Protocol(PortMatch { range: PortRange::Named(_), .. }));
+    let rules = policy.ingress.iter().chain(&policy.egress).flatten();
+    rules.flat_map(|rule| rule.ports.iter().flatten()).find(|port| is_named(port))?;
     let mut policy = policy.clone();
-    let mut is_named = false;
-    let rules = policy.ingress.iter_mut().chain(policy.egress.iter_mut()).flatten();
+    let rules = policy.ingress.iter_mut().chain(&mut policy.egress).flatten();
     for port in rules.flat_map(|rule| rule.ports.iter_mut().flatten()) {
-        if matches!(port.range, PortRange::Named(_)) {
-            port.range = PortRange::Any;
-            is_named = true;
+        if let Port::Protocol(PortMatch { range: range @ PortRange::Named(_), .. }) = port {
+            *range = PortRange::Any;
         }
     }
-    is_named.then_some(policy)
+    Some(policy)
 }
 
 /// Endpoints that stand for all that the rule selects: pods with each combination of labels that

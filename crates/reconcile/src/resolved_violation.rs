@@ -4,16 +4,15 @@ use std::net::IpAddr;
 
 use netenf_api::{ConditionReason, PeerRef, Violation, ViolationReason, WorkloadNetworkPolicy};
 use netenf_learn::{self as learn, Workload};
-use netenf_policy::{Endpoint, NetworkPolicy};
+use netenf_policy::{Endpoint, Layer, Policy, Transport};
 
 use crate::Step;
 use crate::event::Event;
 use netenf_objects::index::Index;
-use netenf_objects::translation;
 use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::lifecycle::{Resource, ResourceKind};
 use netenf_proposals::merge::protocol;
-use netenf_proposals::policy_body::{istio_allows, network_policy_allows};
+use netenf_proposals::policy_body;
 use netenf_proposals::render::learned_direction;
 
 /// Removes violations from the status that the policy now allows, acknowledged or not.
@@ -54,26 +53,22 @@ pub fn has_violations(policy: &WorkloadNetworkPolicy) -> bool {
 
 /// Decides whether a policy allows a violation's traffic.
 struct Allowed<'a> {
-    policy: &'a WorkloadNetworkPolicy,
-    native: Option<NetworkPolicy>,
+    model: Option<Policy>,
     index: &'a Index,
 }
 
 // === impl Allowed ===
 
 impl<'a> Allowed<'a> {
-    fn new(policy: &'a WorkloadNetworkPolicy, index: &'a Index) -> Self {
+    fn new(policy: &WorkloadNetworkPolicy, index: &'a Index) -> Self {
         let key = crate::policy::policy_key(policy);
-        let lowered = |body| {
-            translation::network_policy(
-                ResourceKind::Policy.as_str(),
-                &key.namespace,
-                &key.name,
-                body,
-            )
-            .0
-        };
-        Self { policy, native: policy.spec.kubernetes.as_ref().map(lowered), index }
+        let object = (ResourceKind::Policy.as_str(), &*key.namespace, &*key.name);
+        let translated = policy_body::translate(
+            object,
+            policy.spec.kubernetes.as_ref(),
+            policy.spec.istio.as_ref(),
+        );
+        Self { model: translated.map(|(model, _)| model), index }
     }
 
     fn contains(&self, violation: &Violation) -> bool {
@@ -82,18 +77,19 @@ impl<'a> Allowed<'a> {
             return false;
         }
         let peer = violation_peer(violation);
-        if let Some(spec) = &self.policy.spec.istio {
-            return istio_allows(spec, peer.identity.as_deref().unwrap_or_default(), port);
-        }
-        let (Some(policy), Some(protocol)) = (&self.native, protocol(violation.protocol)) else {
+        let (Some(policy), Some(protocol)) = (&self.model, protocol(violation.protocol)) else {
             return false;
         };
-        let direction = learned_direction(violation.direction);
-        let endpoints = self.endpoints(peer);
+        let endpoints = match policy.tier.layer {
+            Layer::Network => self.endpoints(peer),
+            Layer::Mesh => {
+                vec![Endpoint::mesh_client(peer.identity.as_deref().unwrap_or_default())]
+            }
+        };
+        let (direction, transport) =
+            (learned_direction(violation.direction), Transport::Port(protocol, port));
         !endpoints.is_empty()
-            && endpoints.iter().all(|endpoint| {
-                network_policy_allows(policy, direction, endpoint, (protocol, port))
-            })
+            && endpoints.iter().all(|endpoint| policy.allows(direction, endpoint, transport))
     }
 
     /// All endpoints that the peer may be; empty if unknown.

@@ -24,7 +24,7 @@ fn is_selected(
 ) -> bool {
     let index = Index::default();
     let mut flows = [EvaluatedFlow::new(&index, &Config::default(), observation, skipped)];
-    evaluate_flows(&index, &[], &mut flows);
+    evaluate_flows(&index, &netenf_analysis::monitor::Monitor::new(&index, &[]), &mut flows);
     let [flow] = &flows;
     let selection = FlowSelection::new(request).unwrap();
     let candidate = FlowContext { observation, flow, index: &index };

@@ -12,7 +12,7 @@ use crate::output::{self, JsonFormat, Table, print, report};
 
 pub(super) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let global = &args.input.with_store(global)?;
-    let policies = args.input.read_for_query(global)?;
+    let policies = args.input.read(global)?;
     let (context, reachability) = (policies.query_context(global), policies.reachability());
     let all = context.workloads_with_endpoints();
     let is_selected = |workload: &Workload| global.scope().contains(&workload.namespace);

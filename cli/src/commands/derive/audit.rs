@@ -36,10 +36,10 @@ pub(super) fn run(
     (fail_on, is_json): (FailOn, bool),
 ) -> Result<Exit, CommandError> {
     let policies = match cluster {
-        Some(cluster) => PolicyInput::default().read(cluster)?,
+        Some(cluster) => PolicyInput::default().read_network_policies(cluster)?,
         None => {
             let input = PolicyInput { filename: vec![place.to_owned()], ..PolicyInput::default() };
-            input.read(&GlobalArgs { dir: None, ..global.clone() })?
+            input.read_network_policies(&GlobalArgs { dir: None, ..global.clone() })?
         }
     };
     let audit = audit(derivation, &policies.interpreter());

@@ -100,8 +100,7 @@ impl Workloads<'_> {
             Direction::Ingress => (peer, subject),
         };
         let ports = self.pods(&destination.peer).iter().take(1).flat_map(|pod| &pod.ports);
-        let names =
-            ports.filter(|(_, _, number)| *number == port).map(|(name, ..)| name.to_string());
+        let names = ports.filter(|named| named.number == port).map(|named| named.name.to_string());
         Some(Edge {
             port_names: names.collect(),
             source,

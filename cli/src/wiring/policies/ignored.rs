@@ -1,12 +1,13 @@
 //! Policies that are not evaluated, because they are not valid or of an unsupported kind.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use netenf_analysis::query::IstioPolicy;
 use netenf_analysis::suggestion::similar_names;
 use netenf_objects::index::is_written_by_us;
-use netenf_objects::translation::UnsupportedPolicy;
+use netenf_objects::translation::{PolicyKind, UnsupportedPolicy};
 use netenf_objects::{Diagnostic, Object};
+use netenf_policy::{Layer, Policy};
 use serde_json::Value;
 
 /// The kinds of objects that control pods, and do not affect what policies decide.
@@ -34,7 +35,7 @@ pub(super) struct IgnoredPolicy {
 /// is not ignored, because that one is evaluated.
 pub(super) fn find_ignored(
     objects: &[Object],
-    ours: &[IstioPolicy],
+    ours: &[Arc<Policy>],
     diagnostics: &mut Vec<Diagnostic>,
 ) -> Vec<IgnoredPolicy> {
     let mut ignored = Vec::new();
@@ -92,20 +93,21 @@ fn is_kubernetes(version: &str) -> bool {
 }
 
 /// Whether the object was written for one of `ours`.
-fn is_written_for(document: &Value, ours: &[IstioPolicy]) -> bool {
+fn is_written_for(document: &Value, ours: &[Arc<Policy>]) -> bool {
     let text = |path: &str| document.pointer(path).and_then(Value::as_str);
     let (namespace, name) = (text("/metadata/namespace"), text("/metadata/name"));
-    let mut names = ours.iter().map(|policy| &policy.object);
+    let mut names =
+        ours.iter().filter(|policy| policy.tier.layer == Layer::Mesh).map(|policy| &policy.object);
     names.any(|own| Some(&*own.name) == name && own.namespace.as_deref() == namespace)
         && is_written_by_us(document)
 }
 
 /// Reports our policies for Istio, for commands that do not evaluate them.
 pub(super) fn ignore_istio_policies(
-    policies: &[IstioPolicy],
+    policies: impl Iterator<Item = Arc<Policy>>,
     diagnostics: &mut Vec<Diagnostic>,
 ) -> Vec<IgnoredPolicy> {
-    let names = policies.iter().map(|policy| policy.object.to_string());
+    let names = policies.map(|policy| policy.object.to_string());
     let ignored = names.map(|name| {
         let message =
             "is for Istio, and the listed connections do not take it into account".to_owned();
@@ -117,16 +119,11 @@ pub(super) fn ignore_istio_policies(
 
 /// The supported kind that a misspelled `kind` resembles.
 fn similar_kind(kind: &str) -> Option<&'static str> {
-    const SUPPORTED: [&str; 4] = [
-        "NetworkPolicy",
-        "AdminNetworkPolicy",
-        "BaselineAdminNetworkPolicy",
-        "ClusterNetworkPolicy",
-    ];
-    let in_other_case =
-        SUPPORTED.into_iter().find(|supported| supported.eq_ignore_ascii_case(kind));
+    let supported =
+        || std::iter::once("NetworkPolicy").chain(PolicyKind::evaluated().map(PolicyKind::name));
+    let in_other_case = supported().find(|supported| supported.eq_ignore_ascii_case(kind));
     let is_about_networks = kind.to_ascii_lowercase().contains("network");
-    let similar = || similar_names(kind, SUPPORTED.into_iter()).first().copied();
+    let similar = || similar_names(kind, supported()).first().copied();
     in_other_case.or_else(|| similar().filter(|_| is_about_networks))
 }
 

@@ -4,9 +4,8 @@
 //! reference must then give the same verdict as our engine. Three exceptions cannot be expressed by
 //! other policies: for these, [`Exception::covers`] lists the decisions that may differ.
 
-use netenf_policy::cluster::NamedPort;
 use netenf_policy::{
-    Action, Cluster, DecisionReason, ExplainedDecision, Explanation, RuleDirection, RuleId,
+    Action, Cluster, DecisionReason, Direction, ExplainedDecision, Explanation, NamedPort, RuleId,
 };
 use serde::Deserialize;
 
@@ -82,7 +81,7 @@ pub(crate) enum Exception {
 
 /// One direction of a packet, with the explanation of our engine.
 pub(crate) struct DirectionDecision<'a> {
-    pub(crate) direction: RuleDirection,
+    pub(crate) direction: Direction,
     pub(crate) explanation: &'a Explanation,
 }
 
@@ -112,7 +111,7 @@ impl Exception {
     fn rewrite(
         self,
         document: &mut Document,
-        direction: RuleDirection,
+        direction: Direction,
         cluster: &Cluster,
         ports: &[NamedPort],
     ) {
@@ -141,7 +140,7 @@ impl Exception {
             // Ingress rules have no peers for external addresses, so no rewritten rule denies them.
             Self::Unknown => match &decision.reason {
                 DecisionReason::Rule(rule) => {
-                    explained.direction == RuleDirection::Ingress
+                    explained.direction == Direction::Ingress
                         && rule.action == Action::Deny
                         && is_unknown(document, rule)
                 }
@@ -170,8 +169,8 @@ impl Exception {
 impl DirectionDecision<'_> {
     fn decision(&self) -> &ExplainedDecision {
         match self.direction {
-            RuleDirection::Egress => &self.explanation.egress,
-            RuleDirection::Ingress => &self.explanation.ingress,
+            Direction::Egress => &self.explanation.egress,
+            Direction::Ingress => &self.explanation.ingress,
         }
     }
 }
@@ -180,7 +179,7 @@ impl DirectionDecision<'_> {
 pub(crate) fn rewritten(
     document: &Document,
     exceptions: &[Exception],
-    direction: RuleDirection,
+    direction: Direction,
     cluster: &Cluster,
     ports: &[NamedPort],
 ) -> Document {
@@ -198,7 +197,7 @@ fn is_unknown(document: &Document, id: &RuleId) -> bool {
         object["metadata"]["name"] == *id.policy.name && kind(object) == &*id.policy.kind
     });
     policy.is_some_and(|policy| {
-        let rules = rules(&mut policy.clone(), RuleDirection::Ingress).to_vec();
-        rules.get(id.index).is_some_and(|rule| unknown::is_in(rule, RuleDirection::Ingress))
+        let rules = rules(&mut policy.clone(), Direction::Ingress).to_vec();
+        rules.get(id.index).is_some_and(|rule| unknown::is_in(rule, Direction::Ingress))
     })
 }

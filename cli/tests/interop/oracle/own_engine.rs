@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use netenf_objects::Index;
 use netenf_policy::dns::{Answer, CacheSettings, DnsClient, Record, RecordData};
-use netenf_policy::{Cluster, DomainCache, Engine, Explanation, Packet, RuleDirection, Snapshot};
+use netenf_policy::{Cluster, Direction, DomainCache, Engine, Explanation, Packet, Snapshot};
 
 use super::scenario::Document;
 
@@ -40,7 +40,7 @@ impl OwnEngine {
         let verdict = self.snapshot.verdict(packet, NOW);
         let compiled = [verdict.egress.is_allowed(), verdict.ingress.is_allowed()];
         if compiled
-            == [RuleDirection::Egress, RuleDirection::Ingress]
+            == [Direction::Egress, Direction::Ingress]
                 .map(|direction| allowed(&explanation, direction))
         {
             return Ok(explanation);
@@ -52,10 +52,10 @@ impl OwnEngine {
 }
 
 /// Whether one direction allows the packet.
-pub(crate) fn allowed(explanation: &Explanation, direction: RuleDirection) -> bool {
+pub(crate) fn allowed(explanation: &Explanation, direction: Direction) -> bool {
     match direction {
-        RuleDirection::Egress => explanation.egress.is_allowed,
-        RuleDirection::Ingress => explanation.ingress.is_allowed,
+        Direction::Egress => explanation.egress.is_allowed,
+        Direction::Ingress => explanation.ingress.is_allowed,
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use netenf_policy::{Packet, Protocol, RuleDirection, Transport};
+use netenf_policy::{Direction, Packet, Protocol, Transport};
 use serde_json::{Value, json};
 
 /// The objects of a cluster, the addresses of domain names, and the packets to evaluate.
@@ -70,15 +70,15 @@ pub(crate) fn kind(object: &Value) -> &str {
 
 /// The field of a spec that holds the rules of a direction, and the field of a rule that holds its
 /// peers.
-pub(crate) fn fields(direction: RuleDirection) -> (&'static str, &'static str) {
+pub(crate) fn fields(direction: Direction) -> (&'static str, &'static str) {
     match direction {
-        RuleDirection::Egress => ("egress", "to"),
-        RuleDirection::Ingress => ("ingress", "from"),
+        Direction::Egress => ("egress", "to"),
+        Direction::Ingress => ("ingress", "from"),
     }
 }
 
 /// The rules of a policy for one direction.
-pub(crate) fn rules(policy: &mut Value, direction: RuleDirection) -> &mut [Value] {
+pub(crate) fn rules(policy: &mut Value, direction: Direction) -> &mut [Value] {
     list(&mut policy["spec"], fields(direction).0)
 }
 

@@ -6,6 +6,7 @@ use netenf_learn::{
 use rstest::rstest;
 
 use super::*;
+use crate::monitor::MonitoredPolicy;
 use netenf_objects::object::{Object, parse_objects};
 
 const STATE: &str = r"
@@ -82,7 +83,7 @@ fn evaluate(observation: &Observation, skipped: Option<SkipReason>) -> Evaluated
     let monitored_policies: Vec<MonitoredPolicy> = monitored_policies.collect();
     let index = Index::of(objects);
     let mut evaluated = [EvaluatedFlow::new(&index, &Config::default(), observation, skipped)];
-    evaluate_flows(&index, &monitored_policies, &mut evaluated);
+    evaluate_flows(&index, &Monitor::new(&index, &monitored_policies), &mut evaluated);
     let [evaluated] = evaluated;
     evaluated
 }

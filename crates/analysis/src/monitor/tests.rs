@@ -147,7 +147,7 @@ fn only_policies_in_force_allow_the_traffic_of_others(
     // A denial that the source reports without a policy has the same cause.
     let attempt =
         ConnectionAttempt { edge: &edge, direction: learn::Direction::Egress, denied: Some(None) };
-    let verdicts = evaluate_connections(&index(), &policies, &[attempt]);
+    let verdicts = Monitor::new(&index(), &policies).evaluate_connections(&index(), &[attempt]);
     assert_eq!(names(&verdicts[0].denied), expected);
 }
 
@@ -441,4 +441,37 @@ fn a_rule_for_a_network_without_addresses_covers_it(
     let edge = edge(pod("web"), kind("Network", Some(network), None), port);
     let found = find_denied_traffic(&index(), &[policy.with_evidence(&evidence)], &[edge]);
     assert_eq!(!found.is_empty(), is_denied, "{found:?}");
+}
+
+/// A policy for Istio in monitor mode denies everything, and a NetworkPolicy allows everything.
+#[rstest]
+#[case::tcp(netenf_policy::Protocol::Tcp, "no rule of WorkloadNetworkPolicy shop/mesh allows it")]
+#[case::udp(
+    netenf_policy::Protocol::Udp,
+    "WorkloadNetworkPolicy shop/deployment-web-egress rule 0"
+)]
+fn an_istio_policy_is_the_decision_of_tcp_flows_only(
+    #[case] protocol: netenf_policy::Protocol,
+    #[case] expected: &str,
+) {
+    let selector = json!({"matchLabels": {"app": "db"}});
+    let mesh = json!({"mode": "monitor", "backend": "istio", "istio": {"selector": selector}});
+    let policies = [
+        MonitoredPolicy::new(
+            "WorkloadNetworkPolicy",
+            "shop",
+            "mesh",
+            &serde_json::from_value(mesh).unwrap(),
+        )
+        .unwrap(),
+        monitored_policy(
+            "protect",
+            &json!({"kubernetes": {"podSelector": selector, "ingress": [{}]}}),
+        ),
+    ];
+    let edge = ObservedEdge { protocol, ..edge(pod("web"), pod("db"), 53) };
+    let attempt =
+        ConnectionAttempt { edge: &edge, direction: learn::Direction::Ingress, denied: None };
+    let verdicts = Monitor::new(&index(), &policies).evaluate_connections(&index(), &[attempt]);
+    assert_eq!(verdicts[0].decision.as_ref().unwrap().reason.to_string(), expected);
 }

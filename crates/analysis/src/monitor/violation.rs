@@ -7,7 +7,6 @@ use jiff::Timestamp as Time;
 use netenf_api::violation::MAX_VIOLATIONS;
 use netenf_api::{DecidingPolicy, Mode, Tier, Violation, ViolationReason, WorkloadNetworkPolicy};
 use netenf_learn as learn;
-use netenf_policy as policy;
 
 use super::DeniedTraffic;
 use netenf_proposals::render;
@@ -64,11 +63,7 @@ fn decision(denied: &DeniedTraffic) -> DecidingPolicy {
         };
     };
     DecidingPolicy {
-        tier: match rule.tier {
-            policy::Tier::Admin => Tier::Admin,
-            policy::Tier::NetworkPolicy => Tier::NetworkPolicy,
-            policy::Tier::Baseline => Tier::Baseline,
-        },
+        tier: netenf_objects::translation::api_tier(&rule.tier),
         kind: Some(rule.policy.kind.to_string()),
         namespace: rule.policy.namespace.as_ref().map(ToString::to_string),
         name: Some(rule.policy.name.to_string()),

@@ -4,11 +4,11 @@
 use std::net::IpAddr;
 
 use ipnet::IpNet;
-use netenf_api::{Direction, UncoveredReason};
+use netenf_api::UncoveredReason;
 use netenf_learn::{AMBIENT_TUNNEL_PORT, ClusterLookup as _};
 use netenf_objects::{Index, translation};
 use netenf_policy::{
-    Endpoint, NetworkPolicy, Peer, PortRange, Protocol, Rule, RuleDirection, Selector,
+    Direction, Endpoint, Entity, Peer, PodSet, Policy, Port, Protocol, Rule, Transport,
 };
 use netenf_proposals::lifecycle::Resource;
 
@@ -105,12 +105,11 @@ impl<'a> ClusterChecks<'a> {
 
     /// Peers that the network plugin does not match by address: pods and nodes in rules for address
     /// ranges, and the API server.
-    fn addresses(&self, object: &Resource, policy: &NetworkPolicy) -> Option<Check> {
+    fn addresses(&self, object: &Resource, policy: &Policy) -> Option<Check> {
         let matching = self.index.address_matching()?;
         let mut details = Vec::new();
         for (direction, rule) in rules(policy) {
-            for peer in rule.peers.iter().flatten() {
-                let Peer::Block { cidr, except } = peer else { continue };
+            for (cidr, except) in blocks(rule) {
                 for kind in ["pods", "nodes"] {
                     let count = self.count_unmatched(kind, cidr, except);
                     if count > 0 {
@@ -123,8 +122,8 @@ impl<'a> ClusterChecks<'a> {
             }
         }
         let field = match object.direction() {
-            Some(Direction::Ingress) => "fromEntities",
-            Some(Direction::Egress) | None => "toEntities",
+            Some(netenf_api::Direction::Ingress) => "fromEntities",
+            Some(netenf_api::Direction::Egress) | None => "toEntities",
         };
         let open = object.uncovered().iter().filter(|item| !matching.nodes && !item.accepted);
         let api_server = open.filter(|item| item.reason == UncoveredReason::ApiServer);
@@ -146,16 +145,16 @@ impl<'a> ClusterChecks<'a> {
     }
 
     /// Selectors that only match pods on the host's network, which policies treat as their nodes.
-    fn host_network(&self, policy: &NetworkPolicy) -> Option<Check> {
-        let subjects = self.workloads.in_namespace(&policy.namespace);
-        let subjects = subjects.filter(|own| policy.pods.matches(&own.labels));
+    fn host_network(&self, policy: &Policy) -> Option<Check> {
+        let subjects = self.workloads.in_namespace(policy.object.key().0);
+        let subjects = subjects.filter(|own| policy.subject.pods.matches(&own.labels));
         let mut details: Vec<String> = only_on_hosts(subjects)
             .into_iter()
             .map(|name| format!("the policy does not apply to {name}"))
             .collect();
         for (direction, rule) in rules(policy) {
-            for (namespaces, pods) in pod_peers(rule) {
-                let selected = self.workloads.selected(&policy.namespace, namespaces, pods);
+            for pods in pod_peers(rule) {
+                let selected = self.workloads.selected(pods);
                 details.extend(only_on_hosts(selected).into_iter().map(|name| {
                     let direction = direction_name(direction);
                     format!("the {direction} rule for {name} does not match it: allow its nodes")
@@ -166,17 +165,16 @@ impl<'a> ClusterChecks<'a> {
     }
 
     /// Rules for clients outside the cluster whose addresses a Service may hide.
-    fn hidden_clients(&self, policy: &NetworkPolicy) -> Option<Check> {
-        let peers = policy.ingress.iter().flatten().flat_map(|rule| rule.peers.iter().flatten());
-        let blocks = peers.filter_map(|peer| match peer {
-            Peer::Block { cidr, .. } if cidr.prefix_len() > 0 => Some(cidr.to_string()),
-            Peer::Block { .. } | Peer::Pods { .. } => None,
-        });
-        let blocks: Vec<String> = blocks.collect();
+    fn hidden_clients(&self, policy: &Policy) -> Option<Check> {
+        let blocks = policy.ingress.iter().flatten().flat_map(blocks).map(|(block, _)| block);
+        let blocks: Vec<String> =
+            blocks.filter(|block| block.prefix_len() > 0).map(ToString::to_string).collect();
         if blocks.is_empty() {
             return None;
         }
-        let services = self.index.services_hiding_clients_of(&policy.namespace, &policy.pods);
+        let services = self
+            .index
+            .services_hiding_clients_of(policy.object.namespace.as_ref()?, &policy.subject.pods);
         let details = services.into_iter().map(|service| {
             format!(
                 "{service}: set externalTrafficPolicy: Local, or allow the nodes besides {}",
@@ -188,20 +186,20 @@ impl<'a> ClusterChecks<'a> {
     }
 
     /// Directions in which Istio tunnels connections to a port that the policy does not allow.
-    fn tunnel(&self, policy: &NetworkPolicy) -> Option<Check> {
-        let subjects = self.workloads.in_namespace(&policy.namespace);
-        let mut subjects = subjects.filter(|own| policy.pods.matches(&own.labels));
+    fn tunnel(&self, policy: &Policy) -> Option<Check> {
+        let subjects = self.workloads.in_namespace(policy.object.key().0);
+        let mut subjects = subjects.filter(|own| policy.subject.pods.matches(&own.labels));
         let is_ambient = subjects.any(|own| own.is_ambient);
-        let is_tunnelled = |direction: RuleDirection, rule: &Rule| match direction {
-            RuleDirection::Ingress => {
-                is_ambient && (rule.peers.is_none() || pod_peers(rule).next().is_some())
+        let is_tunnelled = |direction: Direction, rule: &Rule| match direction {
+            Direction::Ingress => {
+                is_ambient && (has_every_peer(rule) || pod_peers(rule).next().is_some())
             }
-            RuleDirection::Egress => pod_peers(rule).any(|(namespaces, pods)| {
-                let mut selected = self.workloads.selected(&policy.namespace, namespaces, pods);
+            Direction::Egress => pod_peers(rule).any(|pods| {
+                let mut selected = self.workloads.selected(pods);
                 selected.any(|own| own.is_ambient)
             }),
         };
-        let missing = [RuleDirection::Ingress, RuleDirection::Egress].into_iter().filter(|side| {
+        let missing = [Direction::Ingress, Direction::Egress].into_iter().filter(|side| {
             let rules = || policy.rules(*side).into_iter().flatten();
             let tunnels: Vec<&Rule> =
                 rules().filter(|rule| allows_tcp(rule, AMBIENT_TUNNEL_PORT)).collect();
@@ -264,50 +262,52 @@ fn only_on_hosts<'w>(workloads: impl Iterator<Item = &'w KnownWorkload<'w>>) -> 
     workloads.into_iter().map(KnownWorkload::name).collect()
 }
 
-/// The selectors for namespaces and pods of a rule's peers.
-fn pod_peers(rule: &Rule) -> impl Iterator<Item = (Option<&Selector>, Option<&Selector>)> {
-    rule.peers.iter().flatten().filter_map(|peer| match peer {
-        Peer::Pods { namespaces, pods } => Some((namespaces.as_ref(), pods.as_ref())),
-        Peer::Block { .. } => None,
-    })
+/// The pods among a rule's peers.
+fn pod_peers(rule: &Rule) -> impl Iterator<Item = &PodSet> {
+    rule.peers.iter().filter_map(|peer| if let Peer::Pods(pods) = peer { Some(pods) } else { None })
+}
+
+/// The address blocks among a rule's peers, each with its exceptions.
+fn blocks(rule: &Rule) -> impl Iterator<Item = (&IpNet, &[IpNet])> {
+    let networks = rule.peers.iter().filter_map(|peer| {
+        let Peer::Networks { blocks, except } = peer else { return None };
+        Some(blocks.iter().map(|block| (block, except.as_slice())))
+    });
+    networks.flatten()
 }
 
 fn has_tcp(rule: &Rule) -> bool {
-    rule.ports.as_ref().is_none_or(|ports| ports.iter().any(|one| one.protocol == Protocol::Tcp))
+    let is_tcp =
+        |port: &Port| matches!(port, Port::Protocol(port) if port.protocol == Protocol::Tcp);
+    rule.ports.as_ref().is_none_or(|ports| ports.iter().any(is_tcp))
+}
+
+fn has_every_peer(rule: &Rule) -> bool {
+    rule.peers.contains(&Peer::Entity(Entity::All))
 }
 
 /// Whether `rule` allows all peers that `other` allows.
 fn has_all_peers(rule: &Rule, other: &Rule) -> bool {
-    match (&rule.peers, &other.peers) {
-        (None, _) => true,
-        (Some(_), None) => false,
-        (Some(peers), Some(others)) => others.iter().all(|peer| peers.contains(peer)),
-    }
+    has_every_peer(rule) || other.peers.iter().all(|peer| rule.peers.contains(peer))
 }
 
 /// Whether the rule allows this TCP port.
 fn allows_tcp(rule: &Rule, port: u16) -> bool {
-    rule.ports.as_ref().is_none_or(|ports| {
-        ports.iter().filter(|one| one.protocol == Protocol::Tcp).any(|one| match one.range {
-            PortRange::Any => true,
-            PortRange::Numbers(first, last) => (first..=last).contains(&port),
-            PortRange::Named(_) => false,
-        })
-    })
+    rule.transports(&[]).contains(Transport::Port(Protocol::Tcp, port))
 }
 
 /// All rules of the policy, each with its direction.
-fn rules(policy: &NetworkPolicy) -> impl Iterator<Item = (RuleDirection, &Rule)> {
-    [RuleDirection::Ingress, RuleDirection::Egress].into_iter().flat_map(|side| {
+fn rules(policy: &Policy) -> impl Iterator<Item = (Direction, &Rule)> {
+    [Direction::Ingress, Direction::Egress].into_iter().flat_map(|side| {
         let rules = policy.rules(side).into_iter().flatten();
         rules.map(move |rule| (side, rule))
     })
 }
 
-fn direction_name(direction: RuleDirection) -> &'static str {
+fn direction_name(direction: Direction) -> &'static str {
     match direction {
-        RuleDirection::Ingress => "ingress",
-        RuleDirection::Egress => "egress",
+        Direction::Ingress => "ingress",
+        Direction::Egress => "egress",
     }
 }
 

@@ -10,9 +10,8 @@ use netenf_learn as learn;
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::cluster_lookup::DnsTarget;
 use netenf_objects::{Index, NAMESPACE_NAME, translation};
-use netenf_policy::{Endpoint, NetworkPolicy, PodEndpoint};
+use netenf_policy::{Endpoint, NamedPort, PodEndpoint, Policy, Transport};
 use netenf_proposals::lifecycle::Resource;
-use netenf_proposals::policy_body::network_policy_allows;
 
 use super::{Check, CheckResult, PreflightInput, item};
 
@@ -77,12 +76,12 @@ fn known_servers(object: &Resource) -> impl Iterator<Item = &RuleEvidence> {
     })
 }
 
-fn allows(policy: &NetworkPolicy, server: &Endpoint, port: u16) -> bool {
-    network_policy_allows(policy, learn::Direction::Egress, server, (UDP, port))
+fn allows(policy: &Policy, server: &Endpoint, port: u16) -> bool {
+    policy.allows(learn::Direction::Egress, server, Transport::Port(UDP, port))
 }
 
 /// Whether the policy allows a server that is known by its address.
-fn allows_address(policy: &NetworkPolicy, rule: &RuleEvidence) -> bool {
+fn allows_address(policy: &Policy, rule: &RuleEvidence) -> bool {
     let address = rule.peer.address.as_deref().and_then(|address| address.parse().ok());
     address.is_some_and(|address| {
         allows(policy, &Endpoint::Address(address), rule.port.unwrap_or(learn::cluster_dns::PORT))
@@ -91,7 +90,7 @@ fn allows_address(policy: &NetworkPolicy, rule: &RuleEvidence) -> bool {
 
 /// Whether the policy allows the pods in the evidence. Evidence without their labels only shows the
 /// namespace.
-fn allows_pods(policy: &NetworkPolicy, spec: &NetworkPolicySpec, rule: &RuleEvidence) -> bool {
+fn allows_pods(policy: &Policy, spec: &NetworkPolicySpec, rule: &RuleEvidence) -> bool {
     let port = rule.port.unwrap_or(learn::cluster_dns::PORT);
     let Some(namespace) = rule.peer.namespace.as_deref() else { return false };
     match &rule.selector {
@@ -129,7 +128,7 @@ fn dns_pod(namespace: Arc<str>, labels: netenf_policy::Labels, port: u16) -> End
         namespace_labels: [(NAMESPACE_NAME, &*namespace)].into_iter().collect(),
         namespace,
         labels,
-        ports: vec![("dns".into(), UDP, port)],
+        ports: vec![NamedPort { name: "dns".into(), protocol: UDP, number: port }],
         ..PodEndpoint::default()
     })
 }

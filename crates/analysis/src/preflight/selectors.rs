@@ -7,9 +7,8 @@ use netenf_api::{Direction, Protocol, RuleEvidence};
 use netenf_learn as learn;
 use netenf_learn::Workload;
 use netenf_objects::{Index, translation};
-use netenf_policy::{Endpoint, NetworkPolicy, PodEndpoint};
+use netenf_policy::{Endpoint, PodEndpoint, Policy, Transport};
 use netenf_proposals::lifecycle::Resource;
-use netenf_proposals::policy_body::network_policy_allows;
 
 use crate::query::qualified_name;
 
@@ -58,7 +57,7 @@ fn own_pods(index: &Index, object: &Resource) -> Option<String> {
 /// labels that were learned. A rule that a person changed is theirs.
 fn peer_pods(
     index: &Index,
-    policy: &NetworkPolicy,
+    policy: &Policy,
     direction: Direction,
     rule: &RuleEvidence,
 ) -> Option<String> {
@@ -77,7 +76,7 @@ fn peer_pods(
         Direction::Egress => (learn::Direction::Egress, "egress"),
     };
     let allows = |pod: PodEndpoint| {
-        network_policy_allows(policy, side, &Endpoint::Pod(pod), (protocol, port))
+        policy.allows(side, &Endpoint::Pod(pod), Transport::Port(protocol, port))
     };
     let pods = pods_of(index, &workload);
     let is_missed = |pod: &&PodEndpoint| {

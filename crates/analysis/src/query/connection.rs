@@ -64,7 +64,7 @@ impl Query {
     pub fn evaluate(
         &self,
         context: &QueryContext<'_>,
-        reach: &Reachability<'_>,
+        reach: &Reachability,
     ) -> Result<QueryAnswer, QueryError> {
         let sources = context.resolve(&self.from, reach)?;
         let mut notes: Vec<String> = sources.note.into_iter().collect();
@@ -134,7 +134,7 @@ impl Evaluator<'_> {
     /// Evaluates all pairs of endpoints. `None` if no pair has addresses of the same family.
     fn answer(
         &self,
-        reach: &Reachability<'_>,
+        reach: &Reachability,
         sources: &[Endpoint],
         servers: &[Server],
         notes: Vec<String>,
@@ -142,13 +142,13 @@ impl Evaluator<'_> {
         if let [(destinations, port)] = servers
             && let [Endpoint::DomainName(name)] = &destinations[..]
         {
-            let check = |reach: &Reachability<'_>, address| {
+            let check = |reach: &Reachability, address| {
                 self.check(reach, sources, &[(vec![address], *port)])
             };
             return self.answer_for_name(&reach.selecting(sources), name.as_str(), check, notes);
         }
         if let [Endpoint::DomainName(name)] = sources {
-            let check = |reach: &Reachability<'_>, address| self.check(reach, &[address], servers);
+            let check = |reach: &Reachability, address| self.check(reach, &[address], servers);
             let endpoints = servers.iter().flat_map(|(endpoints, _)| endpoints).cloned();
             let reach = reach.selecting(&endpoints.collect::<Vec<_>>());
             return self.answer_for_name(&reach, name.as_str(), check, notes);
@@ -161,9 +161,9 @@ impl Evaluator<'_> {
 
     fn answer_for_name(
         &self,
-        reach: &Reachability<'_>,
+        reach: &Reachability,
         name: &str,
-        check: impl Fn(&Reachability<'_>, Endpoint) -> Option<Answer>,
+        check: impl Fn(&Reachability, Endpoint) -> Option<Answer>,
         notes: Vec<String>,
     ) -> Option<QueryAnswer> {
         let found = unknown_address::evaluate(name, self.context.index, reach, check)?;
@@ -180,25 +180,19 @@ impl Evaluator<'_> {
 
     fn check(
         &self,
-        reach: &Reachability<'_>,
+        reach: &Reachability,
         sources: &[Endpoint],
         servers: &[Server],
     ) -> Option<Answer> {
-        let context = &self.context;
-        let groups = context.by_identity(sources);
-        let pairs =
-            servers.iter().flat_map(|server| groups.iter().map(move |group| (group, server)));
-        let answers = pairs.filter_map(|(sources, (destinations, port))| {
-            reach.check_with(sources, destinations, (self.protocol, *port), |connection| {
-                context.istio_decision(connection)
-            })
+        let answers = servers.iter().filter_map(|(destinations, port)| {
+            reach.check(sources, destinations, (self.protocol, *port))
         });
         answers.reduce(add_answers)
     }
 
     /// Says if a connection from an external address would be denied to a node, whose address the
     /// servers may see instead.
-    fn node_denial(&self, reach: &Reachability<'_>, servers: &[Server]) -> Option<String> {
+    fn node_denial(&self, reach: &Reachability, servers: &[Server]) -> Option<String> {
         let index = self.context.index;
         let nodes = index.nodes().filter_map(|node| index.endpoint_of_node(&node.name));
         let answer = self.check(reach, &nodes.collect::<Vec<_>>(), servers)?;
@@ -212,7 +206,7 @@ impl Evaluator<'_> {
     /// The verdicts of both address families, if each is the same for all pairs and they differ.
     fn family_verdicts(
         &self,
-        reach: &Reachability<'_>,
+        reach: &Reachability,
         sources: &[Endpoint],
         servers: &[Server],
     ) -> Option<FamilyVerdicts> {

@@ -20,7 +20,7 @@ impl QueryContext<'_> {
     /// One DNS server is enough. If no address of one is known, every external address counts.
     pub(super) fn name_resolution_denial(
         &self,
-        reach: &Reachability<'_>,
+        reach: &Reachability,
         sources: &[Endpoint],
         name: &str,
     ) -> Option<String> {
@@ -53,7 +53,7 @@ impl QueryContext<'_> {
     }
 
     /// The endpoints that answer DNS queries, with their ports.
-    fn dns_servers(&self, reach: &Reachability<'_>) -> Vec<(Endpoint, u16)> {
+    fn dns_servers(&self, reach: &Reachability) -> Vec<(Endpoint, u16)> {
         let dns = self.index.dns().unwrap_or_else(|| DnsTarget {
             namespace: cluster_dns::NAMESPACE.into(),
             selector: cluster_dns::most_usual_selector(),

@@ -3,7 +3,7 @@
 
 use netenf_learn::{AMBIENT_TUNNEL_PORT, ClusterLookup as _};
 use netenf_objects::Index;
-use netenf_policy::{Connection, Endpoint, Labels, PodEndpoint, Protocol, RuleDirection};
+use netenf_policy::{Connection, Direction, Endpoint, Labels, PodEndpoint, Protocol};
 
 use crate::endpoint::EndpointPattern;
 use crate::reachability::Reachability;
@@ -11,7 +11,7 @@ use crate::reachability::Reachability;
 /// The notes on a connection between these endpoints.
 pub(super) fn notes(
     index: &Index,
-    reach: &Reachability<'_>,
+    reach: &Reachability,
     (source, destination): (Endpoint, Endpoint),
     (protocol, port): (Protocol, u16),
 ) -> Vec<String> {
@@ -45,7 +45,7 @@ pub(super) fn host_network(pattern: &EndpointPattern, endpoints: &[Endpoint]) ->
 /// A connection that is only denied because the network plugin does not match the peer by address.
 fn unmatched_address(
     index: &Index,
-    reach: &Reachability<'_>,
+    reach: &Reachability,
     connection: &Connection,
 ) -> Option<String> {
     let matching = index.address_matching()?;
@@ -55,16 +55,13 @@ fn unmatched_address(
         ..connection.clone()
     };
     let differs = |direction| {
-        let is_allowed = |connection: &Connection| {
-            reach.policies().explain_direction(direction, connection).is_allowed
-        };
+        let is_allowed = |connection: &Connection| reach.network_allows(direction, connection);
         !is_allowed(connection) && is_allowed(&by_address)
     };
-    let direction =
-        [RuleDirection::Egress, RuleDirection::Ingress].into_iter().find(|it| differs(*it))?;
+    let direction = Direction::BOTH.into_iter().find(|direction| differs(*direction))?;
     let peer = match direction {
-        RuleDirection::Egress => &connection.destination,
-        RuleDirection::Ingress => &connection.source,
+        Direction::Egress => &connection.destination,
+        Direction::Ingress => &connection.source,
     };
     match peer {
         Endpoint::Pod(_) if !matching.pods => Some(
@@ -78,11 +75,7 @@ fn unmatched_address(
 }
 
 /// A client outside the cluster that is allowed by its address, which a Service may hide.
-fn hidden_client(
-    index: &Index,
-    reach: &Reachability<'_>,
-    connection: &Connection,
-) -> Option<String> {
+fn hidden_client(index: &Index, reach: &Reachability, connection: &Connection) -> Option<String> {
     let (Endpoint::Address(_), Endpoint::Pod(pod)) = (&connection.source, &connection.destination)
     else {
         return None;
@@ -94,9 +87,7 @@ fn hidden_client(
     let nodes: Vec<_> = index.nodes().flat_map(|node| node.addresses.clone()).collect();
     let addresses = index.matched_node_addresses(&nodes);
     let source = Endpoint::Node { name: "".into(), labels: Labels::default(), addresses };
-    let is_allowed = |connection: &Connection| {
-        reach.policies().explain_direction(RuleDirection::Ingress, connection).is_allowed
-    };
+    let is_allowed = |connection: &Connection| reach.network_allows(Direction::Ingress, connection);
     let by_node = Connection { source, ..connection.clone() };
     (is_allowed(connection) && !is_allowed(&by_node)).then(|| {
         format!(
@@ -107,7 +98,7 @@ fn hidden_client(
 }
 
 /// A connection that Istio sends to another port, which policies deny.
-fn tunnel(index: &Index, reach: &Reachability<'_>, connection: &Connection) -> Option<String> {
+fn tunnel(index: &Index, reach: &Reachability, connection: &Connection) -> Option<String> {
     let (Endpoint::Pod(source), Endpoint::Pod(destination)) =
         (&connection.source, &connection.destination)
     else {
@@ -119,7 +110,9 @@ fn tunnel(index: &Index, reach: &Reachability<'_>, connection: &Connection) -> O
         return None;
     }
     let tunnelled = Connection { port: AMBIENT_TUNNEL_PORT, ..connection.clone() };
-    let is_allowed = |connection: &Connection| reach.policies().explain(connection).is_allowed();
+    let is_allowed = |connection: &Connection| {
+        Direction::BOTH.into_iter().all(|direction| reach.network_allows(direction, connection))
+    };
     (is_allowed(connection) && !is_allowed(&tunnelled)).then(|| {
         format!("Istio's ambient mode tunnels this connection to port {AMBIENT_TUNNEL_PORT}, which is denied: allow it for the same peers")
     })

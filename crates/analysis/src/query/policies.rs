@@ -1,14 +1,19 @@
 //! Selects the proposals and policies that a query takes into account.
 
+use std::sync::Arc;
+
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use netenf_api::{Mode, WorkloadNetworkPolicyProposal};
-use netenf_policy::NetworkPolicy;
+use netenf_objects::index::is_written_by_us;
+use netenf_policy::Policy;
 
 use netenf_objects::object::Diagnostic;
 use netenf_objects::translation;
 use netenf_proposals::lifecycle::Resource;
 
-use super::IstioPolicy;
+use netenf_proposals::native_policy::{NativePolicy, NativePolicyKind};
+use netenf_proposals::policy_body;
+use serde_json::Value;
 
 /// Which proposals and policies apply. NetworkPolicies of the cluster always do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,9 +28,7 @@ pub enum PolicyScope {
 #[derive(Debug, Clone, Default)]
 pub struct ApplicablePolicies {
     /// The policies in the engine's model.
-    pub policies: Vec<NetworkPolicy>,
-    /// Those for Istio. Only [`Query::evaluate`](super::Query::evaluate) takes them into account.
-    pub istio_policies: Vec<IstioPolicy>,
+    pub policies: Vec<Arc<Policy>>,
     /// Problems in their specs.
     pub diagnostics: Vec<Diagnostic>,
 }
@@ -35,7 +38,7 @@ pub fn applicable_policies(ours: &[Resource], scope: PolicyScope) -> ApplicableP
     let assume_protect = scope == PolicyScope::AssumeProtect;
     let policies: std::collections::HashSet<(String, String)> = ours
         .iter()
-        .filter(|one| one.as_policy().is_some())
+        .filter(|object| object.as_policy().is_some())
         .map(Resource::key)
         .map(|key| (key.namespace, key.name))
         .collect();
@@ -67,28 +70,40 @@ pub fn without_rules(mut proposal: WorkloadNetworkPolicyProposal) -> Resource {
     Resource::from(proposal)
 }
 
-// === impl ApplicablePolicies ===
+/// Reads an `AuthorizationPolicy` that the agent or an export wrote. Others can have fields that
+/// are not evaluated, and so can ours if somebody changed them: these are `None`.
+pub fn written_authorization_policy(document: &Value) -> Option<Policy> {
+    let kind = NativePolicyKind::AuthorizationPolicy;
+    let is_ours = document.get("kind")?.as_str()? == kind.as_str()
+        && document.get("apiVersion")?.as_str()?.starts_with("security.istio.io/")
+        && is_written_by_us(document);
+    if !is_ours {
+        return None;
+    }
+    let metadata: ObjectMeta = serde_json::from_value(document.get("metadata")?.clone()).ok()?;
+    let native = NativePolicy { kind, metadata, spec: document.get("spec")?.clone() };
+    let (namespace, name) = (native.metadata.namespace.as_ref()?, native.metadata.name.as_ref()?);
+    Some(translation::authorization_policy(kind.as_str(), namespace, name, &native.istio_body()?))
+}
 
 impl ApplicablePolicies {
     /// Adds an object, whatever its mode.
     pub fn add(&mut self, object: &Resource) {
         let key = object.key();
-        if let Some(spec) = object.istio() {
-            self.istio_policies.push(IstioPolicy::new(&key, spec));
-            return;
+        let name = (key.kind.as_str(), &*key.namespace, &*key.name);
+        if let Some((policy, diagnostics)) =
+            policy_body::translate(name, object.kubernetes(), object.istio())
+        {
+            self.policies.push(policy.into());
+            self.diagnostics.extend(diagnostics);
         }
-        let Some(spec) = object.kubernetes() else { return };
-        let (policy, diagnostics) =
-            translation::network_policy(key.kind.as_str(), &key.namespace, &key.name, spec);
-        self.diagnostics.extend(diagnostics);
-        self.policies.push(policy);
     }
 
     /// Removes policies by namespace and name.
     pub fn remove_where(&mut self, is_removed: impl Fn(&str, &str) -> bool) {
-        self.policies.retain(|policy| !is_removed(&policy.namespace, &policy.name));
-        self.istio_policies.retain(|IstioPolicy { object, .. }| {
-            !is_removed(object.namespace.as_deref().unwrap_or_default(), &object.name)
+        self.policies.retain(|policy| {
+            let (namespace, name) = policy.object.key();
+            !is_removed(namespace, name)
         });
     }
 
@@ -96,6 +111,5 @@ impl ApplicablePolicies {
     pub fn extend(&mut self, other: Self) {
         self.policies.extend(other.policies);
         self.diagnostics.extend(other.diagnostics);
-        self.istio_policies.extend(other.istio_policies);
     }
 }

@@ -75,10 +75,10 @@ fn ask(
         resources: &ours,
         namespace: Some("shop"),
         recorded_selectors: &NoRecordedSelectors,
-        istio_policies: &[],
+        trust_domain: None,
     };
     let counted = applicable_policies(&ours, scope);
-    let reach = Reachability::new(&counted.policies, []);
+    let reach = Reachability::new(&counted.policies);
     let asked = Query::parse(&context, from, to, (Protocol::Tcp, port));
     let answer = asked.and_then(|asked| asked.evaluate(&context, &reach));
     let answer =
@@ -104,9 +104,9 @@ fn ask_of_outlines(
         resources: &ours,
         namespace: Some("shop"),
         recorded_selectors: &NoRecordedSelectors,
-        istio_policies: &[],
+        trust_domain: None,
     };
-    let reach = Reachability::new(&counted.policies, []);
+    let reach = Reachability::new(&counted.policies);
     let asked = Query::parse(&context, from, to, (Protocol::Tcp, port));
     let answer = asked.and_then(|asked| asked.evaluate(&context, &reach));
     answer.map(|answer| answer.verdict == Verdict::Allowed).map_err(|it| (it.kind, it.hints))
@@ -145,7 +145,7 @@ fn policies_in_monitor_mode_apply_if_protection_is_assumed(
 fn a_policy_replaces_the_proposal_of_its_name() {
     let (_, ours) = state();
     let kinds = applicable_policies(&ours, PolicyScope::AssumeProtect).policies;
-    let kinds: Vec<&str> = kinds.iter().map(|policy| &*policy.kind).collect();
+    let kinds: Vec<&str> = kinds.iter().map(|policy| &*policy.object.kind).collect();
     assert_eq!(kinds, ["WorkloadNetworkPolicy"]);
 }
 

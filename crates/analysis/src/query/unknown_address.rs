@@ -40,12 +40,12 @@ pub(super) struct NameAnswer {
 pub(super) fn evaluate(
     name: &str,
     index: &Index,
-    reach: &Reachability<'_>,
-    check: impl Fn(&Reachability<'_>, Endpoint) -> Option<Answer>,
+    reach: &Reachability,
+    check: impl Fn(&Reachability, Endpoint) -> Option<Answer>,
 ) -> Option<NameAnswer> {
     let ranges = reach.external_ranges(index);
     let names = cache(name, ranges.iter().map(|range| range.first));
-    let reach = reach.with_domains(&names);
+    let reach = reach.with_domains(names);
     let (mut allowed, mut denied) = (Vec::new(), Vec::new());
     let mut explained: Option<Answer> = None;
     for range in ranges {

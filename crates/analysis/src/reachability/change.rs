@@ -8,7 +8,7 @@ use netenf_policy::address_range::{self, AddressRange};
 use netenf_policy::{DomainPattern, Endpoint};
 
 use super::external::with_free_address;
-use super::non_workload::{self, NonWorkloadEndpoints};
+use super::non_workload::NonWorkloadEndpoints;
 use super::{AllowedTransports, ClassifiedWorkload, Link, LinkEndpoint, Reachability};
 use netenf_objects::index::Index;
 
@@ -29,7 +29,7 @@ pub struct ReachabilityChange {
 #[derive(Clone, Copy)]
 pub struct ReachabilitySnapshot<'a> {
     /// The policies.
-    pub reach: &'a Reachability<'a>,
+    pub reach: &'a Reachability,
     /// The objects.
     pub index: &'a Index,
     /// The workloads and their pods.
@@ -48,7 +48,10 @@ pub fn compare(
     let groups = node_groups(snapshots);
     let known = snapshots.map(|snapshot| snapshot.reach.classify(snapshot.workloads));
     let mut names: BTreeMap<Workload, BTreeSet<DomainPattern>> = BTreeMap::new();
-    for (workload, named) in known.iter().flat_map(|known| non_workload::domain_patterns(known)) {
+    let sides = snapshots.iter().zip(&known);
+    for (workload, named) in
+        sides.flat_map(|(snapshot, known)| snapshot.reach.domain_patterns(known))
+    {
         names.entry(workload).or_default().extend(named);
     }
     let [before, after] = [(before, &known[0]), (after, &known[1])].map(|(snapshot, known)| {
@@ -70,7 +73,7 @@ pub fn compare(
 
 /// External addresses, in ranges that the policies of both snapshots treat alike.
 fn ranges(snapshots: [ReachabilitySnapshot<'_>; 2]) -> Vec<AddressRange> {
-    let blocks = snapshots.map(|snapshot| snapshot.reach.policies.blocks());
+    let blocks = snapshots.map(|snapshot| snapshot.reach.policies().blocks());
     let mut families =
         snapshots.iter().flat_map(|snapshot| snapshot.reach.external_ranges(snapshot.index));
     let has_v6 = families.any(|range| range.first.is_ipv6());
@@ -101,15 +104,15 @@ fn node_groups(snapshots: [ReachabilitySnapshot<'_>; 2]) -> Vec<Vec<Arc<str>>> {
 
 // === impl ReachabilitySnapshot ===
 
-impl<'a> ReachabilitySnapshot<'a> {
+impl ReachabilitySnapshot<'_> {
     /// All links, with a separate one for each node, name and address range.
     fn links(
         &self,
-        known: &[ClassifiedWorkload<'a, '_>],
-        outside: &NonWorkloadEndpoints<'a>,
+        known: &[ClassifiedWorkload<'_>],
+        outside: &NonWorkloadEndpoints,
         wanted: impl Fn(&Workload) -> bool,
     ) -> Vec<Link> {
-        let mut links = super::between(known, &wanted);
+        let mut links = self.reach.between(known, &wanted);
         let wanted = known.iter().filter(|(own, _)| wanted(own));
         let with_outside = wanted.flat_map(|one| self.reach.links_outside(one, outside));
         links.extend(with_outside.flat_map(Link::each));

@@ -12,18 +12,27 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use netenf_policy::dns::DomainName;
+use netenf_policy::endpoint::unrestricted_reason;
 use netenf_policy::{
-    ClusterPeer, ClusterPolicy, Endpoint, Labels, PodEndpoint, Policies, Protocol, Selector,
+    CompiledEndpoint, Direction, Endpoint, Engine, Labels, NamedPort, PairRules, Peer, PodEndpoint,
+    Policy, Selector,
 };
 
 use super::Reachability;
 
 /// Endpoints that policies treat alike, in their original order. Never empty, and all of one
 /// address family.
-pub(super) struct EquivalenceClass<'a> {
+pub(super) struct EquivalenceClass {
     endpoints: Vec<Endpoint>,
-    /// The policies that select them.
-    pub(super) policies: Policies<'a>,
+    /// Any of them.
+    pub(super) compiled: CompiledEndpoint,
+}
+
+/// Two endpoints, each with its class.
+pub(super) struct EndpointPair<'a> {
+    pub(super) source: &'a Endpoint,
+    pub(super) destination: &'a Endpoint,
+    classes: [&'a EquivalenceClass; 2],
 }
 
 /// The properties of an endpoint that policies can match. Its ranges also determine the address
@@ -33,7 +42,8 @@ pub(super) enum VisibleProperties {
     Pod {
         namespace: Arc<str>,
         labels: Labels,
-        ports: Vec<(Arc<str>, Protocol, u16)>,
+        ports: Vec<NamedPort>,
+        identity: Option<Arc<str>>,
         ranges: BTreeSet<usize>,
     },
     Node {
@@ -56,31 +66,53 @@ enum Relation<'e> {
 }
 
 /// All node selectors in the policies.
-pub(super) fn node_selectors<'a>(policies: &[&'a ClusterPolicy]) -> Vec<&'a Selector> {
-    let rules = policies.iter().flat_map(|policy| policy.egress.iter().chain(&policy.ingress));
-    let peers = rules.flat_map(|rule| &rule.peers);
-    let selectors = peers.filter_map(|peer| match peer {
-        ClusterPeer::Nodes(selector) => Some(selector),
-        ClusterPeer::Pods(_)
-        | ClusterPeer::Networks(_)
-        | ClusterPeer::Domains(_)
-        | ClusterPeer::Unknown => None,
-    });
-    selectors.collect()
+pub(super) fn node_selectors(policies: &[Arc<Policy>]) -> BTreeSet<Selector> {
+    let peers = policies.iter().flat_map(|policy| policy.all_peers());
+    let selectors = peers
+        .filter_map(|peer| if let Peer::Nodes(selector) = peer { Some(selector) } else { None });
+    selectors.cloned().collect()
 }
 
-impl<'a> Reachability<'a> {
+/// Pairs of endpoints that represent all others.
+pub(super) fn representative_pairs<'a>(
+    sources: &'a [EquivalenceClass],
+    destinations: &'a [EquivalenceClass],
+) -> impl Iterator<Item = EndpointPair<'a>> {
+    let classes =
+        sources.iter().flat_map(move |from| destinations.iter().map(move |to| [from, to]));
+    classes.flat_map(|classes @ [from, to]| {
+        from.pairs_with(to).map(move |(source, destination)| EndpointPair {
+            source,
+            destination,
+            classes,
+        })
+    })
+}
+
+impl EndpointPair<'_> {
+    /// The rules of each direction in which policies apply to the pair.
+    pub(super) fn rules<'s>(&'s self, engine: &'s Engine) -> impl Iterator<Item = PairRules<'s>> {
+        let [from, to] = self.classes;
+        let is_restricted = |direction: &Direction| {
+            unrestricted_reason(*direction, self.source, self.destination).is_none()
+        };
+        let directions = Direction::BOTH.into_iter().filter(is_restricted);
+        directions.map(move |direction| engine.between(direction, &from.compiled, &to.compiled))
+    }
+}
+
+impl Reachability {
     /// Groups the endpoints, in the order of the first one of each group.
-    pub(super) fn equivalence_classes(&self, endpoints: &[Endpoint]) -> Vec<EquivalenceClass<'a>> {
+    pub(super) fn equivalence_classes(&self, endpoints: &[Endpoint]) -> Vec<EquivalenceClass> {
         let mut positions: BTreeMap<VisibleProperties, usize> = BTreeMap::new();
-        let mut classes: Vec<EquivalenceClass<'a>> = Vec::new();
+        let mut classes: Vec<EquivalenceClass> = Vec::new();
         for endpoint in endpoints.iter().flat_map(split_by_family) {
             let position = *positions.entry(self.properties(&endpoint)).or_insert(classes.len());
             match classes.get_mut(position) {
                 Some(class) => class.endpoints.push(endpoint),
                 None => {
-                    let policies = self.policies.selecting(&endpoint);
-                    classes.push(EquivalenceClass { endpoints: vec![endpoint], policies });
+                    let compiled = self.compile(&endpoint);
+                    classes.push(EquivalenceClass { endpoints: vec![endpoint], compiled });
                 }
             }
         }
@@ -98,10 +130,15 @@ impl<'a> Reachability<'a> {
                 namespace: pod.namespace.clone(),
                 labels: pod.labels.clone(),
                 ports: pod.ports.clone(),
+                identity: pod.identity.clone(),
                 ranges: self.ranges_of(&pod.addresses),
             },
             Endpoint::Node { labels, addresses, .. } => VisibleProperties::Node {
-                selectors: self.node_selectors.iter().map(|one| one.matches(labels)).collect(),
+                selectors: self
+                    .node_selectors
+                    .iter()
+                    .map(|selector| selector.matches(labels))
+                    .collect(),
                 ranges: self.ranges_of(addresses),
             },
             Endpoint::Address(address) => VisibleProperties::Address(self.range_of(*address)),
@@ -121,7 +158,7 @@ impl<'a> Reachability<'a> {
 
 // === impl EquivalenceClass ===
 
-impl EquivalenceClass<'_> {
+impl EquivalenceClass {
     /// Its endpoints; never empty.
     pub(super) fn endpoints(&self) -> &[Endpoint] {
         &self.endpoints
@@ -133,9 +170,9 @@ impl EquivalenceClass<'_> {
     }
 
     /// Pairs of endpoints that represent all pairs with `destinations`.
-    pub(super) fn representative_pairs<'s>(
+    fn pairs_with<'s>(
         &'s self,
-        destinations: &'s EquivalenceClass<'_>,
+        destinations: &'s EquivalenceClass,
     ) -> impl Iterator<Item = (&'s Endpoint, &'s Endpoint)> {
         let is_same_family =
             match (is_ipv6(&self.endpoints[0]), is_ipv6(&destinations.endpoints[0])) {
@@ -148,7 +185,7 @@ impl EquivalenceClass<'_> {
 
     fn unrelated<'s>(
         &'s self,
-        destinations: &'s EquivalenceClass<'_>,
+        destinations: &'s EquivalenceClass,
     ) -> Option<(&'s Endpoint, &'s Endpoint)> {
         self.endpoints.iter().find_map(|source| {
             let relation = of_source(source);
@@ -161,7 +198,7 @@ impl EquivalenceClass<'_> {
 
     fn related<'s>(
         &'s self,
-        destinations: &'s EquivalenceClass<'_>,
+        destinations: &'s EquivalenceClass,
     ) -> Option<(&'s Endpoint, &'s Endpoint)> {
         let sources: BTreeMap<Relation<'_>, &Endpoint> = self
             .endpoints
@@ -181,8 +218,9 @@ impl EquivalenceClass<'_> {
 
 /// Splits an endpoint that has IPv4 and IPv6 addresses into one for each family.
 fn split_by_family(endpoint: &Endpoint) -> Vec<Endpoint> {
-    let addresses = addresses(endpoint);
-    let (v4, v6): (Vec<IpAddr>, Vec<IpAddr>) = addresses.iter().partition(|one| one.is_ipv4());
+    let addresses = endpoint.addresses();
+    let (v4, v6): (Vec<IpAddr>, Vec<IpAddr>) =
+        addresses.iter().partition(|address| address.is_ipv4());
     if v4.is_empty() || v6.is_empty() {
         return vec![endpoint.clone()];
     }
@@ -196,16 +234,7 @@ fn split_by_family(endpoint: &Endpoint) -> Vec<Endpoint> {
 
 /// Whether the endpoint has IPv6 addresses; `None` without addresses.
 fn is_ipv6(endpoint: &Endpoint) -> Option<bool> {
-    addresses(endpoint).first().map(IpAddr::is_ipv6)
-}
-
-fn addresses(endpoint: &Endpoint) -> &[IpAddr] {
-    match endpoint {
-        Endpoint::Pod(pod) => &pod.addresses,
-        Endpoint::Node { addresses, .. } => addresses,
-        Endpoint::Address(address) => std::slice::from_ref(address),
-        Endpoint::DomainName(_) | Endpoint::Unknown => &[],
-    }
+    endpoint.addresses().first().map(IpAddr::is_ipv6)
 }
 
 fn of_source(endpoint: &Endpoint) -> Option<Relation<'_>> {

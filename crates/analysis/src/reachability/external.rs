@@ -9,7 +9,7 @@ use netenf_policy::address_range::{self, AddressRange};
 use super::Reachability;
 use netenf_objects::index::Index;
 
-impl Reachability<'_> {
+impl Reachability {
     /// All external addresses, in ranges that policies treat alike. Ranges that the cluster uses
     /// completely are left out, and so is IPv6 if neither a policy nor the cluster has an IPv6
     /// address.

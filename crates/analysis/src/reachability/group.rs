@@ -32,7 +32,7 @@ pub enum Group {
 
 // === impl Reachability ===
 
-impl Reachability<'_> {
+impl Reachability {
     /// All allowed connections of `wanted` workloads, in groups: each source of a link can reach
     /// each of its destinations on the same ports. A workload is in both groups if its pods can
     /// reach each other.
@@ -52,7 +52,7 @@ impl Reachability<'_> {
             .collect();
         let known = self.classify(&workloads);
         let is_wanted: Vec<bool> = known.iter().map(|(workload, _)| wanted(workload)).collect();
-        let mut pairs = Pairs::new(&known);
+        let mut pairs = Pairs::new(self, &known);
         // Destinations by what is allowed, and the sources to which that applies.
         let mut groups: HashMap<(_, Vec<usize>), Vec<usize>> = HashMap::new();
         for destination in 0..known.len() {

@@ -6,26 +6,24 @@ use std::sync::Arc;
 use netenf_learn::Workload;
 use netenf_policy::address_range::{self, AddressRange};
 use netenf_policy::dns::DomainName;
-use netenf_policy::{ClusterPeer, DomainPattern, Endpoint, RuleDirection};
+use netenf_policy::{Direction, DomainPattern, Endpoint, Peer, Policy};
 
 use super::equivalence::EquivalenceClass;
-use super::{
-    AllowedTransports, ClassifiedWorkload, Link, LinkEndpoint, Reachability, allowed_between,
-};
+use super::{AllowedTransports, ClassifiedWorkload, Link, LinkEndpoint, Reachability};
 use netenf_objects::index::Index;
 
 /// Endpoints that are not workloads, in groups that policies treat alike.
-pub(super) struct NonWorkloadEndpoints<'a> {
+pub(super) struct NonWorkloadEndpoints {
     pub(super) ranges: Vec<AddressRange>,
     /// Groups of nodes that policies treat alike, with their endpoints.
-    pub(super) nodes: Vec<(Vec<Arc<str>>, Vec<EquivalenceClass<'a>>)>,
+    pub(super) nodes: Vec<(Vec<Arc<str>>, Vec<EquivalenceClass>)>,
     /// Domain names in the rules of each workload.
     pub(super) names: BTreeMap<Workload, BTreeSet<DomainPattern>>,
 }
 
 // === impl Reachability ===
 
-impl<'a> Reachability<'a> {
+impl Reachability {
     /// All nodes, in groups that policies treat alike.
     pub(super) fn node_groups(&self, index: &Index) -> Vec<Vec<Arc<str>>> {
         let mut groups: BTreeMap<_, Vec<Arc<str>>> = BTreeMap::new();
@@ -44,7 +42,7 @@ impl<'a> Reachability<'a> {
         &self,
         index: &Index,
         groups: Vec<Vec<Arc<str>>>,
-    ) -> Vec<(Vec<Arc<str>>, Vec<EquivalenceClass<'a>>)> {
+    ) -> Vec<(Vec<Arc<str>>, Vec<EquivalenceClass>)> {
         let resolve = |names: Vec<Arc<str>>| {
             let endpoints: Vec<Endpoint> =
                 names.iter().filter_map(|name| index.endpoint_of_node(name)).collect();
@@ -57,21 +55,21 @@ impl<'a> Reachability<'a> {
     /// Links between a workload and other endpoints, grouped by what is allowed.
     pub(super) fn links_outside(
         &self,
-        (workload, classes): &ClassifiedWorkload<'a, '_>,
-        outside: &NonWorkloadEndpoints<'a>,
+        (workload, classes): &ClassifiedWorkload<'_>,
+        outside: &NonWorkloadEndpoints,
     ) -> Vec<Link> {
         let own = LinkEndpoint::Workload((*workload).clone());
         let mut links = Vec::new();
-        for side in [RuleDirection::Egress, RuleDirection::Ingress] {
+        for side in [Direction::Egress, Direction::Ingress] {
             let places = self
                 .links_with_world(classes, side, &outside.ranges)
-                .chain(links_with_nodes(classes, side, &outside.nodes))
+                .chain(self.links_with_nodes(classes, side, &outside.nodes))
                 .chain(self.links_with_names(classes, side, outside.names.get(*workload)));
             links.extend(places.map(|(passing, place)| match side {
-                RuleDirection::Egress => {
+                Direction::Egress => {
                     Link { source: own.clone(), destination: place, allowed: passing }
                 }
-                RuleDirection::Ingress => {
+                Direction::Ingress => {
                     Link { source: place, destination: own.clone(), allowed: passing }
                 }
             }));
@@ -83,12 +81,11 @@ impl<'a> Reachability<'a> {
     /// them.
     fn links_with_world(
         &self,
-        endpoints: &[EquivalenceClass<'a>],
-        side: RuleDirection,
+        endpoints: &[EquivalenceClass],
+        side: Direction,
         world: &[AddressRange],
     ) -> impl Iterator<Item = (AllowedTransports, LinkEndpoint)> {
-        let blocks: BTreeSet<_> =
-            endpoints.iter().flat_map(|class| class.policies.blocks()).collect();
+        let blocks: BTreeSet<_> = self.peers(side, endpoints).flat_map(Peer::blocks).collect();
         let parts = address_range::split_at_blocks(&blocks);
         let mut in_part: BTreeMap<usize, Vec<AddressRange>> = BTreeMap::new();
         for range in world {
@@ -97,7 +94,7 @@ impl<'a> Reachability<'a> {
         }
         let passing = in_part.into_values().map(|ranges| {
             let outside = self.equivalence_classes(&[Endpoint::Address(ranges[0].first)]);
-            (allowed_with(side, endpoints, &outside), ranges)
+            (self.allowed_with(side, endpoints, &outside), ranges)
         });
         group_by_allowed(passing)
             .map(|(passing, ranges)| (passing, LinkEndpoint::ExternalAddresses(ranges)))
@@ -106,65 +103,71 @@ impl<'a> Reachability<'a> {
     /// Links to domain names. Policies cannot match clients by name.
     fn links_with_names(
         &self,
-        endpoints: &[EquivalenceClass<'a>],
-        side: RuleDirection,
+        endpoints: &[EquivalenceClass],
+        side: Direction,
         named: Option<&BTreeSet<DomainPattern>>,
     ) -> impl Iterator<Item = (AllowedTransports, LinkEndpoint)> {
-        let named = named.filter(|_| side == RuleDirection::Egress);
+        let named = named.filter(|_| side == Direction::Egress);
         let passing = named.into_iter().flatten().filter_map(|pattern| {
             let name = Endpoint::DomainName(any_name(pattern, named?)?);
             Some((
-                allowed_with(side, endpoints, &self.equivalence_classes(&[name])),
+                self.allowed_with(side, endpoints, &self.equivalence_classes(&[name])),
                 vec![pattern.clone()],
             ))
         });
         group_by_allowed(passing)
             .map(|(passing, patterns)| (passing, LinkEndpoint::DomainNames(patterns)))
     }
-}
 
-fn links_with_nodes<'a>(
-    endpoints: &[EquivalenceClass<'a>],
-    side: RuleDirection,
-    nodes: &[(Vec<Arc<str>>, Vec<EquivalenceClass<'a>>)],
-) -> impl Iterator<Item = (AllowedTransports, LinkEndpoint)> {
-    let passing = nodes
-        .iter()
-        .map(|(names, classes)| (allowed_with(side, endpoints, classes), names.clone()));
-    group_by_allowed(passing).map(|(passing, mut names)| {
-        names.sort();
-        (passing, LinkEndpoint::Nodes(names))
-    })
-}
+    fn links_with_nodes(
+        &self,
+        endpoints: &[EquivalenceClass],
+        side: Direction,
+        nodes: &[(Vec<Arc<str>>, Vec<EquivalenceClass>)],
+    ) -> impl Iterator<Item = (AllowedTransports, LinkEndpoint)> {
+        let passing = nodes
+            .iter()
+            .map(|(names, classes)| (self.allowed_with(side, endpoints, classes), names.clone()));
+        group_by_allowed(passing).map(|(passing, mut names)| {
+            names.sort();
+            (passing, LinkEndpoint::Nodes(names))
+        })
+    }
 
-/// The domain names in the rules of each workload.
-pub(super) fn domain_patterns(
-    known: &[ClassifiedWorkload<'_, '_>],
-) -> BTreeMap<Workload, BTreeSet<DomainPattern>> {
-    let named = known.iter().map(|(workload, classes)| {
-        let policies = classes.iter().flat_map(|class| class.policies.cluster_policies());
-        let rules = policies.flat_map(|policy| policy.rules(RuleDirection::Egress));
-        let peers = rules.flat_map(|rule| &rule.peers).filter_map(|peer| match peer {
-            ClusterPeer::Domains(patterns) => Some(patterns),
-            ClusterPeer::Pods(_)
-            | ClusterPeer::Nodes(_)
-            | ClusterPeer::Networks(_)
-            | ClusterPeer::Unknown => None,
+    /// The domain names in the rules of each workload.
+    pub(super) fn domain_patterns(
+        &self,
+        known: &[ClassifiedWorkload<'_>],
+    ) -> BTreeMap<Workload, BTreeSet<DomainPattern>> {
+        let named = known.iter().map(|(workload, classes)| {
+            let patterns = self.peers(Direction::Egress, classes).flat_map(Peer::domains);
+            ((*workload).clone(), patterns.cloned().collect())
         });
-        ((*workload).clone(), peers.flatten().cloned().collect())
-    });
-    named.collect()
-}
+        named.collect()
+    }
 
-/// What is allowed from `endpoints` to `others`, or the other way round for ingress.
-fn allowed_with(
-    side: RuleDirection,
-    endpoints: &[EquivalenceClass<'_>],
-    others: &[EquivalenceClass<'_>],
-) -> AllowedTransports {
-    match side {
-        RuleDirection::Egress => allowed_between(endpoints, others),
-        RuleDirection::Ingress => allowed_between(others, endpoints),
+    /// The peers of the rules that apply to the endpoints.
+    fn peers(
+        &self,
+        side: Direction,
+        endpoints: &[EquivalenceClass],
+    ) -> impl Iterator<Item = &Peer> {
+        let policies =
+            endpoints.iter().flat_map(move |class| self.engine.selecting(side, &class.compiled));
+        policies.flat_map(move |policy| Policy::peers(policy, side))
+    }
+
+    /// What is allowed from `endpoints` to `others`, or the other way round for ingress.
+    fn allowed_with(
+        &self,
+        side: Direction,
+        endpoints: &[EquivalenceClass],
+        others: &[EquivalenceClass],
+    ) -> AllowedTransports {
+        match side {
+            Direction::Egress => self.allowed_between(endpoints, others),
+            Direction::Ingress => self.allowed_between(others, endpoints),
+        }
     }
 }
 

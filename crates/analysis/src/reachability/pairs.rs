@@ -3,48 +3,33 @@
 //! Policies decide by the rules whose peers match. So one evaluation serves all peers that the same
 //! rules match, and most pairs need none.
 
-use std::collections::HashMap;
-use std::sync::Arc;
+use foldhash::{HashMap, HashMapExt as _};
 
 use netenf_learn::Workload;
-use netenf_policy::{Endpoint, PodEndpoint, Protocol, RuleDirection, TransportSet, connectivity};
+use netenf_policy::{Direction, Endpoint, MatchingRules, NamedPort, PodEndpoint, TransportSet};
 
 use super::equivalence::EquivalenceClass;
-use super::link::any_pod;
-use super::{AllowedTransports, ClassifiedWorkload, allowed_between};
+use super::{AllowedTransports, ClassifiedWorkload, Reachability};
 
-/// The named ports of a pod.
-type NamedPorts = Vec<(Arc<str>, Protocol, u16)>;
 /// The number of a set of transports in [`Transports`].
 type SetNumber = usize;
 
 /// What is allowed between workloads.
-pub(super) struct Pairs<'a, 'e> {
-    workloads: &'e [ClassifiedWorkload<'a, 'e>],
-    /// The endpoints of each workload that policies treat differently.
-    classes: Vec<Vec<Class>>,
+pub(super) struct Pairs<'e> {
+    reach: &'e Reachability,
+    workloads: &'e [ClassifiedWorkload<'e>],
     /// Whether a workload can always reach some pods: a node its own pods, and a pod itself, which
     /// can be in several workloads.
     has_own_pods: Vec<bool>,
     transports: Transports,
-    /// Used for the numbers of matching rules.
-    buffer: Vec<usize>,
+    egress: Decisions<'e>,
+    ingress: Decisions<'e>,
+    /// Reused for each pair.
+    matching: MatchingRules,
 }
 
-/// Endpoints that policies treat alike.
-struct Class {
-    /// Any pod of them, or a node that they use the network of.
-    endpoint: Endpoint,
-    is_ipv6: Option<bool>,
-    /// The number of its named ports.
-    ports: usize,
-    egress: Decisions,
-    ingress: Decisions,
-}
-
-/// What the policies of a class allow, for each group of peers that the same rules match.
-#[derive(Default)]
-struct Decisions(Vec<(Vec<usize>, usize, SetNumber)>);
+/// What matching rules allow, for each list of named ports of the destination.
+type Decisions<'e> = HashMap<MatchingRules, HashMap<&'e [NamedPort], SetNumber>>;
 
 /// Different sets of transports, so that they are compared by number.
 struct Transports {
@@ -58,18 +43,16 @@ const NOTHING: SetNumber = 0;
 
 // === impl Pairs ===
 
-impl<'a, 'e> Pairs<'a, 'e> {
-    pub(super) fn new(workloads: &'e [ClassifiedWorkload<'a, 'e>]) -> Self {
-        let mut ports: HashMap<NamedPorts, usize> = HashMap::new();
-        let classes = workloads.iter().map(|(_, classes)| {
-            classes.iter().map(|class| Class::new(class, &mut ports)).collect()
-        });
+impl<'e> Pairs<'e> {
+    pub(super) fn new(reach: &'e Reachability, workloads: &'e [ClassifiedWorkload<'e>]) -> Self {
         Self {
+            reach,
             workloads,
-            classes: classes.collect(),
             has_own_pods: find_own_pods(workloads),
             transports: Transports::new(),
-            buffer: Vec::new(),
+            egress: Decisions::new(),
+            ingress: Decisions::new(),
+            matching: MatchingRules::default(),
         }
     }
 
@@ -85,20 +68,19 @@ impl<'a, 'e> Pairs<'a, 'e> {
         source: usize,
         destination: usize,
     ) -> Option<(SetNumber, SetNumber)> {
+        let (sources, destinations) = (&self.workloads[source].1, &self.workloads[destination].1);
         if self.has_own_pods[source] {
-            let allowed =
-                allowed_between(&self.workloads[source].1, &self.workloads[destination].1);
+            let allowed = self.reach.allowed_between(sources, destinations);
             let any = self.transports.number(allowed.any_pair);
             return (any != NOTHING).then(|| (any, self.transports.number(allowed.every_pair)));
         }
         let mut result: Option<(SetNumber, SetNumber)> = None;
-        for from in 0..self.classes[source].len() {
-            for to in 0..self.classes[destination].len() {
-                let (one, other) = (&self.classes[source][from], &self.classes[destination][to]);
-                if one.is_ipv6.zip(other.is_ipv6).is_some_and(|(one, other)| one != other) {
+        for from in sources {
+            for to in destinations {
+                if from.is_ipv6().zip(to.is_ipv6()).is_some_and(|(from, to)| from != to) {
                     continue;
                 }
-                let passing = self.evaluate((source, from), (destination, to));
+                let passing = self.evaluate(from, to);
                 result = Some(match result {
                     None => (passing, passing),
                     Some((any, every)) => (
@@ -119,46 +101,46 @@ impl<'a, 'e> Pairs<'a, 'e> {
         }
     }
 
-    fn evaluate(&mut self, source: (usize, usize), destination: (usize, usize)) -> SetNumber {
+    fn evaluate(
+        &mut self,
+        source: &EquivalenceClass,
+        destination: &'e EquivalenceClass,
+    ) -> SetNumber {
         // Ingress first: more pods have ingress policies, which deny most sources.
-        let ingress = self.decide(RuleDirection::Ingress, source, destination);
+        let ingress = self.decide(Direction::Ingress, source, destination);
         if ingress == NOTHING {
             return NOTHING;
         }
-        let egress = self.decide(RuleDirection::Egress, source, destination);
+        let egress = self.decide(Direction::Egress, source, destination);
         self.transports.intersection(ingress, egress)
     }
 
     /// What the policies of one side allow.
     fn decide(
         &mut self,
-        direction: RuleDirection,
-        source: (usize, usize),
-        destination: (usize, usize),
+        direction: Direction,
+        source: &EquivalenceClass,
+        destination: &'e EquivalenceClass,
     ) -> SetNumber {
-        let (subject, peer) = match direction {
-            RuleDirection::Egress => (source, destination),
-            RuleDirection::Ingress => (destination, source),
+        let rules = self.reach.engine.between(direction, &source.compiled, &destination.compiled);
+        rules.find_matching(&mut self.matching);
+        let named_ports = destination.endpoints()[0].named_ports();
+        let decisions = match direction {
+            Direction::Egress => &mut self.egress,
+            Direction::Ingress => &mut self.ingress,
         };
-        let policies = &self.workloads[subject.0].1[subject.1].policies;
-        let class = |(workload, class): (usize, usize)| &self.classes[workload][class];
-        policies.matching_rules(direction, &class(peer).endpoint, &mut self.buffer);
-        let ports = class(destination).ports;
-        let known = class(subject).decisions(direction);
-        if let Some(number) = known.find(&self.buffer, ports) {
-            return number;
+        if let Some(number) = decisions.get(&self.matching).and_then(|known| known.get(named_ports))
+        {
+            return *number;
         }
-        let (from, to) = (&class(source).endpoint, &class(destination).endpoint);
-        let decisions = policies.transport_decisions(direction, from, to);
-        let number = self.transports.number(connectivity::allowed_transports(&decisions));
-        let known = self.classes[subject.0][subject.1].decisions_mut(direction);
-        known.0.push((self.buffer.clone(), ports, number));
+        let number = self.transports.number(rules.allowed_transports(named_ports));
+        decisions.entry(self.matching.clone()).or_default().insert(named_ports, number);
         number
     }
 }
 
 /// For each workload, whether it has an endpoint that can always reach a pod of another workload.
-fn find_own_pods(workloads: &[ClassifiedWorkload<'_, '_>]) -> Vec<bool> {
+fn find_own_pods(workloads: &[ClassifiedWorkload<'_>]) -> Vec<bool> {
     let mut found = vec![false; workloads.len()];
     let mut owners: HashMap<(&str, &str), usize> = HashMap::new();
     for (number, (_, classes)) in workloads.iter().enumerate() {
@@ -181,52 +163,6 @@ fn find_own_pods(workloads: &[ClassifiedWorkload<'_, '_>]) -> Vec<bool> {
     found
 }
 
-// === impl Class ===
-
-impl Class {
-    fn new(class: &EquivalenceClass<'_>, ports: &mut HashMap<NamedPorts, usize>) -> Self {
-        let endpoint = any_pod(&class.endpoints()[0]);
-        let named = match &endpoint {
-            Endpoint::Pod(pod) => pod.ports.clone(),
-            Endpoint::Node { .. }
-            | Endpoint::Address(_)
-            | Endpoint::DomainName(_)
-            | Endpoint::Unknown => Vec::new(),
-        };
-        let next = ports.len();
-        Self {
-            is_ipv6: class.is_ipv6(),
-            endpoint,
-            ports: *ports.entry(named).or_insert(next),
-            egress: Decisions::default(),
-            ingress: Decisions::default(),
-        }
-    }
-
-    fn decisions(&self, direction: RuleDirection) -> &Decisions {
-        match direction {
-            RuleDirection::Egress => &self.egress,
-            RuleDirection::Ingress => &self.ingress,
-        }
-    }
-
-    fn decisions_mut(&mut self, direction: RuleDirection) -> &mut Decisions {
-        match direction {
-            RuleDirection::Egress => &mut self.egress,
-            RuleDirection::Ingress => &mut self.ingress,
-        }
-    }
-}
-
-// === impl Decisions ===
-
-impl Decisions {
-    fn find(&self, rules: &[usize], ports: usize) -> Option<SetNumber> {
-        let known = self.0.iter().find(|known| known.0 == rules && known.1 == ports);
-        known.map(|(.., number)| *number)
-    }
-}
-
 // === impl Transports ===
 
 impl Transports {
@@ -234,7 +170,7 @@ impl Transports {
         let nothing = TransportSet::default();
         Self {
             sets: vec![nothing.clone()],
-            numbers: HashMap::from([(nothing, NOTHING)]),
+            numbers: [(nothing, NOTHING)].into_iter().collect(),
             intersections: HashMap::new(),
         }
     }

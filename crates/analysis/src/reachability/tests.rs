@@ -71,8 +71,8 @@ pub(super) fn index(lines: &[&str]) -> Index {
     index
 }
 
-pub(super) fn reach(index: &Index) -> Reachability<'_> {
-    Reachability::new(index.policies(), index.cluster_policies().iter().map(|policy| &**policy))
+pub(super) fn reach(index: &Index) -> Reachability {
+    Reachability::new(index.policies())
 }
 
 /// The endpoints of one or more `KIND/NAME`, of `node/NAME`, or an address.

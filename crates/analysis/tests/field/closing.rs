@@ -1,11 +1,10 @@
 //! Cluster-wide policies with unknown fields can always be read, and never allow more than without these fields.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use netenf_objects::{Index, object};
 use netenf_policy::{Cluster, Packet, Transport};
-use netenf_policy::{Protocol, cluster_policy::RuleEffect};
+use netenf_policy::{Protocol, RuleEffect};
 use proptest::prelude::*;
 use proptest::sample::{Index as Pick, select};
 use serde_json::{Value, json};
@@ -222,11 +221,11 @@ proptest! {
     #[test]
     fn reads_any_document(version in select(&VERSIONS[..]), spec in garbage()) {
         let cluster = cluster(version, &spec);
-        let key = (Arc::from(version.1), Arc::from("p"));
-        let policy = &cluster.cluster_policies[&key];
+        let key = netenf_policy::PolicyObject::cluster_wide(version.1, "p");
+        let policy = &cluster.policies[&key];
         for (name, rules) in [("ingress", &policy.ingress), ("egress", &policy.egress)] {
             if let Some(written) = spec.get(name).and_then(Value::as_array) {
-                prop_assert_eq!(written.len(), rules.len());
+                prop_assert_eq!(written.len(), rules.as_ref().map_or(0, Vec::len));
             }
         }
         verdicts(&cluster);
@@ -238,9 +237,9 @@ proptest! {
     ) {
         let spoiled = spoiled(&spec, &["/ingress", "/egress"], pick, beside);
         never_more(&spec, &spoiled)?;
-        let key = (Arc::from(VERSIONS[2].1), Arc::from("p"));
-        let policy = &cluster(VERSIONS[2], &spoiled).cluster_policies[&key];
-        let mut rules = policy.ingress.iter().chain(&policy.egress);
+        let key = netenf_policy::PolicyObject::cluster_wide(VERSIONS[2].1, "p");
+        let policy = &cluster(VERSIONS[2], &spoiled).policies[&key];
+        let mut rules = policy.ingress.iter().chain(&policy.egress).flatten();
         prop_assert!(rules.any(|rule| rule.effect() != RuleEffect::AsWritten), "{spoiled}");
     }
 

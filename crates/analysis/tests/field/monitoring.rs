@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use netenf_analysis::monitor;
-use netenf_analysis::monitor::MonitoredPolicy;
-use netenf_api::{Direction, WorkloadNetworkPolicySpec};
+use netenf_analysis::monitor::{Monitor, MonitoredPolicy};
+use netenf_api::WorkloadNetworkPolicySpec;
 use netenf_learn::ClusterLookup as _;
-use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
+use netenf_learn::proposal::{LearningResult, ObservedEdge, ObservedEndpoint, Peer};
 use netenf_objects::{Index, object};
-use netenf_policy::{Cluster, Packet, Protocol, RuleDirection, Transport};
+use netenf_policy::{Cluster, Direction, Packet, Protocol, Transport};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
@@ -73,7 +73,7 @@ fn alike<'w>(world: &'w World, member: &Member) -> Vec<&'w Member> {
 /// Whether one side denies every packet between pods that look like these, and the monitored policy isolates it.
 fn denies(
     cluster: &Cluster,
-    side: RuleDirection,
+    side: Direction,
     (world, endpoints): (&World, [&Member; 2]),
     (protocol, port): (Protocol, u16),
 ) -> bool {
@@ -87,19 +87,18 @@ fn denies(
     let is_denied = packets.all(|packet| {
         let explanation = cluster.explain(&packet, Duration::ZERO);
         !match side {
-            RuleDirection::Egress => explanation.egress.is_allowed,
-            RuleDirection::Ingress => explanation.ingress.is_allowed,
+            Direction::Egress => explanation.egress.is_allowed,
+            Direction::Ingress => explanation.ingress.is_allowed,
         }
     });
     let subject = match side {
-        RuleDirection::Egress => endpoints[0],
-        RuleDirection::Ingress => endpoints[1],
+        Direction::Egress => endpoints[0],
+        Direction::Ingress => endpoints[1],
     };
-    let isolates = cluster.network_policies.values().any(|policy| {
-        *policy.name == *OURS
-            && *policy.namespace == *subject.namespace
+    let isolates = cluster.policies.values().any(|policy| {
+        policy.object.key() == (&*subject.namespace, OURS)
             && policy.rules(side).is_some()
-            && policy.pods.matches(&subject.labels())
+            && policy.subject.pods.matches(&subject.labels())
     });
     is_denied && isolates
 }
@@ -126,7 +125,7 @@ proptest! {
                     let endpoints = [*source, *destination];
                     let found = monitor::find_denied_traffic(&index, &monitored_policies, &[edge(&index, endpoints, port)]);
                     let of_ours = found.iter().filter(|one| one.policy.1 == OURS);
-                    let sides: Vec<Direction> = of_ours.map(|one| one.direction).collect();
+                    let sides: Vec<netenf_api::Direction> = of_ours.map(|one| one.direction).collect();
                     told.push((endpoints, port, sides));
                 }
             }
@@ -134,10 +133,42 @@ proptest! {
         protect(&mut index, &ours);
         let cluster = index.cluster();
         for (endpoints, port, sides) in told {
-            let of = [(RuleDirection::Egress, Direction::Egress), (RuleDirection::Ingress, Direction::Ingress)];
+            let of = Direction::BOTH.map(|side| (side, netenf_proposals::render::direction(side)));
             let expected = of.into_iter().filter(|(side, _)| denies(&cluster, *side, (&world, endpoints), port));
-            let expected: Vec<Direction> = expected.map(|(_, direction)| direction).collect();
+            let expected: Vec<netenf_api::Direction> = expected.map(|(_, direction)| direction).collect();
             prop_assert_eq!(sides, expected, "{:?} {:?}", endpoints, port);
+        }
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(48))]
+
+    /// A copy of the monitor that was made in between keeps its results.
+    #[test]
+    fn a_monitor_that_followed_changes_equals_a_new_one(
+        world in world(),
+        states in proptest::collection::vec((policies(), network_policy(), any::<bool>()), 2..5),
+    ) {
+        let members = || world.members.iter().filter(|member| !member.host_network);
+        let mut followed = Monitor::default();
+        let mut copies = Vec::new();
+        for (policies, ours, is_copied) in &states {
+            let index = reaching::index(&world, policies);
+            let ours = [monitored_policy(OURS, ours)];
+            followed.update(&index, &ours);
+            let pairs = members().flat_map(|source| members().map(move |destination| [source, destination]));
+            let edges = pairs.flat_map(|endpoints| PORTS.map(|port| edge(&index, endpoints, port)));
+            let edges: Vec<ObservedEdge> = edges.collect();
+            let expected = monitor::find_denied_traffic(&index, &ours, &edges);
+            let traffic = LearningResult { edges, ..super::traffic::learn(&std::sync::Arc::default(), &[]) };
+            prop_assert_eq!(&followed.find_violations(&index, &mut traffic.clone()), &expected);
+            if *is_copied {
+                copies.push((followed.clone(), index, traffic, expected));
+            }
+        }
+        for (copy, index, mut traffic, expected) in copies {
+            prop_assert_eq!(copy.find_violations(&index, &mut traffic), expected);
         }
     }
 }

@@ -47,9 +47,8 @@ impl Input {
         Self { index, workloads }
     }
 
-    fn reach(&self) -> Reachability<'_> {
-        let cluster = self.index.cluster_policies().iter().map(|policy| &**policy);
-        Reachability::new(self.index.policies(), cluster)
+    fn reach(&self) -> Reachability {
+        Reachability::new(self.index.policies())
     }
 
     /// Allowed connections in np-guard's format.

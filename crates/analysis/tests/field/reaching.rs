@@ -9,7 +9,7 @@ use netenf_analysis::reachability::{AllowedTransports, Link, LinkEndpoint, Reach
 use netenf_learn::Workload;
 use netenf_objects::{Index, object};
 use netenf_policy::{
-    AddressRange, Endpoint, Packet, PodEndpoint, Protocol, RuleDirection, Transport, TransportSet,
+    AddressRange, Direction, Endpoint, Packet, PodEndpoint, Protocol, Transport, TransportSet,
     connectivity,
 };
 use proptest::prelude::*;
@@ -171,8 +171,8 @@ pub(super) fn index(world: &World, policies: &[Value]) -> Index {
     index
 }
 
-fn reach(index: &Index) -> Reachability<'_> {
-    Reachability::new(index.policies(), index.cluster_policies().iter().map(|policy| &**policy))
+fn reach(index: &Index) -> Reachability {
+    Reachability::new(index.policies())
 }
 
 fn workloads(index: &Index) -> Vec<(Workload, Vec<Endpoint>)> {
@@ -207,7 +207,7 @@ fn told(map: &[Link], source: &LinkEndpoint, destination: &LinkEndpoint) -> Vec<
 
 /// What is allowed between endpoints; empty if nothing is, like a missing link.
 fn passing(
-    reach: &Reachability<'_>,
+    reach: &Reachability,
     sources: &[Endpoint],
     destinations: &[Endpoint],
 ) -> Vec<AllowedTransports> {
@@ -262,7 +262,7 @@ fn meet(one: &Endpoint, other: &Endpoint) -> bool {
 }
 
 /// What is allowed between two endpoints.
-fn between(reach: &Reachability<'_>, source: &Endpoint, destination: &Endpoint) -> TransportSet {
+fn between(reach: &Reachability, source: &Endpoint, destination: &Endpoint) -> TransportSet {
     let passes = |side| {
         connectivity::allowed_transports(&reach.policies().transport_decisions(
             side,
@@ -270,7 +270,7 @@ fn between(reach: &Reachability<'_>, source: &Endpoint, destination: &Endpoint) 
             destination,
         ))
     };
-    passes(RuleDirection::Egress).intersection(&passes(RuleDirection::Ingress))
+    passes(Direction::Egress).intersection(&passes(Direction::Ingress))
 }
 
 /// Addresses of pods, nodes, the API server and an external host.
@@ -338,15 +338,15 @@ proptest! {
         let map = reach.links(&index, &workloads, |_| true);
         for (workload, endpoints) in &workloads {
             let own = LinkEndpoint::Workload(workload.clone());
-            for side in [RuleDirection::Egress, RuleDirection::Ingress] {
+            for side in [Direction::Egress, Direction::Ingress] {
                 let ports = |from: &[Endpoint], to: &[Endpoint]| match side {
-                    RuleDirection::Egress => reach.allowed_transports(from, to).any_pair,
-                    RuleDirection::Ingress => reach.allowed_transports(to, from).any_pair,
+                    Direction::Egress => reach.allowed_transports(from, to).any_pair,
+                    Direction::Ingress => reach.allowed_transports(to, from).any_pair,
                 };
                 // Similar nodes are grouped, even though each one can reach its own pods.
                 let links = map.iter().filter_map(|link| match (side, &link.source, &link.destination) {
-                    (RuleDirection::Egress, source, LinkEndpoint::Nodes(names)) if *source == own => Some((names, link)),
-                    (RuleDirection::Ingress, LinkEndpoint::Nodes(names), to) if *to == own => Some((names, link)),
+                    (Direction::Egress, source, LinkEndpoint::Nodes(names)) if *source == own => Some((names, link)),
+                    (Direction::Ingress, LinkEndpoint::Nodes(names), to) if *to == own => Some((names, link)),
                     _ => None,
                 });
                 let links: Vec<_> = links.collect();

@@ -262,7 +262,7 @@ fn judged(index: &Index, line: &str) -> String {
         Some((port, _)) => (port, Protocol::Udp),
         None => (port, Protocol::Tcp),
     };
-    let reach = Reachability::new(index.policies(), []);
+    let reach = Reachability::new(index.policies());
     let (source, destination) = (endpoints(index, source), endpoints(index, destination));
     let answer = reach.check(&source, &destination, (protocol, port.parse().unwrap())).unwrap();
     let verdict = if answer.denied == 0 { "allowed" } else { "denied" };

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use netenf_objects::{Diagnostic, Index, Object, object};
-use netenf_policy::cluster_policy::RuleEffect;
+use netenf_policy::RuleEffect;
 use netenf_policy::{Engine, Packet, Protocol, Transport};
 use rstest::rstest;
 use serde_json::{Value, json};
@@ -132,7 +132,7 @@ fn reports_what_the_api_rejects(
     let places: Vec<&str> = index.diagnostics().map(|it| it.location.as_str()).collect();
     let place = refused.map(|path| format!("ClusterNetworkPolicy p: spec.egress[0].{path}"));
     assert_eq!(places, place.iter().map(String::as_str).collect::<Vec<_>>());
-    let effective = index.cluster_policies()[0].egress[0].effect();
+    let effective = index.policies().next().unwrap().egress.as_ref().unwrap()[0].effect();
     assert_eq!(effective == RuleEffect::DeniesAll, refused.is_some());
 }
 
@@ -165,9 +165,9 @@ fn reads_published_policies() {
         let text = std::fs::read_to_string(&file).unwrap();
         let (objects, read) = object::parse_objects("file", &text);
         let is_policy =
-            |it: &Object| matches!(it, Object::NetworkPolicy(_) | Object::ClusterPolicy(_));
+            |it: &Object| matches!(it, Object::NetworkPolicy(_) | Object::PolicyDocument(_));
         let index = Index::of(objects.into_iter().filter(is_policy));
-        policies += index.policies().len() + index.cluster_policies().len();
+        policies += index.policies().count();
         let of_policies = read.iter().filter(|it| format!("{it:?}").contains("Policy"));
         for Diagnostic { location: place, message } in of_policies.chain(index.diagnostics()) {
             let object = place.rsplit_once(": ").map_or(&**place, |(object, _)| object);

@@ -8,7 +8,7 @@ use netenf_learn::{
     Transport, Verdict,
 };
 use netenf_objects::{Index, translation};
-use netenf_policy::{Connection, Endpoint as PolicyEnd, Protocol, evaluate};
+use netenf_policy::{Connection, Endpoint as PolicyEnd, Policies, Protocol};
 use netenf_proposals::render;
 
 /// A connection as reported by the node of one endpoint.
@@ -112,7 +112,8 @@ pub(crate) fn allowed(
     let namespace = &proposal.subject.namespace;
     let (policy, told) = translation::network_policy("", namespace, "p", &spec);
     assert_eq!(told, [], "what is rendered can be understood");
-    let verdict = evaluate(&[policy], &Connection { source, destination, protocol, port });
+    let verdict =
+        Policies::new([&policy]).explain(&Connection { source, destination, protocol, port });
     match proposal.direction {
         Direction::Egress => verdict.egress.is_allowed,
         Direction::Ingress => verdict.ingress.is_allowed,

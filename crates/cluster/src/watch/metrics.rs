@@ -44,7 +44,7 @@ impl Metrics {
             unreadable: Family::default(),
             synced: Family::default(),
         };
-        for kind in Kind::ALL.map(KindLabel::new) {
+        for kind in Kind::all().map(KindLabel::new) {
             for family in [&metrics.changes, &metrics.lists, &metrics.errors, &metrics.unreadable] {
                 drop(family.get_or_create(&kind));
             }

@@ -5,7 +5,7 @@ use std::fmt::Debug;
 use kube::core::{ApiResource, DynamicObject, GroupVersionKind};
 use kube::{Api, Client, Resource};
 use netenf_objects::Object;
-use netenf_objects::object::ClusterKind;
+use netenf_objects::object::{self, PolicyDocument};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
@@ -40,15 +40,9 @@ impl Spawner {
             Kind::NetworkPolicy => self.native(kind, trim::network_policy),
             Kind::Proposal => self.guarded(kind, trim::proposal),
             Kind::Policy => self.guarded(kind, trim::policy),
-            Kind::AdminNetworkPolicy => self.dynamic(kind, &["v1alpha1"], |document| {
-                trim::cluster_policy(ClusterKind::AdminNetworkPolicy, document)
-            }),
-            Kind::BaselineAdminNetworkPolicy => self.dynamic(kind, &["v1alpha1"], |document| {
-                trim::cluster_policy(ClusterKind::BaselineAdminNetworkPolicy, document)
-            }),
-            Kind::ClusterNetworkPolicy => {
-                self.dynamic(kind, &["v1beta1", "v1alpha2"], |document| {
-                    trim::cluster_policy(ClusterKind::ClusterNetworkPolicy, document)
+            Kind::Evaluated(policy_kind) => {
+                self.dynamic(kind, policy_kind.versions(), move |document| {
+                    Object::PolicyDocument(PolicyDocument { kind: policy_kind, document })
                 });
             }
             Kind::AuthorizationPolicy => {
@@ -89,11 +83,11 @@ impl Spawner {
         &mut self,
         kind: Kind,
         versions: &'static [&'static str],
-        trim: fn(Value) -> Object,
+        trim: impl Fn(Value) -> Object + Copy + Send + Sync + 'static,
     ) {
         let (plural, group) = kind.resource().split_once('.').unwrap_or((kind.resource(), ""));
         let resources = versions.iter().map(|version| {
-            let identity = GroupVersionKind::gvk(group, version, &format!("{kind:?}"));
+            let identity = GroupVersionKind::gvk(group, version, object::Kind::from(kind).name());
             ApiResource::from_gvk_with_plural(&identity, plural)
         });
         let apis = resources

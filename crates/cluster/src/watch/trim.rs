@@ -19,8 +19,6 @@ use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_objects::Object;
 use netenf_objects::enforcer::{detection_fields, is_ztunnel_folder};
 use netenf_objects::istio;
-use netenf_objects::object::{ClusterKind, ClusterPolicy};
-use serde_json::Value;
 
 use crate::writer::FIELD_MANAGER;
 
@@ -144,10 +142,6 @@ pub(super) fn proposal(object: WorkloadNetworkPolicyProposal) -> Object {
 
 pub(super) fn policy(object: WorkloadNetworkPolicy) -> Object {
     Object::Policy(writable(object))
-}
-
-pub(super) fn cluster_policy(kind: ClusterKind, document: Value) -> Object {
-    Object::ClusterPolicy(ClusterPolicy { kind, document })
 }
 
 /// Keeps everything except the managed fields of others.

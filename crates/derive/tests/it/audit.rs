@@ -43,7 +43,7 @@ fn differences_are_listed_once_at_their_widest_source(#[case] rule: &str, #[case
         ),
     ]);
     let found = with(&(web("X", "db:5432") + &DB), "", &CALICO, |it| {
-        let audit = audit(it, &Policies::new(&policies, []));
+        let audit = audit(it, &Policies::new(&policies));
         let blocked = audit.blocked.iter().map(|(edge, _)| format!("blocked {edge}"));
         let undeclared = audit.undeclared.iter().map(|it| {
             format!(

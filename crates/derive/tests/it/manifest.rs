@@ -114,10 +114,10 @@ pub(crate) fn objects(derivation: &Derivation<'_>, language: Language) -> Vec<Va
 }
 
 /// NetworkPolicies as the policy engine reads them.
-pub(crate) fn to_model(objects: &[Value]) -> Vec<netenf_policy::NetworkPolicy> {
+pub(crate) fn to_model(objects: &[Value]) -> Vec<netenf_policy::Policy> {
     let (objects, problems) = parse_objects("policies", &serde_json::to_string(objects).unwrap());
     assert_eq!(problems, []);
-    Index::of(objects).policies().to_vec()
+    Index::of(objects).policies().map(|policy| (**policy).clone()).collect()
 }
 
 /// Options in which `symbol` is `peer`.

@@ -115,7 +115,7 @@ fn policies(manifests: &str) -> Vec<Value> {
 /// The edges that these policies deny, with the directions.
 fn denied(derivation: &Derivation<'_>, objects: &[Value]) -> Vec<Vec<Direction>> {
     let model = to_model(objects);
-    let policies = Policies::new(&model, []);
+    let policies = Policies::new(&model);
     derivation
         .edges
         .iter()
@@ -140,7 +140,7 @@ proptest! {
     fn the_policies_allow_the_edges_and_nothing_else(calls in calls()) {
         with(&application(&calls).concat(), "", &CALICO, |it| {
             let model = to_model(&objects(it, Language::NetworkPolicy));
-            let audit = audit(it, &Policies::new(&model, []));
+            let audit = audit(it, &Policies::new(&model));
             assert_eq!((audit.blocked, audit.undeclared, audit.unchecked), (vec![], vec![], vec![]));
         });
     }

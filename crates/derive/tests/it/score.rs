@@ -9,7 +9,7 @@ use netenf_derive::{
     Derivation, Documents, Hints, Language, Options, Peer, Rule, Symbol, audit, derive,
 };
 use netenf_objects::object::Detail;
-use netenf_policy::{NetworkPolicy, Policies};
+use netenf_policy::{Policies, Policy};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -107,7 +107,7 @@ fn read(folder: &Path, is_wanted: fn(&str) -> bool) -> Documents {
     documents
 }
 
-fn policies_in(documents: Documents) -> Vec<NetworkPolicy> {
+fn policies_in(documents: Documents) -> Vec<Policy> {
     let policies = documents.objects.into_iter().filter(|it| it.kind() == "NetworkPolicy");
     // Some of np-guard's have no version.
     let with_version = |mut value: Value| {
@@ -118,21 +118,17 @@ fn policies_in(documents: Documents) -> Vec<NetworkPolicy> {
 }
 
 /// Sock Shop's policies are used with their misspelled label corrected.
-fn truth(set: &Path) -> Vec<NetworkPolicy> {
+fn truth(set: &Path) -> Vec<Policy> {
     let folder =
         [set.join("truth-fixed"), set.join("truth")].into_iter().find(|it| it.is_dir()).unwrap();
     policies_in(read(&folder, |_| true))
 }
 
-fn ours(derivation: &Derivation<'_>) -> Vec<NetworkPolicy> {
+fn ours(derivation: &Derivation<'_>) -> Vec<Policy> {
     to_model(&objects(derivation, Language::NetworkPolicy))
 }
 
-fn score(
-    derivation: &Derivation<'_>,
-    truth: &[NetworkPolicy],
-    policies: &[NetworkPolicy],
-) -> Score {
+fn score(derivation: &Derivation<'_>, truth: &[Policy], policies: &[Policy]) -> Score {
     let judge = Judge::new(derivation, [truth, &ours(derivation)]);
     let (truth_edges, edges) = (judge.specific(truth), judge.specific(policies));
     let (allowed_by_truth, isolated) = (judge.allowed(truth), judge.isolated(truth));
@@ -203,7 +199,7 @@ fn the_policies_of_every_set_allow_each_edge_that_is_not_uncovered() {
         let (model, policies) = (ours(&derivation), derivation.policies(Language::NetworkPolicy));
         let uncovered: Vec<_> =
             policies.iter().flat_map(|policy| &policy.uncovered).map(|item| item.edge).collect();
-        let audit = audit::audit(&derivation, &Policies::new(&model, []));
+        let audit = audit::audit(&derivation, &Policies::new(&model));
         let blocked = audit.blocked.iter().filter(|(edge, _)| !uncovered.contains(edge));
         assert_eq!(
             blocked.map(|(edge, _)| edge.to_string()).collect::<Vec<_>>(),
@@ -220,10 +216,15 @@ fn the_pods_of_rook_may_do_what_its_own_egress_rules_name() {
     let manifests = read(&corpus.join("rook/input"), |_| true);
     let derivation = derive(&manifests, &[], &options(Hints::List)).unwrap();
     let (mut truth, ours) = (truth(&corpus.join("rook")), ours(&derivation));
-    truth.retain(|policy| policy.egress.iter().flatten().all(|rule| rule.peers.is_some()));
+    let everyone = netenf_policy::Peer::Entity(netenf_policy::Entity::All);
+    truth.retain(|policy| {
+        policy.egress.iter().flatten().all(|rule| !rule.peers.contains(&everyone))
+    });
     let judge = Judge::new(&derivation, [&truth, &ours]);
     let is_limited = |link: &Link| {
-        truth.iter().any(|policy| policy.pods.matches(&derivation.workloads[&link.client].labels))
+        truth
+            .iter()
+            .any(|policy| policy.subject.pods.matches(&derivation.workloads[&link.client].labels))
     };
     let wanted: BTreeSet<Link> = judge.allowed(&truth).into_iter().filter(is_limited).collect();
     assert!(wanted.len() >= 7, "{wanted:?}");
@@ -236,14 +237,14 @@ fn the_pods_of_rook_may_do_what_its_own_egress_rules_name() {
 /// np-guard's edges and open ports, and ours, on one of its own sets.
 fn compare_with_np_guard(
     derivation: &Derivation<'_>,
-    expected: &[NetworkPolicy],
+    expected: &[Policy],
 ) -> [(BTreeSet<Link>, Vec<judge::Open>); 2] {
     let ours = ours(derivation);
     let judge = Judge::new(derivation, [expected, &ours]);
     [expected, &ours].map(|policies| (judge.specific(policies), judge.opens(policies)))
 }
 
-fn np_guard_set(corpus: &Path, set: &str) -> (Documents, Vec<NetworkPolicy>) {
+fn np_guard_set(corpus: &Path, set: &str) -> (Documents, Vec<Policy>) {
     if set == "acs-security-demos" {
         return (read(&corpus.join(set).join("input"), |_| true), truth(&corpus.join(set)));
     }

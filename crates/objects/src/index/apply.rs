@@ -61,8 +61,8 @@ impl Index {
                 let name: Arc<str> = namespace.metadata.name.as_deref().unwrap_or_default().into();
                 self.namespaces.insert(name, labels(namespace.metadata.labels.as_ref()));
             }
-            Object::NetworkPolicy(policy) => self.apply_policy(&policy),
-            Object::ClusterPolicy(policy) => self.apply_cluster_policy(&policy),
+            Object::NetworkPolicy(policy) => self.apply_network_policy(policy),
+            Object::PolicyDocument(policy) => self.apply_policy_document(&policy),
             Object::Proposal(_) | Object::Policy(_) => {}
             workload => self.apply_workload(workload),
         }
@@ -142,8 +142,8 @@ impl Index {
             Kind::Namespace => {
                 self.namespaces.remove(&key.1);
             }
-            Kind::NetworkPolicy => self.remove_policy(key),
-            Kind::ClusterPolicy(kind) => self.remove_cluster_policy(*kind, &key.1),
+            Kind::NetworkPolicy => self.remove_network_policy(key),
+            Kind::PolicyDocument(kind) => drop(self.policies.remove(&kind.object(&key.0, &key.1))),
             Kind::Proposal | Kind::Policy => {}
             Kind::ReplicaSet
             | Kind::Deployment
@@ -161,9 +161,7 @@ impl Index {
         match kind {
             Kind::Node => self.nodes.keys().map(cluster_wide).collect(),
             Kind::Namespace => self.namespaces.keys().map(cluster_wide).collect(),
-            Kind::ClusterPolicy(kind) => {
-                self.cluster_policies_of(*kind).map(cluster_wide).collect()
-            }
+            Kind::PolicyDocument(kind) => self.keys_of_policies(*kind).collect(),
             namespaced => {
                 let all = self.objects_by_namespace.iter().flat_map(|(namespace, objects)| {
                     objects

@@ -218,9 +218,12 @@ impl Index {
     }
 }
 
-fn named(ports: &[NamedPort]) -> Vec<(Arc<str>, netenf_policy::Protocol, u16)> {
-    let named = ports.iter().filter_map(|port| Some((port.name.clone()?, port)));
-    named.map(|(name, port)| (name, port.protocol, port.number)).collect()
+/// The ports that have a name.
+pub(super) fn named(ports: &[NamedPort]) -> Vec<netenf_policy::NamedPort> {
+    let named = ports.iter().filter_map(|NamedPort { name, protocol, number }| {
+        Some(netenf_policy::NamedPort { name: name.clone()?, protocol: *protocol, number: *number })
+    });
+    named.collect()
 }
 
 #[cfg(test)]

@@ -23,7 +23,11 @@ impl Index {
             own.protocol == protocol
                 && match &own.target {
                     Target::Number(number) => *number == port,
-                    Target::Name(name) => pod.ports.contains(&(name.clone(), protocol, port)),
+                    Target::Name(name) => pod.ports.contains(&netenf_policy::NamedPort {
+                        name: name.clone(),
+                        protocol,
+                        number: port,
+                    }),
                 }
         };
         self.hiding_services(&pod.namespace, |service| {

@@ -6,16 +6,17 @@
 //! recognized by the name that learning gives a policy, together with its direction.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use netenf_api::GROUP;
 use netenf_api::metadata::EXPORTED_LABEL;
-use netenf_policy::NetworkPolicy;
+use netenf_policy::{Layer, Namespaces, Policy};
 use serde::Deserialize as _;
 use serde_json::Value;
 
-use super::{Index, ObjectKey, controller};
-use crate::object::Diagnostic;
+use super::{Index, controller};
+use crate::object::{Diagnostic, Kind};
 
 /// The message for a native policy that has the name of a `WorkloadNetworkPolicy` and was not
 /// written for it.
@@ -23,45 +24,62 @@ const CONFLICT: &str = "conflicts with the WorkloadNetworkPolicy of the same nam
     delete it or rename one of them";
 
 impl Index {
-    /// The native policies without those that were written for a `WorkloadNetworkPolicy` in `ours`,
-    /// which callers evaluate instead. `ours` has namespaces and names.
-    pub fn other_native_policies<'a>(
-        &'a self,
-        ours: impl IntoIterator<Item = (&'a str, &'a str)>,
-    ) -> impl Iterator<Item = &'a NetworkPolicy> {
-        let ours: BTreeSet<(&str, &str)> = ours.into_iter().collect();
-        let is_ours = move |it: &&NetworkPolicy| ours.contains(&(&*it.namespace, &*it.name));
-        self.policies.iter().filter(move |it| !(is_ours(it) && self.is_written_by_us(it)))
+    /// All policies that decide together with `ours`: these, and those of the cluster without the
+    /// native policies that were written for one of them.
+    ///
+    /// One of `ours` for Istio selects pods of all namespaces if it is in the root namespace.
+    pub fn policies_with<'a>(
+        &self,
+        ours: impl IntoIterator<Item = &'a Arc<Policy>> + Clone,
+    ) -> Vec<Arc<Policy>> {
+        let names = native_names(ours.clone());
+        let others = self.policies.values().filter(|policy| {
+            !(policy.is_written_by_us && names.contains(&policy.model.object.key()))
+        });
+        let ours = ours.into_iter().map(|policy| self.with_mesh_scope(policy));
+        others.map(|policy| policy.model.clone()).chain(ours).collect()
     }
 
-    /// Reports native policies that have the name of a `WorkloadNetworkPolicy` in `ours` and were
-    /// not written for it. That one cannot be enforced while such an object exists.
+    /// Reports NetworkPolicies that have the name of one of `ours` and were not written for it.
+    /// That one cannot be enforced while such an object exists.
     pub fn conflicts<'a>(
-        &'a self,
-        ours: impl IntoIterator<Item = (&'a str, &'a str)>,
-    ) -> impl Iterator<Item = Diagnostic> {
-        let ours: BTreeSet<(&str, &str)> = ours.into_iter().collect();
-        let foreign = self.policies.iter().filter(|it| !self.is_written_by_us(it));
-        let named = foreign.filter(move |it| ours.contains(&(&*it.namespace, &*it.name)));
-        named.map(|NetworkPolicy { namespace, name, .. }| Diagnostic {
-            location: format!("NetworkPolicy {namespace}/{name}"),
+        &self,
+        ours: impl IntoIterator<Item = &'a Arc<Policy>>,
+    ) -> Vec<Diagnostic> {
+        let names = native_names(ours);
+        let conflicting = self.policies.iter().filter(|(object, policy)| {
+            *object.kind == *Kind::NetworkPolicy.name()
+                && !policy.is_written_by_us
+                && names.contains(&object.key())
+        });
+        let diagnostics = conflicting.map(|(object, _)| Diagnostic {
+            location: object.to_string(),
             message: CONFLICT.to_owned(),
-        })
+        });
+        diagnostics.collect()
     }
 
-    /// Records whether the native policy `key` was written for a `WorkloadNetworkPolicy`.
-    pub(super) fn record_origin(&mut self, key: &ObjectKey, metadata: &ObjectMeta) {
-        if is_marked_as_ours(metadata) {
-            self.marked_as_ours.insert(key.clone());
-        } else {
-            self.marked_as_ours.remove(key);
+    /// The policy with the pods that it selects in this cluster's mesh.
+    pub fn with_mesh_scope(&self, policy: &Arc<Policy>) -> Arc<Policy> {
+        let mut policy = policy.clone();
+        if policy.tier.layer == Layer::Mesh && self.is_istio_root_namespace(policy.object.key().0) {
+            Arc::make_mut(&mut policy).subject.namespaces = Namespaces::default();
         }
+        policy
     }
+}
 
-    fn is_written_by_us(&self, policy: &NetworkPolicy) -> bool {
-        let key = (policy.namespace.clone(), policy.name.clone());
-        self.marked_as_ours.contains(&key) || has_learned_name(policy)
-    }
+/// Namespace and name of those policies that are enforced as NetworkPolicies.
+fn native_names<'a>(
+    ours: impl IntoIterator<Item = &'a Arc<Policy>>,
+) -> BTreeSet<(&'a str, &'a str)> {
+    let native = ours.into_iter().filter(|policy| policy.tier.layer == Layer::Network);
+    native.map(|policy| policy.object.key()).collect()
+}
+
+/// Whether a NetworkPolicy was written for the `WorkloadNetworkPolicy` of its name.
+pub(super) fn is_ours(metadata: &ObjectMeta, policy: &Policy) -> bool {
+    is_marked_as_ours(metadata) || has_learned_name(policy)
 }
 
 /// Whether a native object was written for the `WorkloadNetworkPolicy` of its name.
@@ -85,15 +103,15 @@ fn is_marked_as_ours(metadata: &ObjectMeta) -> bool {
 
 /// Whether the policy has a name as learning gives it, `KIND-NAME-DIRECTION`, and isolates only that
 /// direction of some pods. An export never selects all pods of a namespace.
-fn has_learned_name(policy: &NetworkPolicy) -> bool {
+fn has_learned_name(policy: &Policy) -> bool {
     let workload = match (&policy.ingress, &policy.egress) {
-        (Some(_), None) => policy.name.strip_suffix("-ingress"),
-        (None, Some(_)) => policy.name.strip_suffix("-egress"),
+        (Some(_), None) => policy.object.name.strip_suffix("-ingress"),
+        (None, Some(_)) => policy.object.name.strip_suffix("-egress"),
         (Some(_), Some(_)) | (None, None) => None,
     };
     workload.and_then(|workload| workload.split_once('-')).is_some_and(|(kind, name)| {
         !name.is_empty()
-            && !policy.pods.is_empty()
+            && !policy.subject.pods.is_empty()
             && kind.bytes().all(|byte| byte.is_ascii_lowercase())
     })
 }

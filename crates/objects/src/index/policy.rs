@@ -1,70 +1,68 @@
-//! Native and cluster-wide policies in the policy engine's model, sorted by name.
+//! The policies of the cluster in the policy engine's model.
 
 use std::sync::Arc;
 
 use k8s_openapi::api::networking::v1::NetworkPolicy;
+use netenf_policy::{Policy, PolicyObject};
 
-use super::{Index, ObjectKey};
-use crate::object;
-use crate::object::{ClusterKind, Kind};
+use super::{DEFAULT_NAMESPACE, Index, ObjectKey};
+use crate::object::{Diagnostic, Kind, PolicyDocument, PolicyKind};
 use crate::translation;
 
+/// A translated policy.
+#[derive(Debug)]
+#[cfg_attr(test, derive(PartialEq))]
+pub(super) struct IndexedPolicy {
+    pub(super) model: Arc<Policy>,
+    /// Whether it is a NetworkPolicy that was written for the `WorkloadNetworkPolicy` of its name.
+    pub(super) is_written_by_us: bool,
+    diagnostics: Vec<Diagnostic>,
+}
+
 impl Index {
-    pub(super) fn apply_policy(&mut self, policy: &NetworkPolicy) {
-        let key = self.register_object(Kind::NetworkPolicy, &policy.metadata);
-        self.record_origin(&key, &policy.metadata);
+    /// The policies, by namespace and name. Cluster-wide ones come first.
+    pub fn policies(&self) -> impl Iterator<Item = &Arc<Policy>> {
+        self.policies.values().map(|policy| &policy.model)
+    }
+
+    /// Diagnostics of the policies.
+    pub fn diagnostics(&self) -> impl Iterator<Item = &Diagnostic> {
+        self.policies.values().flat_map(|policy| &policy.diagnostics)
+    }
+
+    pub(super) fn apply_network_policy(&mut self, policy: NetworkPolicy) {
+        let (namespace, name) = self.register_object(Kind::NetworkPolicy, &policy.metadata);
         // The API server reads a missing spec as an empty one, which isolates every pod.
-        let spec = policy.spec.clone().unwrap_or_default();
-        let (policy, diagnostics) =
-            translation::network_policy("NetworkPolicy", &key.0, &key.1, &spec);
-        match self.policy_position(&key) {
-            Ok(position) => self.policies[position] = policy,
-            Err(position) => self.policies.insert(position, policy),
-        }
-        self.diagnostics.insert(key, diagnostics);
+        let spec = policy.spec.unwrap_or_default();
+        let (model, diagnostics) =
+            translation::network_policy(Kind::NetworkPolicy.name(), &namespace, &name, &spec);
+        let is_written_by_us = super::native_policy::is_ours(&policy.metadata, &model);
+        self.insert_policy(IndexedPolicy { model: model.into(), is_written_by_us, diagnostics });
     }
 
-    pub(super) fn remove_policy(&mut self, key: &ObjectKey) {
+    pub(super) fn remove_network_policy(&mut self, key: &ObjectKey) {
         self.unregister_object(&Kind::NetworkPolicy, key);
-        self.diagnostics.remove(key);
-        self.marked_as_ours.remove(key);
-        if let Ok(position) = self.policy_position(key) {
-            self.policies.remove(position);
-        }
+        self.policies.remove(&PolicyObject::namespaced(Kind::NetworkPolicy.name(), &key.0, &key.1));
     }
 
-    fn policy_position(&self, (namespace, name): &ObjectKey) -> Result<usize, usize> {
-        self.policies
-            .binary_search_by_key(&(namespace, name), |policy| (&policy.namespace, &policy.name))
+    pub(super) fn apply_policy_document(&mut self, document: &PolicyDocument) {
+        let Some((model, diagnostics)) = document.translate() else { return };
+        self.insert_policy(IndexedPolicy {
+            model: model.into(),
+            is_written_by_us: false,
+            diagnostics,
+        });
     }
 
-    pub(super) fn apply_cluster_policy(&mut self, policy: &object::ClusterPolicy) {
-        let (policy, diagnostics) = translation::cluster_policy(policy);
-        let key = (policy.kind.clone(), policy.name.clone());
-        match self.cluster_policy_position(&key) {
-            Ok(position) => self.cluster_policies[position] = Arc::new(policy),
-            Err(position) => self.cluster_policies.insert(position, Arc::new(policy)),
-        }
-        self.cluster_diagnostics.insert(key, diagnostics);
+    /// The keys of the policies of a kind.
+    pub(super) fn keys_of_policies(&self, kind: PolicyKind) -> impl Iterator<Item = ObjectKey> {
+        let objects = self.policies.keys().filter(move |object| *object.kind == *kind.name());
+        objects.map(|PolicyObject { namespace, name, .. }| {
+            (namespace.clone().unwrap_or_else(|| DEFAULT_NAMESPACE.into()), name.clone())
+        })
     }
 
-    pub(super) fn remove_cluster_policy(&mut self, kind: ClusterKind, name: &Arc<str>) {
-        let key = (kind.to_string().into(), name.clone());
-        self.cluster_diagnostics.remove(&key);
-        if let Ok(position) = self.cluster_policy_position(&key) {
-            self.cluster_policies.remove(position);
-        }
-    }
-
-    /// The names of the cluster-wide policies of a kind.
-    pub(super) fn cluster_policies_of(&self, kind: ClusterKind) -> impl Iterator<Item = &Arc<str>> {
-        let kind = kind.to_string();
-        let policies = self.cluster_policies.iter().filter(move |policy| *policy.kind == *kind);
-        policies.map(|policy| &policy.name)
-    }
-
-    fn cluster_policy_position(&self, (kind, name): &ObjectKey) -> Result<usize, usize> {
-        self.cluster_policies
-            .binary_search_by_key(&(kind, name), |policy| (&policy.kind, &policy.name))
+    fn insert_policy(&mut self, policy: IndexedPolicy) {
+        self.policies.insert(policy.model.object.clone(), policy);
     }
 }

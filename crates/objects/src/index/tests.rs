@@ -407,8 +407,8 @@ fn a_newer_version_of_any_object_replaces_the_older_one() {
         .replace("name: db-0}}]", "name: other}}]");
     let objects = [older, newer.as_str()].map(|text| object::parse_objects("test", text).0);
     let index = Index::of(objects.into_iter().flatten());
-    assert_eq!(index.policies().len(), 1);
-    assert_eq!(index.policies()[0].ingress.as_ref().map(Vec::len), Some(0));
+    assert_eq!(index.policies().count(), 1);
+    assert_eq!(index.policies().next().unwrap().ingress.as_ref().map(Vec::len), Some(0));
     let at = |address: &str| address.parse::<IpAddr>().unwrap();
     assert_eq!(index.api_server().unwrap().addresses, [at("10.0.0.3")]);
     assert_eq!(index.addresses_of_node("n1"), [at("10.0.0.6")]);
@@ -453,7 +453,7 @@ fn builds_the_model_for_the_policy_engine() {
 ");
     let at = |address: &str| address.parse::<IpAddr>().unwrap();
     let labels = |all: &[(&str, &str)]| all.iter().copied().collect::<Labels>();
-    let port = |name: &str, protocol, number| netenf_policy::cluster::NamedPort {
+    let port = |name: &str, protocol, number| netenf_policy::NamedPort {
         name: name.into(),
         protocol,
         number,
@@ -487,10 +487,11 @@ fn builds_the_model_for_the_policy_engine() {
     assert_eq!(cluster.pods.into_values().collect::<Vec<_>>(), pods);
     assert_eq!(index.nodes().collect::<Vec<_>>(), [&node]);
     assert_eq!(cluster.nodes, [("n1".into(), node.clone())].into());
-    let key = |first: &str, second: &str| (Arc::from(first), Arc::from(second));
-    assert_eq!(cluster.network_policies.into_keys().collect::<Vec<_>>(), [key("shop", "deny")]);
-    let kinds = [key("AdminNetworkPolicy", "z"), key("ClusterNetworkPolicy", "z")];
-    assert_eq!(cluster.cluster_policies.into_keys().collect::<Vec<_>>(), kinds);
+    let policies: Vec<String> = cluster.policies.keys().map(ToString::to_string).collect();
+    assert_eq!(
+        policies,
+        ["AdminNetworkPolicy z", "ClusterNetworkPolicy z", "NetworkPolicy shop/deny"]
+    );
     let diagnostics: Vec<&str> = index.diagnostics().map(|it| it.location.as_str()).collect();
     assert_eq!(diagnostics, ["AdminNetworkPolicy z: spec.subject"]);
 }
@@ -506,16 +507,16 @@ fn a_newer_version_of_a_cluster_wide_policy_replaces_the_older_one() {
     let mut index = Index::of([policy("b", "{}"), policy("a", "{namespaces: {}}")]);
     assert_eq!(index.diagnostics().count(), 1);
     index.apply(policy("b", "{namespaces: {}}"));
-    let names: Vec<&str> = index.cluster_policies().iter().map(|policy| &*policy.name).collect();
+    let names: Vec<&str> = index.policies().map(|policy| &*policy.object.name).collect();
     assert_eq!((names, index.diagnostics().count()), (vec!["a", "b"], 0));
 }
 
 #[test]
 fn a_network_policy_without_a_spec_isolates_every_pod() {
     let index = index("{kind: NetworkPolicy, metadata: {name: p, namespace: shop}}");
-    let policy = &index.policies()[0];
+    let policy = index.policies().next().unwrap();
     assert_eq!(
-        (&policy.pods, &policy.ingress, &policy.egress),
+        (&policy.subject.pods, &policy.ingress, &policy.egress),
         (&Selector::default(), &Some(vec![]), &None)
     );
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
-use super::{ClusterKind, Object};
+use super::{Object, PolicyKind};
 
 /// The kind of an object. A kind of another API group that has the name of one of these, such as
 /// Knative's Service, is [`Kind::Other`].
@@ -36,8 +36,8 @@ pub enum Kind {
     Namespace,
     /// A Kubernetes `NetworkPolicy`.
     NetworkPolicy,
-    /// A cluster-wide policy.
-    ClusterPolicy(ClusterKind),
+    /// A policy of a kind that has a translation.
+    PolicyDocument(PolicyKind),
     /// A `WorkloadNetworkPolicyProposal`.
     Proposal,
     /// A `WorkloadNetworkPolicy`.
@@ -50,7 +50,7 @@ pub enum Kind {
 
 impl Kind {
     /// Its name in the Kubernetes API.
-    pub(crate) fn name(&self) -> &str {
+    pub fn name(&self) -> &str {
         match self {
             Self::Pod => "Pod",
             Self::ReplicaSet => "ReplicaSet",
@@ -65,7 +65,7 @@ impl Kind {
             Self::Node => "Node",
             Self::Namespace => "Namespace",
             Self::NetworkPolicy => "NetworkPolicy",
-            Self::ClusterPolicy(kind) => kind.name(),
+            Self::PolicyDocument(kind) => kind.name(),
             Self::Proposal => "WorkloadNetworkPolicyProposal",
             Self::Policy => "WorkloadNetworkPolicy",
             Self::Other(name) => name,
@@ -92,7 +92,7 @@ impl Object {
             Self::Node(_) => Kind::Node,
             Self::Namespace(_) => Kind::Namespace,
             Self::NetworkPolicy(_) => Kind::NetworkPolicy,
-            Self::ClusterPolicy(policy) => Kind::ClusterPolicy(policy.kind),
+            Self::PolicyDocument(policy) => Kind::PolicyDocument(policy.kind),
             Self::Proposal(_) => Kind::Proposal,
             Self::Policy(_) => Kind::Policy,
             Self::Other(document) => Kind::Other(text(document, "/kind").into()),
@@ -119,7 +119,7 @@ impl Object {
             // Objects of other kinds may belong to no namespace.
             Self::Node(_)
             | Self::Namespace(_)
-            | Self::ClusterPolicy(_)
+            | Self::PolicyDocument(_)
             | Self::Other(_)
             | Self::Broken { .. } => return,
         };
@@ -144,7 +144,7 @@ impl Object {
             Self::NetworkPolicy(it) => &it.metadata,
             Self::Proposal(it) => &it.metadata,
             Self::Policy(it) => &it.metadata,
-            Self::ClusterPolicy(policy) => return (None, policy.name()),
+            Self::PolicyDocument(policy) => return (policy.namespace(), policy.name()),
             Self::Other(document) => {
                 let namespace = document.pointer("/metadata/namespace").and_then(Value::as_str);
                 return (namespace, text(document, "/metadata/name"));

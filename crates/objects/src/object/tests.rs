@@ -9,7 +9,7 @@ fn names(text: &str) -> (Vec<String>, Vec<Diagnostic>) {
         Object::Service(it) => format!("Service/{}", it.metadata.name.unwrap()),
         Object::Namespace(it) => format!("Namespace/{}", it.metadata.name.unwrap()),
         Object::NetworkPolicy(it) => format!("NetworkPolicy/{}", it.metadata.name.unwrap()),
-        Object::ClusterPolicy(it) => format!("{}/{}", it.kind, it.name()),
+        Object::PolicyDocument(it) => format!("{}/{}", it.kind, it.name()),
         Object::Other(it) => format!("Other/{}", it["metadata"]["name"].as_str().unwrap_or("?")),
         Object::Broken { kind, name } => format!("Broken {kind}/{name}"),
         other => format!("{other:?}"),

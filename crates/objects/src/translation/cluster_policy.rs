@@ -5,10 +5,10 @@
 //! (ClusterNetworkPolicy, peers). The same is done here with every part of a rule that is not
 //! understood, or that the API refuses.
 
-use netenf_policy::{Action, ClusterPolicy, ClusterRule, PodSet, RuleDirection, Selector, Tier};
+use netenf_policy::{Action, Direction, Peer, PodSet, Policy, PolicyObject, Rule, Selector, Tier};
 
 use super::field::{Diagnostics, Field, Problem};
-use super::{kind, selector};
+use super::{PolicyDocument, selector};
 use crate::diagnostic::Diagnostic;
 
 mod peer;
@@ -16,7 +16,19 @@ mod port;
 mod rule;
 mod schema;
 
-pub(super) use schema::Schema;
+use schema::Schema;
+
+pub(super) fn admin_network_policy(object: &PolicyDocument) -> (Policy, Vec<Diagnostic>) {
+    translate(object, Schema::Admin)
+}
+
+pub(super) fn baseline_admin_network_policy(object: &PolicyDocument) -> (Policy, Vec<Diagnostic>) {
+    translate(object, Schema::Baseline)
+}
+
+pub(super) fn cluster_network_policy(object: &PolicyDocument) -> (Policy, Vec<Diagnostic>) {
+    translate(object, Schema::Cluster)
+}
 
 /// Translates a cluster-wide policy.
 ///
@@ -24,10 +36,7 @@ pub(super) use schema::Schema;
 /// allows nothing: it applies to every pod, comes first in the Admin tier, and only its Deny rules
 /// are kept. The API server refuses a misspelled field, so such an object is in a cluster only if
 /// the API is newer than this crate. Ignoring the policy would open what an administrator closed.
-pub(super) fn translate(
-    object: &kind::ClusterPolicy,
-    schema: Schema,
-) -> (ClusterPolicy, Vec<Diagnostic>) {
+fn translate(object: &PolicyDocument, schema: Schema) -> (Policy, Vec<Diagnostic>) {
     let kind = object.kind;
     let diagnostics = Diagnostics::new(format!("{kind} {}", object.name()));
     let mut translator = Translator { schema, diagnostics, kept_rules: KeptRules::All };
@@ -36,14 +45,15 @@ pub(super) fn translate(
     let tier = translator.tier(&spec);
     let priority = translator.priority(&spec);
     let subject = translator.subject(&spec);
-    let policy = ClusterPolicy {
-        kind: kind.to_string().into(),
-        name: object.name().into(),
+    let policy = Policy {
+        object: PolicyObject::cluster_wide(kind.name(), object.name()),
+        is_staged: false,
         tier,
         priority,
         subject,
-        ingress: translator.rules(RuleDirection::Ingress, &spec),
-        egress: translator.rules(RuleDirection::Egress, &spec),
+        ingress: Some(translator.rules(Direction::Ingress, &spec))
+            .filter(|rules| !rules.is_empty()),
+        egress: Some(translator.rules(Direction::Egress, &spec)).filter(|rules| !rules.is_empty()),
     };
     (policy, translator.diagnostics.into_diagnostics())
 }
@@ -66,7 +76,7 @@ enum KeptRules {
 
 impl Translator {
     /// Reports what is wrong around the rules and has no effect on verdicts.
-    fn check_spec_and_name(&mut self, object: &kind::ClusterPolicy, spec: &Field<'_>) {
+    fn check_spec_and_name(&mut self, object: &PolicyDocument, spec: &Field<'_>) {
         for unknown in spec.unknown_members(self.schema.fields()).unwrap_or_default() {
             self.diagnostics.report(&unknown, "the API server drops it, so it has no effect");
         }
@@ -79,11 +89,11 @@ impl Translator {
 
     fn tier(&mut self, spec: &Field<'_>) -> Tier {
         let tier = match self.schema {
-            Schema::Admin => Ok(Tier::Admin),
-            Schema::Baseline => Ok(Tier::Baseline),
+            Schema::Admin => Ok(Tier::ADMIN),
+            Schema::Baseline => Ok(Tier::BASELINE),
             Schema::Cluster => tier(spec),
         };
-        self.or_fail_closed(tier, Tier::Admin, "the policy is evaluated in the Admin tier")
+        self.or_fail_closed(tier, Tier::ADMIN, "the policy is evaluated in the Admin tier")
     }
 
     fn priority(&mut self, spec: &Field<'_>) -> i32 {
@@ -127,12 +137,12 @@ impl Translator {
     fn pods(&mut self, name: &str, field: &Field<'_>) -> Result<PodSet, Problem> {
         match name {
             "namespaces" => {
-                Ok(PodSet { namespaces: selector::parse_field(field)?, pods: Selector::default() })
+                Ok(PodSet::by_labels(selector::parse_field(field)?, Selector::default()))
             }
             "pods" => {
                 field.reject_unknown_members(&["namespaceSelector", "podSelector"])?;
                 let namespaces = self.selector(field, "namespaceSelector")?;
-                Ok(PodSet { namespaces, pods: self.selector(field, "podSelector")? })
+                Ok(PodSet::by_labels(namespaces, self.selector(field, "podSelector")?))
             }
             _ => Err(field.problem("is not known")),
         }
@@ -156,8 +166,8 @@ impl Translator {
 fn tier(spec: &Field<'_>) -> Result<Tier, Problem> {
     let tier = spec.required("tier")?;
     match tier.text()? {
-        "Admin" => Ok(Tier::Admin),
-        "Baseline" => Ok(Tier::Baseline),
+        "Admin" => Ok(Tier::ADMIN),
+        "Baseline" => Ok(Tier::BASELINE),
         other => Err(tier.problem(format!("{other:?} is not known"))),
     }
 }
@@ -170,9 +180,9 @@ fn priority(spec: &Field<'_>) -> Result<i32, Problem> {
 
 /// A rule of which nothing is understood: one that accepts matches nothing, one that denies denies
 /// all.
-fn closed_rule(action: Action) -> ClusterRule {
-    let peers = vec![netenf_policy::ClusterPeer::Unknown];
-    ClusterRule { name: None, action, peers, ports: None }
+fn closed_rule(action: Action) -> Rule {
+    let peers = vec![Peer::Unknown];
+    Rule { name: None, action, peers, ports: None }
 }
 
 #[cfg(test)]

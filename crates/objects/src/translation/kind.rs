@@ -1,97 +1,210 @@
-//! The kinds of policies that are kept as documents until they are translated.
+//! The table of the kinds of policies that other projects define.
+//!
+//! The plugin lists all of them. The agent watches those that have a translation.
 
 use std::fmt;
 
+use netenf_policy::{Policy, PolicyObject};
 use serde_json::Value;
 
-/// The API group of AdminNetworkPolicy, BaselineAdminNetworkPolicy and ClusterNetworkPolicy.
-const POLICY_GROUP: &str = "policy.networking.k8s.io";
+use super::cluster_policy;
+use crate::diagnostic::Diagnostic;
 
-/// A cluster-wide policy as it is written.
+/// Translates a document to the model.
+type Translate = fn(&PolicyDocument) -> (Policy, Vec<Diagnostic>);
+
+const KINDS: &[Row] = &[
+    Row {
+        name: "AdminNetworkPolicy",
+        resource: "adminnetworkpolicies.policy.networking.k8s.io",
+        versions: &["v1alpha1"],
+        scope: Scope::Cluster,
+        translate: Some(cluster_policy::admin_network_policy),
+    },
+    Row {
+        name: "BaselineAdminNetworkPolicy",
+        resource: "baselineadminnetworkpolicies.policy.networking.k8s.io",
+        versions: &["v1alpha1"],
+        scope: Scope::Cluster,
+        translate: Some(cluster_policy::baseline_admin_network_policy),
+    },
+    Row {
+        name: "ClusterNetworkPolicy",
+        resource: "clusternetworkpolicies.policy.networking.k8s.io",
+        versions: &["v1beta1", "v1alpha2"],
+        scope: Scope::Cluster,
+        translate: Some(cluster_policy::cluster_network_policy),
+    },
+    Row {
+        name: "AuthorizationPolicy",
+        resource: "authorizationpolicies.security.istio.io",
+        versions: &["v1", "v1beta1"],
+        scope: Scope::Namespace,
+        translate: None,
+    },
+    Row {
+        name: "CiliumClusterwideNetworkPolicy",
+        resource: "ciliumclusterwidenetworkpolicies.cilium.io",
+        versions: &["v2"],
+        scope: Scope::Cluster,
+        translate: None,
+    },
+    Row {
+        name: "CiliumNetworkPolicy",
+        resource: "ciliumnetworkpolicies.cilium.io",
+        versions: &["v2"],
+        scope: Scope::Namespace,
+        translate: None,
+    },
+    Row {
+        name: "GlobalNetworkPolicy",
+        resource: "globalnetworkpolicies.crd.projectcalico.org",
+        versions: &["v1"],
+        scope: Scope::Cluster,
+        translate: None,
+    },
+    Row {
+        name: "NetworkPolicy",
+        resource: "networkpolicies.crd.projectcalico.org",
+        versions: &["v1"],
+        scope: Scope::Namespace,
+        translate: None,
+    },
+];
+
+struct Row {
+    name: &'static str,
+    resource: &'static str,
+    versions: &'static [&'static str],
+    scope: Scope,
+    /// `None` if answers only name the policies of this kind.
+    translate: Option<Translate>,
+}
+
+/// A kind of policy that a custom resource definition adds to a cluster.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub struct PolicyKind(usize);
+
+/// Whether the objects of a kind have a namespace.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Scope {
+    /// They have none.
+    Cluster,
+    /// They have one.
+    Namespace,
+}
+
+/// A policy of a kind with a translation, as it is written.
 ///
 /// It is a document and not a struct, because a struct would ignore unknown fields and refuse the
 /// whole object for one value of another type. Here an unknown field closes the rule that it is in,
 /// and no other.
 #[derive(Debug, Clone, PartialEq)]
-pub struct ClusterPolicy {
+pub struct PolicyDocument {
     /// Its kind.
-    pub kind: ClusterKind,
+    pub kind: PolicyKind,
     /// The whole object.
     pub document: Value,
 }
 
-/// The kinds of cluster-wide policies.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum ClusterKind {
-    /// The Admin tier in v1alpha1.
-    AdminNetworkPolicy,
-    /// The Baseline tier in v1alpha1.
-    BaselineAdminNetworkPolicy,
-    /// Either tier in v1alpha2 and v1beta1, which have the same fields.
-    ClusterNetworkPolicy,
+impl PolicyKind {
+    /// All kinds.
+    pub fn all() -> impl Iterator<Item = Self> {
+        (0..KINDS.len()).map(Self)
+    }
+
+    /// The kinds that have a translation.
+    pub fn evaluated() -> impl Iterator<Item = Self> {
+        Self::all().filter(|kind| kind.row().translate.is_some())
+    }
+
+    /// The evaluated kind with this name.
+    pub fn named(name: &str) -> Option<Self> {
+        Self::evaluated().find(|kind| kind.name() == name)
+    }
+
+    /// Its name in the Kubernetes API.
+    pub fn name(self) -> &'static str {
+        self.row().name
+    }
+
+    /// The name of its definition: `PLURAL.GROUP`.
+    pub fn resource(self) -> &'static str {
+        self.row().resource
+    }
+
+    /// Its resource without the group, and the group.
+    pub fn plural_and_group(self) -> (&'static str, &'static str) {
+        self.resource().split_once('.').unwrap_or_default()
+    }
+
+    /// The versions that may serve it, the preferred one first.
+    pub fn versions(self) -> &'static [&'static str] {
+        self.row().versions
+    }
+
+    /// Whether its objects have a namespace.
+    pub fn scope(self) -> Scope {
+        self.row().scope
+    }
+
+    /// Identifies its object of this name; `namespace` is ignored if the kind has none.
+    pub(crate) fn object(self, namespace: &str, name: &str) -> PolicyObject {
+        match self.scope() {
+            Scope::Cluster => PolicyObject::cluster_wide(self.name(), name),
+            Scope::Namespace => PolicyObject::namespaced(self.name(), namespace, name),
+        }
+    }
+
+    fn row(self) -> &'static Row {
+        &KINDS[self.0]
+    }
 }
 
-// === impl ClusterPolicy ===
+impl fmt::Display for PolicyKind {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(self.name())
+    }
+}
 
-impl ClusterPolicy {
-    /// Reads a document of the given kind. Returns `None` if its API group has no kinds here, and
-    /// an error if the group is known and the kind or version is not.
+impl fmt::Debug for PolicyKind {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, formatter)
+    }
+}
+
+impl PolicyDocument {
+    /// Reads a document of the given kind. Returns `None` if its API group has no evaluated kinds,
+    /// and an error if the group has some and the kind or version is not known.
     pub(crate) fn read(kind: &str, document: &Value) -> Option<Result<Self, String>> {
-        let mut kinds = ClusterKind::ALL.into_iter().filter(|known| known.name() == kind);
         let found = match document.get("apiVersion").and_then(Value::as_str) {
             Some(api_version) => {
                 let (group, version) = api_version.split_once('/')?;
-                if !ClusterKind::ALL.iter().any(|known| known.group() == group) {
-                    return None;
-                }
+                let is_of_group = |known: &PolicyKind| known.plural_and_group().1 == group;
+                let mut kinds = PolicyKind::evaluated().filter(is_of_group).peekable();
+                kinds.peek()?;
                 kinds
-                    .find(|known| known.group() == group && known.versions().contains(&version))
+                    .find(|known| known.name() == kind && known.versions().contains(&version))
                     .ok_or_else(|| format!("this kind is not supported in {api_version}"))
             }
-            None => Ok(kinds.next()?),
+            None => Ok(PolicyKind::named(kind)?),
         };
         Some(found.map(|kind| Self { kind, document: document.clone() }))
+    }
+
+    /// Its namespace, if its kind has one and it is set.
+    pub fn namespace(&self) -> Option<&str> {
+        let namespace = self.document.pointer("/metadata/namespace").and_then(Value::as_str);
+        namespace.filter(|_| self.kind.scope() == Scope::Namespace)
     }
 
     /// Its name.
     pub fn name(&self) -> &str {
         self.document.pointer("/metadata/name").and_then(Value::as_str).unwrap_or_default()
     }
-}
 
-// === impl ClusterKind ===
-
-impl ClusterKind {
-    const ALL: [Self; 3] =
-        [Self::AdminNetworkPolicy, Self::BaselineAdminNetworkPolicy, Self::ClusterNetworkPolicy];
-
-    /// Its name in the Kubernetes API.
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::AdminNetworkPolicy => "AdminNetworkPolicy",
-            Self::BaselineAdminNetworkPolicy => "BaselineAdminNetworkPolicy",
-            Self::ClusterNetworkPolicy => "ClusterNetworkPolicy",
-        }
-    }
-
-    fn group(self) -> &'static str {
-        match self {
-            Self::AdminNetworkPolicy
-            | Self::BaselineAdminNetworkPolicy
-            | Self::ClusterNetworkPolicy => POLICY_GROUP,
-        }
-    }
-
-    fn versions(self) -> &'static [&'static str] {
-        match self {
-            Self::AdminNetworkPolicy | Self::BaselineAdminNetworkPolicy => &["v1alpha1"],
-            Self::ClusterNetworkPolicy => &["v1alpha2", "v1beta1"],
-        }
-    }
-}
-
-impl fmt::Display for ClusterKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
+    /// Translates it; `None` if its kind has no translation.
+    pub fn translate(&self) -> Option<(Policy, Vec<Diagnostic>)> {
+        Some(self.kind.row().translate?(self))
     }
 }

@@ -7,7 +7,8 @@ use k8s_openapi::api::networking::v1::{
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use netenf_policy::{
-    NetworkPolicy, Peer, PortMatch, PortRange, Protocol, Rule, RuleDirection, Selector,
+    Direction, Namespaces, Peer, PodSet, Policy, PolicyObject, Port, PortMatch, PortRange,
+    Protocol, Rule, Selector, Tier,
 };
 
 use super::cidr::parse_cidr;
@@ -26,36 +27,37 @@ pub fn network_policy(
     namespace: &str,
     name: &str,
     spec: &NetworkPolicySpec,
-) -> (NetworkPolicy, Vec<Diagnostic>) {
+) -> (Policy, Vec<Diagnostic>) {
+    let object = PolicyObject::namespaced(kind, namespace, name);
+    let own_namespace = Namespaces::Named(namespace.into());
     let mut translator =
-        Translator { diagnostics: Diagnostics::new(format!("{kind} {namespace}/{name}")) };
+        Translator { diagnostics: Diagnostics::new(object.to_string()), own_namespace };
     let pods = translator.subject(spec.pod_selector.as_ref());
     let isolates = translator.policy_types(spec);
     policy_types::check(spec, &mut translator.diagnostics);
     let has_subject = pods.is_some();
     let ingress = spec.ingress.iter().flatten().enumerate().map(|(index, rule)| {
         let path = format!("spec.ingress[{index}]");
-        translator.rule(&path, RuleDirection::Ingress, rule.from.as_deref(), rule.ports.as_deref())
+        translator.rule(&path, Direction::Ingress, rule.from.as_deref(), rule.ports.as_deref())
     });
     let ingress: Vec<Rule> = ingress.filter(|_| has_subject).collect();
     let egress = spec.egress.iter().flatten().enumerate().map(|(index, rule)| {
         let path = format!("spec.egress[{index}]");
-        translator.rule(&path, RuleDirection::Egress, rule.to.as_deref(), rule.ports.as_deref())
+        translator.rule(&path, Direction::Egress, rule.to.as_deref(), rule.ports.as_deref())
     });
     let egress: Vec<Rule> = egress.filter(|_| has_subject).collect();
-    let policy = NetworkPolicy {
-        kind: kind.into(),
-        namespace: namespace.into(),
-        name: name.into(),
-        pods: pods.unwrap_or_default(),
+    let subject = PodSet { namespaces: translator.own_namespace, pods: pods.unwrap_or_default() };
+    let policy = Policy {
         ingress: isolates.ingress.then_some(ingress),
         egress: isolates.egress.then_some(egress),
+        ..Policy::new(object, Tier::NETWORK_POLICY, subject)
     };
     (policy, translator.diagnostics.into_diagnostics())
 }
 
 struct Translator {
     diagnostics: Diagnostics,
+    own_namespace: Namespaces,
 }
 
 /// The directions that a policy isolates.
@@ -117,13 +119,13 @@ impl Translator {
     fn rule(
         &mut self,
         path: &str,
-        direction: RuleDirection,
+        direction: Direction,
         peers: Option<&[NetworkPolicyPeer]>,
         ports: Option<&[NetworkPolicyPort]>,
     ) -> Rule {
         let field = match direction {
-            RuleDirection::Ingress => "from",
-            RuleDirection::Egress => "to",
+            Direction::Ingress => "from",
+            Direction::Egress => "to",
         };
         let peers = peers.filter(|peers| !peers.is_empty()).map(|peers| {
             let translate = |(index, peer)| self.peer(&format!("{path}.{field}[{index}]"), peer);
@@ -133,7 +135,7 @@ impl Translator {
             let translate = |(index, port)| self.port(&format!("{path}.ports[{index}]"), port);
             ports.iter().enumerate().filter_map(translate).collect()
         });
-        Rule { peers, ports }
+        Rule::accept(peers, ports)
     }
 
     fn peer(&mut self, path: &str, peer: &NetworkPolicyPeer) -> Option<Peer> {
@@ -151,7 +153,9 @@ impl Translator {
             (None, namespaces, pods) => {
                 let namespaces = self.selector(path, "namespaceSelector", namespaces.as_ref());
                 let pods = self.selector(path, "podSelector", pods.as_ref());
-                Some(Peer::Pods { namespaces: namespaces.ok()?, pods: pods.ok()? })
+                let namespaces =
+                    namespaces.ok()?.map_or_else(|| self.own_namespace.clone(), Namespaces::Labels);
+                Some(Peer::Pods(PodSet { namespaces, pods: pods.ok()?.unwrap_or_default() }))
             }
         }
     }
@@ -183,7 +187,7 @@ impl Translator {
             }
             except.push(inner);
         }
-        Some(Peer::Block { cidr: range, except })
+        Some(Peer::block(range, except))
     }
 
     /// An address range without the bits after its prefix. API servers accept and ignore such bits,
@@ -201,7 +205,7 @@ impl Translator {
         Some(range.trunc())
     }
 
-    fn port(&mut self, path: &str, port: &NetworkPolicyPort) -> Option<PortMatch> {
+    fn port(&mut self, path: &str, port: &NetworkPolicyPort) -> Option<Port> {
         let protocol = match port.protocol.as_deref().unwrap_or("TCP") {
             "TCP" => Protocol::Tcp,
             "UDP" => Protocol::Udp,
@@ -227,7 +231,7 @@ impl Translator {
             let what = "port and endPort are not a range".to_owned();
             self.report(path, what, PORT_EFFECT);
         }
-        range.map(|range| PortMatch { protocol, range })
+        range.map(|range| Port::Protocol(PortMatch { protocol, range }))
     }
 }
 

@@ -1,7 +1,7 @@
 //! Finds rules of a NetworkPolicy that do not do what they seem to, because of its `policyTypes`.
 
 use k8s_openapi::api::networking::v1::NetworkPolicySpec;
-use netenf_policy::RuleDirection;
+use netenf_policy::Direction;
 
 use super::field::{Diagnostics, Problem};
 
@@ -12,17 +12,17 @@ pub(super) fn check(spec: &NetworkPolicySpec, diagnostics: &mut Diagnostics) {
     let has_type = |name: &str| types.iter().any(|one| one == name);
     let is_known = types.iter().all(|one| one == "Ingress" || one == "Egress");
     let sides = [
-        (RuleDirection::Ingress, spec.ingress.as_ref().map(Vec::is_empty)),
-        (RuleDirection::Egress, spec.egress.as_ref().map(Vec::is_empty)),
+        (Direction::Ingress, spec.ingress.as_ref().map(Vec::is_empty)),
+        (Direction::Egress, spec.egress.as_ref().map(Vec::is_empty)),
     ];
     for (direction, is_empty) in sides {
         let (field, name) = match direction {
-            RuleDirection::Ingress => ("spec.ingress", "Ingress"),
-            RuleDirection::Egress => ("spec.egress", "Egress"),
+            Direction::Ingress => ("spec.ingress", "Ingress"),
+            Direction::Egress => ("spec.egress", "Egress"),
         };
         // Without types, ingress is always isolated, and egress if there are egress rules.
         let is_default =
-            types.is_empty() && (direction == RuleDirection::Ingress || is_empty == Some(false));
+            types.is_empty() && (direction == Direction::Ingress || is_empty == Some(false));
         let Some(is_empty) = is_empty.filter(|_| is_known && !has_type(name) && !is_default) else {
             continue;
         };

@@ -6,8 +6,7 @@ use std::time::Duration;
 use netenf_policy::cluster::Node;
 use netenf_policy::dns::{Answer, CacheSettings, DnsClient, Record, RecordData};
 use netenf_policy::{
-    Action, ClusterPeer, ClusterPolicy, ClusterRule, DomainCache, DomainPattern, Engine, PodSet,
-    Tier,
+    Action, DomainCache, DomainPattern, Engine, Peer, PodSet, Policy, PolicyObject, Rule, Tier,
 };
 
 use super::world::{Shape, Size, cluster, cluster_policy, labels, network_policy, node, pod};
@@ -21,40 +20,40 @@ pub const UPDATES: [(&str, Change); 12] = [
     ("a pod has other labels", |engine, size, at| engine.apply_pod(pod(at % size.pods, at % 7))),
     ("a ClusterNetworkPolicy has another rule", |engine, size, at| {
         let mut policy = existing_policy(engine, at % size.cluster_policies);
-        policy.egress.swap(0, 2);
-        engine.apply_cluster_policy(policy);
+        policy.egress.as_mut().unwrap().swap(0, 2);
+        engine.apply_policy(policy);
     }),
     ("a ClusterNetworkPolicy has other rules in both directions", |engine, size, at| {
         let mut policy = existing_policy(engine, at % size.cluster_policies);
-        policy.egress.rotate_left(1);
-        policy.ingress.rotate_left(1);
-        engine.apply_cluster_policy(policy);
+        policy.egress.as_mut().unwrap().rotate_left(1);
+        policy.ingress.as_mut().unwrap().rotate_left(1);
+        engine.apply_policy(policy);
     }),
     ("a ClusterNetworkPolicy has another priority", |engine, size, at| {
         let mut policy = existing_policy(engine, at % size.cluster_policies);
         policy.priority = priority(at * 7 % size.cluster_policies);
-        engine.apply_cluster_policy(policy);
+        engine.apply_policy(policy);
     }),
     ("a ClusterNetworkPolicy is added or deleted", |engine, size, at| {
         let index = size.cluster_policies + at / 2;
         let mut policy = cluster_policy(index, Shape::Mixed);
         policy.priority = priority(at * 7 % size.cluster_policies);
         match at % 2 {
-            0 => engine.apply_cluster_policy(policy),
-            _ => engine.delete_cluster_policy(&policy.kind, &policy.name),
+            0 => engine.apply_policy(policy),
+            _ => engine.delete_policy(&policy.object),
         }
     }),
     ("a NetworkPolicy has another rule", |engine, size, at| {
         let mut policy = network_policy(at % size.network_policies);
         let rules = policy.ingress.as_mut().unwrap();
         rules[0].ports = (at / size.network_policies % 2 == 0).then(Vec::new);
-        engine.apply_network_policy(policy);
+        engine.apply_policy(policy);
     }),
     ("a NetworkPolicy is added or deleted", |engine, size, at| {
         let policy = network_policy(size.network_policies + at / 2);
         match at % 2 {
-            0 => engine.apply_network_policy(policy),
-            _ => engine.delete_network_policy(&policy.namespace, &policy.name),
+            0 => engine.apply_policy(policy),
+            _ => engine.delete_policy(&policy.object),
         }
     }),
     ("a namespace of a fifth of the pods has other labels", |engine, _, at| {
@@ -76,15 +75,16 @@ pub const UPDATES: [(&str, Change); 12] = [
             let index = at / 2 % DOMAINS;
             let pattern =
                 DomainPattern::parse(&format!("a-{index}.name-{index}.example.com")).unwrap();
-            policy.egress[index as usize].peers = vec![ClusterPeer::Domains(vec![pattern])];
+            policy.egress.as_mut().unwrap()[index as usize].peers =
+                vec![Peer::Domains(vec![pattern])];
         }
-        engine.apply_cluster_policy(policy);
+        engine.apply_policy(policy);
     }),
     ("the policy that names all domains is deleted or added", |engine, _, at| {
         let policy = names();
         match at % 2 {
-            0 => engine.delete_cluster_policy(&policy.kind, &policy.name),
-            _ => engine.apply_cluster_policy(policy),
+            0 => engine.delete_policy(&policy.object),
+            _ => engine.apply_policy(policy),
         }
     }),
 ];
@@ -109,7 +109,7 @@ pub fn engine(size: Size, shape: Shape, known: Names) -> Engine {
     let resolvers = [RESOLVER].into();
     cluster.dns = DomainCache::new(CacheSettings { resolvers, ..CacheSettings::default() });
     let mut engine = Engine::new(cluster);
-    engine.apply_cluster_policy(names());
+    engine.apply_policy(names());
     for index in 0..known.names {
         let name = format!("a-{index}.name-{}.example.com", index % DOMAINS);
         resolve(&mut engine, &name, 0xCC00_0000 + index * known.addresses, known.addresses, 0);
@@ -130,26 +130,23 @@ fn resolve(engine: &mut Engine, name: &str, first: u32, addresses: u32, now: u32
 }
 
 /// A policy that allows domain names, with one wildcard in each rule.
-fn names() -> ClusterPolicy {
+fn names() -> Policy {
     let rule = |index: u32| {
         let pattern = DomainPattern::parse(&format!("*.name-{index}.example.com")).unwrap();
-        let peers = vec![ClusterPeer::Domains(vec![pattern])];
-        ClusterRule { name: None, action: Action::Accept, peers, ports: None }
+        let peers = vec![Peer::Domains(vec![pattern])];
+        Rule { name: None, action: Action::Accept, peers, ports: None }
     };
-    ClusterPolicy {
-        kind: "ClusterNetworkPolicy".into(),
-        name: "names".into(),
-        tier: Tier::Admin,
+    let object = PolicyObject::cluster_wide("ClusterNetworkPolicy", "names");
+    Policy {
         priority: -1,
-        subject: PodSet::default(),
-        ingress: Vec::new(),
-        egress: (0..DOMAINS).map(rule).collect(),
+        egress: Some((0..DOMAINS).map(rule).collect()),
+        ..Policy::new(object, Tier::ADMIN, PodSet::default())
     }
 }
 
-fn existing_policy(engine: &Engine, index: u32) -> ClusterPolicy {
-    let key = ("ClusterNetworkPolicy".into(), format!("policy-{index}").into());
-    ClusterPolicy::clone(&engine.cluster().cluster_policies[&key])
+fn existing_policy(engine: &Engine, index: u32) -> Policy {
+    let object = PolicyObject::cluster_wide("ClusterNetworkPolicy", &format!("policy-{index}"));
+    Policy::clone(&engine.cluster().policies[&object])
 }
 
 fn priority(index: u32) -> i32 {

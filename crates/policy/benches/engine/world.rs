@@ -3,10 +3,10 @@
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
-use netenf_policy::cluster::{NamedPort, Node, Phase, Pod};
+use netenf_policy::cluster::{Node, Phase, Pod};
 use netenf_policy::{
-    Action, Cluster, ClusterPeer, ClusterPolicy, ClusterPort, ClusterRule, Labels, NetworkPolicy,
-    Peer, PodSet, PortMatch, PortRange, Protocol, Rule, Selector, Tier,
+    Action, Cluster, Labels, NamedPort, Peer, PodSet, Policy, PolicyObject, Port, PortMatch,
+    PortRange, Protocol, Rule, Selector, Tier,
 };
 
 /// The size of a cluster.
@@ -81,63 +81,63 @@ pub fn node(index: u32) -> Node {
 }
 
 /// A NetworkPolicy for one workload.
-pub fn network_policy(index: u32) -> NetworkPolicy {
-    let peer =
-        Peer::Pods { namespaces: None, pods: Some(select("app", format!("app-{}", index + 1))) };
-    let port = PortMatch { protocol: Protocol::Tcp, range: PortRange::Numbers(8_080, 8_080) };
-    NetworkPolicy {
-        kind: "NetworkPolicy".into(),
-        namespace: namespace(index),
-        name: format!("policy-{index}").into(),
-        pods: select("app", format!("app-{index}")),
-        ingress: Some(vec![Rule { peers: Some(vec![peer]), ports: Some(vec![port]) }]),
-        egress: None,
+pub fn network_policy(index: u32) -> Policy {
+    let namespace = namespace(index);
+    let pods = |index| PodSet::in_namespace(&namespace, select("app", format!("app-{index}")));
+    let ports = vec![Port::numbers(Protocol::Tcp, 8_080, 8_080)];
+    let object = PolicyObject::namespaced("NetworkPolicy", &namespace, &format!("policy-{index}"));
+    Policy {
+        ingress: Some(vec![Rule::accept(Some(vec![Peer::Pods(pods(index + 1))]), Some(ports))]),
+        ..Policy::new(object, Tier::NETWORK_POLICY, pods(index))
     }
 }
 
-fn rule(policy: u32, index: u32, shape: Shape) -> ClusterRule {
+fn rule(policy: u32, index: u32, shape: Shape) -> Rule {
     let number = policy * 25 + index;
-    let everywhere = |pods| ClusterPeer::Pods(PodSet { namespaces: Selector::default(), pods });
+    let everywhere = |pods| Peer::Pods(PodSet::by_labels(Selector::default(), pods));
     let within = |key: &str, value| {
         let namespaces = select(key, value);
-        ClusterPeer::Pods(PodSet { namespaces, pods: Selector::default() })
+        Peer::Pods(PodSet::by_labels(namespaces, Selector::default()))
     };
     if shape == Shape::Never {
         let peers = vec![within("never", "x".to_owned())];
-        return ClusterRule { name: None, action: Action::Deny, peers, ports: None };
+        return Rule { name: None, action: Action::Deny, peers, ports: None };
     }
     let low = u8::try_from(number % 256).unwrap_or_default();
     let high = u8::try_from(number / 256 % 256).unwrap_or_default();
     let peer = match index % 5 {
         0 => everywhere(select("app", format!("app-{}", number % 2_500))),
         1 => within("kubernetes.io/metadata.name", format!("namespace-{}", number % NAMESPACES)),
-        2 => ClusterPeer::Networks(vec![
-            format!("192.{high}.{low}.0/24").parse().unwrap(),
-            "198.51.100.0/24".parse().unwrap(),
-        ]),
+        2 => Peer::Networks {
+            blocks: vec![
+                format!("192.{high}.{low}.0/24").parse().unwrap(),
+                "198.51.100.0/24".parse().unwrap(),
+            ],
+            except: Vec::new(),
+        },
         3 => everywhere(Selector::default()),
         _ => everywhere(select("team", format!("team-{}", number % 50))),
     };
     let first = u16::try_from(10_000 + number % 50_000).unwrap_or_default();
     let port = PortMatch { protocol: Protocol::Tcp, range: PortRange::Numbers(first, first + 10) };
-    let ports = Some(vec![ClusterPort::Protocol(port)]);
+    let ports = Some(vec![Port::Protocol(port)]);
     let action = if index.is_multiple_of(2) { Action::Accept } else { Action::Deny };
-    ClusterRule { name: None, action, peers: vec![peer], ports }
+    Rule { name: None, action, peers: vec![peer], ports }
 }
 
 /// A ClusterNetworkPolicy. Half of them apply to every pod.
-pub fn cluster_policy(index: u32, shape: Shape) -> ClusterPolicy {
-    let rules = || (0..25).map(|rule| self::rule(index, rule, shape)).collect();
+pub fn cluster_policy(index: u32, shape: Shape) -> Policy {
+    let rules = || Some((0..25).map(|rule| self::rule(index, rule, shape)).collect());
     let pods = match (shape, index % 2) {
         (Shape::Mixed, 1) => select("team", format!("team-{}", index % 50)),
         (Shape::Mixed | Shape::Never, _) => Selector::default(),
     };
-    ClusterPolicy {
-        kind: "ClusterNetworkPolicy".into(),
-        name: format!("policy-{index}").into(),
-        tier: if index % 5 == 4 { Tier::Baseline } else { Tier::Admin },
+    Policy {
+        object: PolicyObject::cluster_wide("ClusterNetworkPolicy", &format!("policy-{index}")),
+        is_staged: false,
+        tier: if index % 5 == 4 { Tier::BASELINE } else { Tier::ADMIN },
         priority: i32::try_from(index).unwrap_or_default(),
-        subject: PodSet { namespaces: Selector::default(), pods },
+        subject: PodSet::by_labels(Selector::default(), pods),
         ingress: rules(),
         egress: rules(),
     }
@@ -157,13 +157,9 @@ pub fn cluster(size: Size, shape: Shape) -> Cluster {
     for pod in (0..size.pods).map(|index| pod(index, 0)) {
         cluster.pods.insert((pod.namespace.clone(), pod.name.clone()), pod);
     }
-    for policy in (0..size.network_policies).map(network_policy) {
-        let key = (policy.namespace.clone(), policy.name.clone());
-        cluster.network_policies.insert(key, Arc::new(policy));
-    }
-    for policy in (0..size.cluster_policies).map(|index| cluster_policy(index, shape)) {
-        let key = (policy.kind.clone(), policy.name.clone());
-        cluster.cluster_policies.insert(key, Arc::new(policy));
+    let cluster_wide = (0..size.cluster_policies).map(|index| cluster_policy(index, shape));
+    for policy in (0..size.network_policies).map(network_policy).chain(cluster_wide) {
+        cluster.policies.insert(policy.object.clone(), Arc::new(policy));
     }
     cluster
 }

@@ -6,13 +6,14 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use crate::cluster::{Node, ObjectKey, Phase, Pod};
-use crate::direction::RuleDirection;
+use crate::direction::Direction;
 use crate::dns::DnsClient;
+use crate::peer::PodLabels;
 
 use super::Engine;
-use super::pod_selector::PodLabels;
 use super::rule_table::direction_index;
-use super::snapshot::{AddressOwners, NodesAtAddress, PodAtAddress, PodDetails, ResolvedName};
+use super::search::ResolvedName;
+use super::snapshot::{AddressOwners, NodesAtAddress, PodAtAddress, PodDetails};
 
 /// The pods and nodes that claim each address.
 #[derive(Debug, Default)]
@@ -107,7 +108,7 @@ impl Engine {
             labels: &pod.labels,
         };
         let shared =
-            self.identities.add_pod(&pod_labels, pod, &self.pod_selectors, &self.selector_indexes);
+            self.identities.add_pod(pod_labels, pod, &self.pod_selectors, &self.selector_indexes);
         (pod.labels, pod.ports) = shared;
     }
 
@@ -209,7 +210,7 @@ impl Engine {
     pub(super) fn rebuild_name_classes(&mut self) {
         let changed = self
             .name_classes
-            .rebuild(&self.selector_indexes[direction_index(RuleDirection::Egress)].patterns);
+            .rebuild(&self.selector_indexes[direction_index(Direction::Egress)].patterns);
         let domains = &self.cluster.dns;
         let addresses = changed.iter().flat_map(|pattern| domains.addresses(pattern));
         let addresses: BTreeSet<IpAddr> = addresses.collect();

@@ -6,12 +6,14 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use crate::cluster::{Cluster, NamedPort, Pod};
-use crate::direction::RuleDirection;
+use crate::cluster::{Cluster, Pod};
+use crate::direction::Direction;
 use crate::label::Labels;
+use crate::peer::PodLabels;
+use crate::port::NamedPort;
 
 use super::copy_on_write::ChunkedVec;
-use super::pod_selector::{PodLabels, PodSelectors};
+use super::pod_selector::PodSelectors;
 use super::rule_set::{RuleSet, RuleSetUnion};
 use super::rule_table::{SelectorIndex, direction_index};
 
@@ -58,7 +60,7 @@ impl Identities {
     /// one identity mostly share both.
     pub(super) fn add_pod(
         &mut self,
-        pod_labels: &PodLabels<'_>,
+        pod_labels: PodLabels<'_>,
         pod: &Pod,
         pod_selectors: &PodSelectors,
         indexes: &[SelectorIndex; 2],
@@ -117,7 +119,7 @@ impl Identities {
                 return None;
             }
             let labels = &identity.labels;
-            let found = pod_selectors.matching(&PodLabels { namespace, namespace_labels, labels });
+            let found = pod_selectors.matching(PodLabels { namespace, namespace_labels, labels });
             (*found != *identity.pod_selectors).then_some(found)
         });
     }
@@ -128,7 +130,7 @@ impl Identities {
         cluster: &Cluster,
         pod_selectors: &mut PodSelectors,
         indexes: &[SelectorIndex; 2],
-        built: &[RuleDirection],
+        built: &[Direction],
     ) {
         if let Some(changes) = pod_selectors.take_changes() {
             let mut labels: HashMap<Arc<str>, Labels> = HashMap::new();
@@ -138,7 +140,7 @@ impl Identities {
                     .or_insert_with(|| cluster.namespace_labels(&identity.namespace));
                 let (namespace, labels) = (&*identity.namespace, &identity.labels);
                 let pod_labels = PodLabels { namespace, namespace_labels, labels };
-                pod_selectors.updated(&identity.pod_selectors, &pod_labels, &changes)
+                pod_selectors.updated(&identity.pod_selectors, pod_labels, &changes)
             });
         }
         for (pod_selectors, class) in &mut self.classes {
@@ -147,7 +149,8 @@ impl Identities {
             }
         }
         for (number, identity) in (0_u32..).zip(&self.slots) {
-            let class = identity.as_ref().and_then(|one| self.classes.get(&one.pod_selectors));
+            let class =
+                identity.as_ref().and_then(|identity| self.classes.get(&identity.pod_selectors));
             if let Some(class) = class {
                 self.rules.set(number, &class.rules);
             }
@@ -207,9 +210,7 @@ fn combine(
         // A pod selector that is newer than the table has no rules yet.
         let rules =
             pod_selectors.iter().filter_map(|pod_selector| rules.get(*pod_selector as usize));
-        for rule_set in rules {
-            scratch.add(rule_set);
-        }
+        scratch.extend(rules);
         scratch.take()
     };
     Arc::new(RulesByRole { subject: union(&index.subjects), peer: union(&index.peers) })

@@ -5,32 +5,17 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use crate::label::Labels;
+use crate::peer::{Namespaces, PodLabels, PodSet};
 use crate::selector::{Operator, Selector};
 
 /// The number of the selector that matches every pod. Pods do not list it: its rules are kept once,
 /// in the tables.
 pub(super) const EVERY_POD: u32 = 0;
 
-/// Selects pods by namespace and labels.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(super) struct PodSelector {
-    pub(super) namespaces: NamespaceSelector,
-    pub(super) pods: Selector,
-}
-
-/// Selects namespaces.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(super) enum NamespaceSelector {
-    /// The namespace with this name.
-    Named(Arc<str>),
-    /// The namespaces with these labels.
-    Labels(Selector),
-}
-
 /// The pod selectors of all policies. They are referred to by number.
 #[derive(Debug)]
 pub(super) struct PodSelectors {
-    numbers: HashMap<PodSelector, u32>,
+    numbers: HashMap<PodSet, u32>,
     slots: Vec<Slot>,
     free: Vec<u32>,
     index: Index,
@@ -42,7 +27,7 @@ pub(super) struct PodSelectors {
 
 #[derive(Debug)]
 struct Slot {
-    pod_selector: Option<PodSelector>,
+    pod_selector: Option<PodSet>,
     uses: u32,
 }
 
@@ -68,38 +53,10 @@ enum IndexKey {
     Rest,
 }
 
-/// The properties of a pod that selectors match.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct PodLabels<'a> {
-    pub(super) namespace: &'a str,
-    pub(super) namespace_labels: &'a Labels,
-    pub(super) labels: &'a Labels,
-}
-
 /// The selectors that were added and removed since the pods were last matched.
 pub(super) struct SelectorChanges {
     added: Index,
     removed: Vec<u32>,
-}
-
-// === impl PodSelector ===
-
-impl PodSelector {
-    fn matches(&self, pod_labels: &PodLabels<'_>) -> bool {
-        let namespace = match &self.namespaces {
-            NamespaceSelector::Named(name) => **name == *pod_labels.namespace,
-            NamespaceSelector::Labels(selector) => selector.matches(pod_labels.namespace_labels),
-        };
-        namespace && self.pods.matches(pod_labels.labels)
-    }
-
-    fn is_every_pod(&self) -> bool {
-        let everywhere = match &self.namespaces {
-            NamespaceSelector::Named(_) => false,
-            NamespaceSelector::Labels(selector) => selector.is_empty(),
-        };
-        everywhere && self.pods.is_empty()
-    }
 }
 
 /// Labels of which every match of the selector has at least one; `None` if there are no such
@@ -117,13 +74,13 @@ fn required_labels(selector: &Selector) -> Option<Vec<(Arc<str>, Arc<str>)>> {
 }
 
 /// The lists of the index that contain a selector, without repetitions.
-fn index_keys(pod_selector: &PodSelector) -> BTreeSet<IndexKey> {
+fn index_keys(pod_selector: &PodSet) -> BTreeSet<IndexKey> {
     if let Some(labels) = required_labels(&pod_selector.pods) {
         return labels.into_iter().map(|(key, value)| IndexKey::Label(key, value)).collect();
     }
     let selector = match &pod_selector.namespaces {
-        NamespaceSelector::Named(name) => return [IndexKey::Namespace(name.clone())].into(),
-        NamespaceSelector::Labels(selector) => selector,
+        Namespaces::Named(name) => return [IndexKey::Namespace(name.clone())].into(),
+        Namespaces::Labels(selector) => selector,
     };
     match required_labels(selector) {
         Some(labels) => {
@@ -149,17 +106,17 @@ fn remove_label(lists: &mut ByLabel, key: &str, value: &str) {
 // === impl Index ===
 
 impl Index {
-    fn add(&mut self, pod_selector: &PodSelector, number: u32) {
+    fn add(&mut self, pod_selector: &PodSet, number: u32) {
         for key in index_keys(pod_selector) {
             self.list(&key).push(number);
         }
     }
 
     /// Removes a selector, and the lists that are empty afterwards.
-    fn remove(&mut self, pod_selector: &PodSelector, number: u32) {
+    fn remove(&mut self, pod_selector: &PodSet, number: u32) {
         for key in index_keys(pod_selector) {
             let list = self.list(&key);
-            list.retain(|one| *one != number);
+            list.retain(|known| *known != number);
             if list.is_empty() {
                 self.remove_list(&key);
             }
@@ -189,7 +146,7 @@ impl Index {
     }
 
     /// The selectors that may match a pod.
-    fn candidates(&self, pod_labels: &PodLabels<'_>) -> impl Iterator<Item = u32> {
+    fn candidates(&self, pod_labels: PodLabels<'_>) -> impl Iterator<Item = u32> {
         let by_label = |map: &ByLabel, labels: &Labels| {
             let lists = labels.iter().filter_map(|(key, value)| map.get(key)?.get(value));
             lists.flatten().copied().collect::<Vec<u32>>()
@@ -206,10 +163,7 @@ impl Index {
 
 impl Default for PodSelectors {
     fn default() -> Self {
-        let every = PodSelector {
-            namespaces: NamespaceSelector::Labels(Selector::default()),
-            pods: Selector::default(),
-        };
+        let every = PodSet::default();
         Self {
             numbers: [(every.clone(), EVERY_POD)].into(),
             slots: vec![Slot { pod_selector: Some(every), uses: 1 }],
@@ -228,12 +182,11 @@ impl PodSelectors {
     }
 
     /// Returns the number of a selector, and counts one more use.
-    pub(super) fn add(&mut self, pod_selector: PodSelector) -> u32 {
-        if pod_selector.is_every_pod() {
-            return EVERY_POD;
-        }
-        if let Some(number) = self.numbers.get(&pod_selector) {
-            self.slots[*number as usize].uses += 1;
+    pub(super) fn add(&mut self, pod_selector: &PodSet) -> u32 {
+        if let Some(number) = self.numbers.get(pod_selector) {
+            if *number != EVERY_POD {
+                self.slots[*number as usize].uses += 1;
+            }
             return *number;
         }
         let slot = Slot { pod_selector: Some(pod_selector.clone()), uses: 1 };
@@ -247,8 +200,8 @@ impl PodSelectors {
                 u32::try_from(self.slots.len() - 1).unwrap_or(u32::MAX)
             }
         };
-        self.index.add(&pod_selector, number);
-        self.numbers.insert(pod_selector, number);
+        self.index.add(pod_selector, number);
+        self.numbers.insert(pod_selector.clone(), number);
         self.added.push(number);
         number
     }
@@ -263,7 +216,7 @@ impl PodSelectors {
     }
 
     /// The selectors that match a pod, sorted.
-    pub(super) fn matching(&self, pod_labels: &PodLabels<'_>) -> Vec<u32> {
+    pub(super) fn matching(&self, pod_labels: PodLabels<'_>) -> Vec<u32> {
         self.matching_in(&self.index, pod_labels)
     }
 
@@ -303,7 +256,7 @@ impl PodSelectors {
     pub(super) fn updated(
         &self,
         known: &[u32],
-        pod_labels: &PodLabels<'_>,
+        pod_labels: PodLabels<'_>,
         changes: &SelectorChanges,
     ) -> Option<Vec<u32>> {
         let added = self.matching_in(&changes.added, pod_labels);
@@ -318,10 +271,10 @@ impl PodSelectors {
         Some(all)
     }
 
-    fn matching_in(&self, index: &Index, pod_labels: &PodLabels<'_>) -> Vec<u32> {
+    fn matching_in(&self, index: &Index, pod_labels: PodLabels<'_>) -> Vec<u32> {
         let matches = |number: &u32| {
             let pod_selector = self.slots[*number as usize].pod_selector.as_ref();
-            pod_selector.is_some_and(|pod_selector| pod_selector.matches(pod_labels))
+            pod_selector.is_some_and(|pod_selector| pod_selector.contains(pod_labels))
         };
         let mut found: Vec<u32> = index.candidates(pod_labels).filter(matches).collect();
         found.sort_unstable();

@@ -3,9 +3,9 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use crate::cluster::NamedPort;
-use crate::network_policy::{PortMatch, PortRange, Protocol};
 use crate::packet::Transport;
+use crate::port::NamedPort;
+use crate::port::{PortMatch, PortRange, Protocol};
 
 use super::rule_set::{self, PackedRuleSets, RuleSet, RuleSetView};
 

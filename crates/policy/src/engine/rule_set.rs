@@ -175,15 +175,42 @@ impl PackedRuleSets {
 impl RuleSetUnion {
     /// Adds the rules of a set.
     pub(super) fn add(&mut self, rule_set: &RuleSet) {
-        if self.summaries.len() < rule_set.blocks() {
-            self.summaries.resize(rule_set.blocks(), 0);
-            self.words.resize(rule_set.blocks() * 64, 0);
-        }
+        self.reserve(rule_set.blocks());
         for (block, summary) in self.summaries.iter_mut().enumerate().take(rule_set.blocks()) {
             *summary |= rule_set.summary(block);
         }
         for (word, bits) in rule_set.stored() {
             self.words[word] |= bits;
+        }
+    }
+
+    /// Adds the rules of several sets.
+    pub(super) fn extend<'a>(&mut self, rule_sets: impl IntoIterator<Item = &'a RuleSet>) {
+        for rule_set in rule_sets {
+            self.add(rule_set);
+        }
+    }
+
+    /// Adds the rules of a set that is given by the summary of each block and the bits of each word.
+    pub(super) fn add_words(
+        &mut self,
+        blocks: usize,
+        summary: impl Fn(usize) -> u64,
+        bits: impl Fn(usize) -> u64,
+    ) {
+        for block in 0..blocks {
+            for bit in Bits(summary(block)) {
+                self.reserve(block + 1);
+                self.summaries[block] |= 1 << bit;
+                self.words[block * 64 + bit] |= bits(block * 64 + bit);
+            }
+        }
+    }
+
+    fn reserve(&mut self, blocks: usize) {
+        if self.summaries.len() < blocks {
+            self.summaries.resize(blocks, 0);
+            self.words.resize(blocks * 64, 0);
         }
     }
 
@@ -207,7 +234,7 @@ fn word_indexes(summaries: &[u64]) -> impl Iterator<Item = usize> {
 }
 
 /// Iterates over the bits of a word that are set.
-struct Bits(u64);
+pub(super) struct Bits(pub(super) u64);
 
 impl Iterator for Bits {
     type Item = usize;

@@ -5,20 +5,19 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::cluster::{NamedPort, ObjectKey};
-use crate::cluster_policy::Tier;
-use crate::direction::RuleDirection;
+use crate::cluster::ObjectKey;
+use crate::direction::Direction;
 use crate::dns::DnsClient;
 use crate::explanation::RuleId;
 use crate::packet::Packet;
+use crate::port::NamedPort;
+use crate::tier::Layer;
 
 use super::copy_on_write::{AddressMap, ChunkedVec};
 use super::identity::RulesByRole;
 use super::rule_set::{RuleSet, RuleSetView};
 use super::rule_table::{RuleTable, direction_index};
-use search::{PeerRules, Search};
-
-mod search;
+use super::search::{Decision, Names, PeerRules, ResolvedName, Search};
 
 /// The compiled policies at one moment. It is cheap to copy, and can be used from any thread.
 #[derive(Debug, Clone, Default)]
@@ -62,14 +61,6 @@ pub(super) struct NodesAtAddress {
     pub(super) peer: [RuleSet; 2],
 }
 
-/// A domain name that was resolved to an address.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) struct ResolvedName {
-    pub(super) client: DnsClient,
-    pub(super) class: u32,
-    pub(super) expires: Duration,
-}
-
 /// The peer of a pod whose policies are evaluated.
 struct Peer<'a> {
     address: IpAddr,
@@ -87,25 +78,6 @@ pub struct Verdict {
     pub ingress: Decision,
 }
 
-/// The decision for one direction.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Decision {
-    /// The address does not belong to a pod, so no policy applies.
-    NotAPod,
-    /// A pod may always reach itself.
-    SamePod,
-    /// A node may always reach the pods that run on it.
-    OwnNode,
-    /// A rule accepts the packet; [`Snapshot::rule`] returns it by this position.
-    Accepted(Tier, u32),
-    /// A rule denies the packet.
-    Denied(Tier, u32),
-    /// NetworkPolicies isolate the pod, and none allows the packet.
-    Isolated,
-    /// No rule matches: the packet is allowed.
-    Default,
-}
-
 // === impl Verdict ===
 
 impl Verdict {
@@ -115,24 +87,11 @@ impl Verdict {
     }
 }
 
-// === impl Decision ===
-
-impl Decision {
-    /// Whether this direction allows the packet.
-    pub fn is_allowed(self) -> bool {
-        match self {
-            Self::NotAPod | Self::SamePod | Self::OwnNode | Self::Accepted(..) | Self::Default => {
-                true
-            }
-            Self::Denied(..) | Self::Isolated => false,
-        }
-    }
-}
-
 // === impl Snapshot ===
 
 impl Snapshot {
-    /// Finds the verdict on a packet. Only resolved domain names depend on `now`.
+    /// Finds the verdict of the network layer on a packet. Only resolved domain names depend on
+    /// `now`.
     pub fn verdict(&self, packet: &Packet, now: Duration) -> Verdict {
         let source = self.addresses.value(&packet.source);
         let destination = self.addresses.value(&packet.destination);
@@ -147,7 +106,7 @@ impl Snapshot {
             let names = destination.and_then(|owners| owners.names.as_ref());
             let resolved_names = names.map_or([&[][..]; 2], |names| names_for_pod(names, subject));
             let peer = Peer { address: packet.destination, owners: destination, resolved_names };
-            self.decide(RuleDirection::Egress, subject, &peer, packet, destination_pod, now)
+            self.decide(Direction::Egress, subject, &peer, packet, destination_pod, now)
         });
         let ingress = destination_pod.map_or(Decision::NotAPod, |subject| {
             let nodes = source.and_then(|owners| owners.nodes.as_ref());
@@ -158,19 +117,21 @@ impl Snapshot {
                 return Decision::OwnNode;
             }
             let peer = Peer { address: packet.source, owners: source, resolved_names: [&[], &[]] };
-            self.decide(RuleDirection::Ingress, subject, &peer, packet, destination_pod, now)
+            self.decide(Direction::Ingress, subject, &peer, packet, destination_pod, now)
         });
         Verdict { egress, ingress }
     }
 
     /// The rule at the position in a [`Decision`].
-    pub fn rule(&self, direction: RuleDirection, position: u32) -> Option<RuleId> {
-        self.tables[direction_index(direction)].rule(direction, position)
+    pub fn rule(&self, direction: Direction, position: u32) -> Option<RuleId> {
+        let (policy, index, rule) =
+            self.tables[direction_index(direction)].rule(direction, position)?;
+        Some(RuleId::applied(policy, index, rule))
     }
 
     fn decide(
         &self,
-        direction: RuleDirection,
+        direction: Direction,
         subject: &PodAtAddress,
         peer: &Peer<'_>,
         packet: &Packet,
@@ -182,30 +143,35 @@ impl Snapshot {
         // Every pod with an address has rules. Should they be missing, deny rather than allow
         // everything.
         let Some(rules) = self.identities.value(subject.identity) else {
-            return Decision::Isolated;
+            return Decision::Isolated(u32::MAX);
         };
         let pod = peer.owners.and_then(|owners| owners.pod.as_ref());
         let pod = pod.and_then(|pod| self.identities.value(pod.identity));
         let nodes = peer.owners.and_then(|owners| owners.nodes.as_ref());
         let nothing = RuleSetView::default();
-        let [every_pod, pod] =
-            pod.map_or([nothing; 2], |rules| [table.every_peer.view(), rules[index].peer.view()]);
+        let [by_entity, pod] = match (pod, nodes) {
+            (Some(rules), _) => [table.every_peer.view(), rules[index].peer.view()],
+            (None, Some(_)) => [nothing; 2],
+            (None, None) => [table.world.view(), nothing],
+        };
         let nodes = nodes.map_or(nothing, |nodes| nodes.peer[index].view());
         let search = Search {
             table,
-            subject: [table.every_subject.view(), rules[index].subject.view()],
+            subject: [table.every_subject.view(), rules[index].subject.view(), nothing],
             peer: PeerRules {
-                rule_sets: [table.any_peer.view(), every_pod, pod, nodes],
-                prefixes: table.prefixes.matching_rules(peer.address),
-                resolved_names: peer.resolved_names,
-                name_classes: &self.name_classes,
-                now,
+                rule_sets: [table.any_peer.view(), by_entity, pod, nodes],
+                prefixes: Some(table.prefixes.matching_rules(peer.address)),
+                names: Some(Names {
+                    resolved: peer.resolved_names,
+                    classes: &self.name_classes,
+                    now,
+                }),
             },
             ports: table.ports.matching_rules(packet.transport, || {
                 destination.map_or(&[], |pod| &*pod.details.ports)
             }),
         };
-        search.decide()
+        search.decide(Layer::Network)
     }
 }
 

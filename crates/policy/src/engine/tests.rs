@@ -7,10 +7,9 @@ use rstest::rstest;
 
 use super::*;
 use crate::cluster::Pod;
-use crate::cluster_policy::{Action, ClusterRule};
-use crate::explanation::{DecisionReason, ExplainedDecision};
-use crate::selector::Selector;
+use crate::{Action, DecisionReason, ExplainedDecision, PodSet, Selector, Tier};
 
+mod described_endpoints;
 pub(crate) mod generate;
 
 use generate::{changes, cluster, packets};
@@ -23,7 +22,7 @@ fn cases(cases: u32) -> ProptestConfig {
 /// Asserts that both evaluators allow or deny for the same reason.
 fn assert_same(
     snapshot: &Snapshot,
-    direction: RuleDirection,
+    direction: Direction,
     compiled: Decision,
     decision: &ExplainedDecision,
 ) {
@@ -36,14 +35,10 @@ fn assert_same(
         (Decision::NotAPod, DecisionReason::NotAPod)
         | (Decision::SamePod, DecisionReason::SamePod)
         | (Decision::OwnNode, DecisionReason::OwnNode)
-        | (Decision::Isolated, DecisionReason::Isolated(_))
+        | (Decision::Isolated(_), DecisionReason::Isolated(_))
         | (Decision::Default, DecisionReason::Default) => {}
-        (
-            Decision::Accepted(tier, position) | Decision::Denied(tier, position),
-            DecisionReason::Rule(rule),
-        ) => {
+        (Decision::Accepted(position) | Decision::Denied(position), DecisionReason::Rule(rule)) => {
             assert_eq!(snapshot.rule(direction, position).as_ref(), Some(rule));
-            assert_eq!(tier, rule.tier);
         }
         (compiled, reason) => panic!("{direction:?}: {compiled:?} but {reason:?}"),
     }
@@ -52,8 +47,8 @@ fn assert_same(
 fn check(snapshot: &Snapshot, cluster: &Cluster, packet: &Packet, now: Duration) {
     let verdict = snapshot.verdict(packet, now);
     let explanation = cluster.explain(packet, now);
-    assert_same(snapshot, RuleDirection::Egress, verdict.egress, &explanation.egress);
-    assert_same(snapshot, RuleDirection::Ingress, verdict.ingress, &explanation.ingress);
+    assert_same(snapshot, Direction::Egress, verdict.egress, &explanation.egress);
+    assert_same(snapshot, Direction::Ingress, verdict.ingress, &explanation.ingress);
     assert_eq!(verdict.is_allowed(), explanation.is_allowed());
     for decision in [&explanation.egress, &explanation.ingress] {
         assert!(
@@ -115,7 +110,8 @@ proptest! {
         packets in packets(),
     ) {
         let mut wider = cluster.clone();
-        for policy in wider.network_policies.values_mut() {
+        let rule = Rule { action: Action::Accept, ..rule };
+        for policy in wider.policies.values_mut() {
             let policy = Arc::make_mut(policy);
             for rules in [&mut policy.ingress, &mut policy.egress].into_iter().flatten() {
                 rules.push(rule.clone());
@@ -131,18 +127,18 @@ proptest! {
 }
 
 /// A policy with many rules that match nothing, so that the other rules are far apart.
-fn filler(name: usize) -> ClusterPolicy {
+fn filler(name: usize) -> Policy {
     let nobody = Selector::of_labels([("nobody", "x")].into_iter().collect());
-    let peers = vec![ClusterPeer::Pods(PodSet { namespaces: nobody, pods: Selector::default() })];
-    let rule = ClusterRule { name: None, action: Action::Accept, peers, ports: None };
-    ClusterPolicy {
-        kind: "Filler".into(),
-        name: format!("{name}").into(),
-        tier: if name.is_multiple_of(3) { Tier::Baseline } else { Tier::Admin },
+    let peers = vec![Peer::Pods(PodSet::by_labels(nobody, Selector::default()))];
+    let rule = Rule { name: None, action: Action::Accept, peers, ports: None };
+    Policy {
+        object: PolicyObject::cluster_wide("Filler", &name.to_string()),
+        is_staged: false,
+        tier: if name.is_multiple_of(3) { Tier::BASELINE } else { Tier::ADMIN },
         priority: i32::try_from(name % 4).unwrap(),
         subject: PodSet::default(),
-        ingress: vec![rule.clone(); 97 * name % 1_000],
-        egress: vec![rule; 61 * name % 1_000],
+        ingress: Some(vec![rule.clone(); 97 * name % 1_000]),
+        egress: Some(vec![rule; 61 * name % 1_000]),
     }
 }
 
@@ -153,8 +149,7 @@ proptest! {
     fn the_engine_finds_rules_that_are_far_apart(cluster in cluster(), packets in packets()) {
         let mut cluster = cluster;
         for policy in (0..20).map(filler) {
-            let key = (policy.kind.clone(), policy.name.clone());
-            cluster.cluster_policies.insert(key, Arc::new(policy));
+            cluster.policies.insert(policy.object.clone(), Arc::new(policy));
         }
         let snapshot = Engine::new(cluster.clone()).publish();
         for packet in &packets {
@@ -164,33 +159,21 @@ proptest! {
 }
 
 /// A cluster-wide policy with one egress rule for every pod.
-fn egress_policy() -> ClusterPolicy {
-    let rule = ClusterRule {
+fn egress_policy() -> Policy {
+    let rule = Rule {
         name: None,
         action: Action::Deny,
-        peers: vec![ClusterPeer::Pods(PodSet::default())],
+        peers: vec![Peer::Pods(PodSet::default())],
         ports: None,
     };
-    ClusterPolicy {
-        kind: "ClusterNetworkPolicy".into(),
-        name: "egress".into(),
-        tier: Tier::Admin,
-        priority: 1,
-        subject: PodSet::default(),
-        ingress: Vec::new(),
-        egress: vec![rule],
-    }
+    let object = PolicyObject::cluster_wide("ClusterNetworkPolicy", "egress");
+    Policy { egress: Some(vec![rule]), ..Policy::new(object, Tier::ADMIN, PodSet::default()) }
 }
 
-fn ingress_policy() -> NetworkPolicy {
-    NetworkPolicy {
-        kind: "NetworkPolicy".into(),
-        namespace: "x".into(),
-        name: "ingress".into(),
-        pods: Selector::default(),
-        ingress: Some(Vec::new()),
-        egress: None,
-    }
+fn ingress_policy() -> Policy {
+    let object = PolicyObject::namespaced("NetworkPolicy", "x", "ingress");
+    let subject = PodSet::in_namespace("x", Selector::default());
+    Policy { ingress: Some(Vec::new()), ..Policy::new(object, Tier::NETWORK_POLICY, subject) }
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -209,27 +192,23 @@ impl Edit {
         let egress = egress_policy().egress;
         match self {
             Self::Priority => {
-                engine.apply_cluster_policy(ClusterPolicy { priority: 2, ..egress_policy() });
+                engine.apply_policy(Policy { priority: 2, ..egress_policy() });
             }
             Self::AnotherRule => {
-                let egress = [egress.clone(), egress].concat();
-                engine.apply_cluster_policy(ClusterPolicy { egress, ..egress_policy() });
+                let egress = egress.map(|rules| [rules.clone(), rules].concat());
+                engine.apply_policy(Policy { egress, ..egress_policy() });
             }
             Self::RulesBothWays => {
-                engine.apply_cluster_policy(ClusterPolicy { ingress: egress, ..egress_policy() });
+                engine.apply_policy(Policy { ingress: egress, ..egress_policy() });
             }
-            Self::Deleted => engine.delete_cluster_policy("ClusterNetworkPolicy", "egress"),
+            Self::Deleted => engine.delete_policy(&egress_policy().object),
             Self::RuleOfNetworkPolicy => {
-                let ingress = Some(vec![Rule::default()]);
-                engine.apply_network_policy(NetworkPolicy { ingress, ..ingress_policy() });
+                let ingress = Some(vec![Rule::accept(None, None)]);
+                engine.apply_policy(Policy { ingress, ..ingress_policy() });
             }
             Self::PolicyWithoutDirections => {
-                let name = "none".into();
-                engine.apply_network_policy(NetworkPolicy {
-                    name,
-                    ingress: None,
-                    ..ingress_policy()
-                });
+                let object = PolicyObject::namespaced("NetworkPolicy", "x", "none");
+                engine.apply_policy(Policy { object, ingress: None, ..ingress_policy() });
             }
             Self::AnotherPod => engine.apply_pod(pod("b")),
         }
@@ -252,8 +231,8 @@ fn a_changed_policy_rebuilds_only_the_directions_that_differ(
 ) {
     let mut engine = Engine::default();
     engine.apply_pod(pod("a"));
-    engine.apply_cluster_policy(egress_policy());
-    engine.apply_network_policy(ingress_policy());
+    engine.apply_policy(egress_policy());
+    engine.apply_policy(ingress_policy());
     let before = engine.publish();
     edit.apply(&mut engine);
     let after = engine.publish();

@@ -2,8 +2,9 @@
 
 use std::fmt::{Display, Formatter, Result};
 
-use super::{DecisionReason, Mismatch, NearestRule, PolicyObject, RuleId};
-use crate::cluster_policy::Tier;
+use super::{DecisionReason, Mismatch, NearestRule, RuleId};
+use crate::policy::PolicyObject;
+use crate::tier::Tier;
 
 impl Display for DecisionReason {
     fn fmt(&self, formatter: &mut Formatter<'_>) -> Result {
@@ -28,11 +29,11 @@ impl Display for RuleId {
         if let Some(name) = &self.name {
             write!(formatter, " {name:?}")?;
         }
-        formatter.write_str(match self.tier {
-            Tier::Admin => ", Admin tier",
-            Tier::NetworkPolicy => "",
-            Tier::Baseline => ", Baseline tier",
-        })
+        // The APIs of these two have no tiers.
+        if self.tier != Tier::NETWORK_POLICY && self.tier != Tier::MESH_ALLOW {
+            write!(formatter, ", {} tier", self.tier.name)?;
+        }
+        Ok(())
     }
 }
 

@@ -1,16 +1,17 @@
 //! Evaluates all ports and protocols at once. Each rule decides about those that no earlier rule
 //! decided.
 
-use crate::cluster_policy::{Action, ClusterPort, RuleEffect, Tier};
 use crate::connectivity::TransportDecision;
-use crate::direction::RuleDirection;
-use crate::evaluate::{self, Endpoint, PodEndpoint, Query};
-use crate::explanation::{DecisionReason, PolicyObject, RuleId};
-use crate::network_policy::{PortMatch, PortRange};
+use crate::direction::Direction;
+use crate::endpoint::{Endpoint, unrestricted_reason};
+use crate::explanation::{DecisionReason, RuleId};
 use crate::packet::Transport;
+use crate::policy::Policy;
+use crate::rule::Action;
+use crate::tier::Layer;
 use crate::transport_set::TransportSet;
 
-use super::{ClusterQuery, Policies, unrestricted_reason};
+use super::{Policies, Query, isolated_by, rules, tiers};
 
 /// The transports with a decision, and those without one so far.
 struct Partition {
@@ -18,168 +19,89 @@ struct Partition {
     undecided: TransportSet,
 }
 
-// === impl Policies ===
-
 impl Policies<'_> {
     /// Evaluates every port and protocol in one direction, between endpoints with addresses of one
     /// family. Each transport is in exactly one of the decisions.
     pub fn transport_decisions(
         &self,
-        direction: RuleDirection,
+        direction: Direction,
         source: &Endpoint,
         destination: &Endpoint,
     ) -> Vec<TransportDecision> {
-        let mut partition = Partition { decided: Vec::new(), undecided: TransportSet::all() };
-        match unrestricted_reason(direction, source, destination) {
-            Some(reason) => partition.decide_rest(true, reason),
-            // Peers match regardless of the transport, so any transport will do.
-            None => self.apply_policies(
-                &ClusterQuery::between(Query::new(
-                    direction,
-                    source,
-                    destination,
-                    Transport::Other,
-                )),
-                &mut partition,
-            ),
-        }
-        partition.decided
-    }
-
-    fn apply_policies(&self, query: &ClusterQuery<'_>, partition: &mut Partition) {
-        let Endpoint::Pod(pod) = query.connection.subject else {
-            return partition.decide_rest(true, DecisionReason::NotAPod);
+        let allow_all = |reason| {
+            vec![TransportDecision { transports: TransportSet::all(), is_allowed: true, reason }]
         };
-        self.apply_tier(Tier::Admin, pod, query, partition);
-        self.apply_network_policies(pod, query, partition);
-        self.apply_tier(Tier::Baseline, pod, query, partition);
-        partition.decide_rest(true, DecisionReason::Default);
-    }
-
-    fn apply_tier(
-        &self,
-        tier: Tier,
-        pod: &PodEndpoint,
-        query: &ClusterQuery<'_>,
-        partition: &mut Partition,
-    ) {
-        let mut passed = TransportSet::default();
-        for (policy, index, rule) in self.rules(tier, pod, query.connection.direction) {
-            let transports = match rule.effect() {
-                RuleEffect::MatchesNothing => continue,
-                RuleEffect::DeniesAll => TransportSet::all(),
-                RuleEffect::AsWritten => {
-                    if !rule
-                        .peers
-                        .iter()
-                        .any(|peer| self.cluster_peer_matches(peer, rule.action, query))
-                    {
-                        continue;
-                    }
-                    rule.ports.as_ref().map_or_else(TransportSet::all, |ports| {
-                        union(ports.iter().map(|port| cluster_port(port, query)))
-                    })
-                }
-            };
-            let Some(action) = rule.effective_action() else { continue };
-            let reason = RuleId { action, ..RuleId::of_cluster_policy(policy, index, rule) };
-            match action {
-                Action::Accept => partition.decide(&transports, true, DecisionReason::Rule(reason)),
-                Action::Deny => partition.decide(&transports, false, DecisionReason::Rule(reason)),
-                Action::Pass => passed = passed.union(&partition.remove(&transports)),
+        if let Some(reason) = unrestricted_reason(direction, source, destination) {
+            return allow_all(reason);
+        }
+        // Peers match regardless of the transport, so any transport will do.
+        let query = self.query(direction, (source, destination), Transport::Other);
+        if query.subject.as_pod().is_none() {
+            return allow_all(DecisionReason::NotAPod);
+        }
+        let mut decisions = allow_all(DecisionReason::Default);
+        for layer in Layer::ALL {
+            let policies = self.applying(layer, &query);
+            if !policies.is_empty() {
+                decisions = combine(decisions, &decide_in_layer(layer, &policies, &query));
             }
         }
-        partition.undecided = partition.undecided.union(&passed);
-    }
-
-    fn apply_network_policies(
-        &self,
-        pod: &PodEndpoint,
-        query: &ClusterQuery<'_>,
-        partition: &mut Partition,
-    ) {
-        let connection = &query.connection;
-        let mut isolating = Vec::new();
-        for policy in
-            self.network_policies.iter().filter(|policy| evaluate::selects_pod(policy, pod))
-        {
-            let Some(rules) = policy.rules(connection.direction) else { continue };
-            isolating.push(PolicyObject::of_network_policy(policy));
-            for (index, rule) in rules.iter().enumerate() {
-                if !evaluate::rule_peers_match(policy, rule, connection.peer) {
-                    continue;
-                }
-                let transports = rule.ports.as_ref().map_or_else(TransportSet::all, |ports| {
-                    union(ports.iter().map(|port| port_match(port, query)))
-                });
-                let reason = DecisionReason::Rule(RuleId::of_network_policy(policy, index));
-                partition.decide(&transports, true, reason);
-            }
-        }
-        if !isolating.is_empty() {
-            partition.decide_rest(false, DecisionReason::Isolated(isolating));
-        }
+        decisions
     }
 }
 
-// === impl Partition ===
+fn decide_in_layer(
+    layer: Layer,
+    policies: &[&Policy],
+    query: &Query<'_>,
+) -> Vec<TransportDecision> {
+    let mut partition = Partition { decided: Vec::new(), undecided: TransportSet::all() };
+    let unrestricted = TransportSet::all().difference(&layer.transports());
+    partition.decide(&unrestricted, true, DecisionReason::Default);
+    for tier in tiers(policies) {
+        let mut passed = TransportSet::default();
+        let matching = rules(tier, query.direction).filter(|(.., rule)| query.matches_peers(rule));
+        for (policy, index, rule) in matching {
+            let transports = rule.transports(query.named_ports);
+            let rule = RuleId::applied(policy, index, rule);
+            match rule.action {
+                Action::Accept => partition.decide(&transports, true, DecisionReason::Rule(rule)),
+                Action::Deny => partition.decide(&transports, false, DecisionReason::Rule(rule)),
+                Action::Pass => passed = passed.union(&partition.undecided.take(&transports)),
+            }
+        }
+        if tier[0].tier.isolates() {
+            partition.decide(&TransportSet::all(), false, isolated_by(tier));
+        }
+        partition.undecided = partition.undecided.union(&passed);
+    }
+    partition.decide(&TransportSet::all(), true, DecisionReason::Default);
+    partition.decided
+}
+
+/// The decisions of two layers together, as `ExplainedDecision::and` combines single ones.
+fn combine(earlier: Vec<TransportDecision>, later: &[TransportDecision]) -> Vec<TransportDecision> {
+    let mut combined = Vec::new();
+    for mut first in earlier {
+        for second in later {
+            if first.reason.is_overruled(first.is_allowed, second.is_allowed) {
+                let transports = first.transports.take(&second.transports);
+                combined.push(TransportDecision { transports, ..second.clone() });
+            }
+        }
+        combined.push(first);
+    }
+    combined.retain(|decision| !decision.transports.is_empty());
+    combined
+}
 
 impl Partition {
-    /// Removes `transports` from the undecided ones, and returns those that were undecided.
-    fn remove(&mut self, transports: &TransportSet) -> TransportSet {
-        let removed = self.undecided.intersection(transports);
-        self.undecided = self.undecided.difference(transports);
-        removed
-    }
-
     fn decide(&mut self, transports: &TransportSet, is_allowed: bool, reason: DecisionReason) {
-        let transports = self.remove(transports);
+        let transports = self.undecided.take(transports);
         if !transports.is_empty() {
             self.decided.push(TransportDecision { transports, is_allowed, reason });
         }
     }
-
-    fn decide_rest(&mut self, is_allowed: bool, reason: DecisionReason) {
-        self.decide(&TransportSet::all(), is_allowed, reason);
-    }
-}
-
-fn union(all: impl Iterator<Item = TransportSet>) -> TransportSet {
-    all.fold(TransportSet::default(), |all, one| all.union(&one))
-}
-
-fn cluster_port(port: &ClusterPort, query: &ClusterQuery<'_>) -> TransportSet {
-    match port {
-        ClusterPort::Protocol(port) => port_match(port, query),
-        ClusterPort::Named(name) => named(name, query),
-        ClusterPort::Unknown => TransportSet::default(),
-    }
-}
-
-fn port_match(port: &PortMatch, query: &ClusterQuery<'_>) -> TransportSet {
-    let mut transports = TransportSet::default();
-    match &port.range {
-        PortRange::Any => transports.insert(port.protocol, 0..=u16::MAX),
-        PortRange::Numbers(first, last) => transports.insert(port.protocol, *first..=*last),
-        PortRange::Named(name) => {
-            let named = named(name, query);
-            for range in named.ports(port.protocol) {
-                transports.insert(port.protocol, range.clone());
-            }
-        }
-    }
-    transports
-}
-
-/// The destination pod's ports with this name.
-fn named(name: &str, query: &ClusterQuery<'_>) -> TransportSet {
-    let mut transports = TransportSet::default();
-    if let Endpoint::Pod(pod) = query.connection.destination() {
-        for (_, protocol, number) in pod.ports.iter().filter(|(own, ..)| **own == *name) {
-            transports.insert(*protocol, *number..=*number);
-        }
-    }
-    transports
 }
 
 #[cfg(test)]

@@ -181,6 +181,6 @@ fn a_new_policy_uses_resolved_names() {
     assert_reachable_from(&mut world, "", 1);
     world.read("cnp m Admin 0 pods(ns=x;app=b)\n egress Accept dns(a.example.org)");
     assert_reachable_from(&mut world, "b", 1);
-    world.engine.delete_cluster_policy("ClusterNetworkPolicy", "m");
+    world.engine.delete_policy(&crate::text::cluster_wide("m"));
     assert_reachable_from(&mut world, "", 1);
 }

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use netenf_policy::dns::DomainName;
 use netenf_policy::{
-    Connection, DecisionReason, Endpoint, ExplainedDecision, Labels, Mismatch, NetworkPolicy,
-    Packet, PodEndpoint, Policies, Protocol, Rule, RuleDirection, Selector, Tier,
+    Connection, DecisionReason, Direction, Endpoint, ExplainedDecision, Labels, Mismatch, Packet,
+    PodEndpoint, PodSet, Policies, Policy, PolicyObject, Protocol, Rule, Selector, Tier,
     TransportDecision, TransportSet,
 };
 use rstest::rstest;
@@ -41,11 +41,7 @@ fn summary(decision: &ExplainedDecision) -> String {
             format!("isolated by {}", names.join(", "))
         }
         DecisionReason::Rule(rule) => {
-            let tier = match rule.tier {
-                Tier::Admin => "admin",
-                Tier::NetworkPolicy => "namespace",
-                Tier::Baseline => "baseline",
-            };
+            let tier = rule.tier.name.replace("NetworkPolicy", "namespace").to_lowercase();
             format!("{tier} {} {} {:?}", rule.policy.name, rule.index, rule.action)
         }
     };
@@ -138,22 +134,18 @@ fn the_nearest_rule_has_these_mismatches(
 
 /// A list is empty if all of its items were invalid. It then matches nothing.
 #[rstest]
-#[case::ports(Rule { peers: None, ports: Some(vec![]) }, vec![Mismatch::Port])]
-#[case::peers(Rule { peers: Some(vec![]), ports: None }, vec![Mismatch::Peer])]
+#[case::ports(Rule::accept(None, Some(vec![])), vec![Mismatch::Port])]
+#[case::peers(Rule::accept(Some(vec![]), None), vec![Mismatch::Peer])]
 fn an_empty_list_is_a_mismatch(#[case] rule: Rule, #[case] mismatches: Vec<Mismatch>) {
-    let policy = NetworkPolicy {
-        kind: "NetworkPolicy".into(),
-        namespace: "x".into(),
-        name: "p".into(),
-        pods: Selector::default(),
-        ingress: Some(vec![rule]),
-        egress: None,
-    };
+    let object = PolicyObject::namespaced("NetworkPolicy", "x", "p");
+    let subject = PodSet::in_namespace("x", Selector::default());
+    let policy =
+        Policy { ingress: Some(vec![rule]), ..Policy::new(object, Tier::NETWORK_POLICY, subject) };
     let destination =
         Endpoint::Pod(PodEndpoint { namespace: "x".into(), ..PodEndpoint::default() });
     let source = Endpoint::Address("203.0.113.7".parse().unwrap());
     let connection = Connection { source, destination, protocol: Protocol::Tcp, port: 80 };
-    let nearest = Policies::new([&policy], []).explain(&connection).ingress.nearest_rule;
+    let nearest = Policies::new([&policy]).explain(&connection).ingress.nearest_rule;
     assert_eq!(nearest.map(|near| near.mismatches), Some(mismatches));
 }
 
@@ -162,9 +154,7 @@ fn an_empty_list_is_a_mismatch(#[case] rule: Rule, #[case] mismatches: Vec<Misma
 fn given_endpoints_are_evaluated_by_all_tiers() {
     let world = World::of(CLUSTER);
     let cluster = world.engine.cluster();
-    let network = cluster.network_policies.values().map(|policy| &**policy);
-    let policies =
-        Policies::new(network, cluster.cluster_policies.values().map(|policy| &**policy));
+    let policies = Policies::new(cluster.policies.values().map(|policy| &**policy));
     let pod = |namespace: &str, app: &str| {
         Endpoint::Pod(PodEndpoint {
             namespace: namespace.into(),
@@ -246,7 +236,7 @@ fn unknown_properties_do_not_allow_a_connection(
         _ => pod(peer).unwrap_or_else(|| Endpoint::DomainName(DomainName::parse(peer).unwrap())),
     };
     let cluster = world.engine.cluster();
-    let policies = Policies::new([], cluster.cluster_policies.values().map(|policy| &**policy));
+    let policies = Policies::new(cluster.policies.values().map(|policy| &**policy));
     let source = pod("x/a").unwrap();
     let connection = Connection { source, destination, protocol: Protocol::Tcp, port: 443 };
     assert_eq!(policies.explain(&connection).is_allowed(), allowed);
@@ -260,7 +250,7 @@ fn unknown_properties_do_not_allow_a_connection(
 fn a_name_is_in_a_block_of_all_addresses(#[case] rule: &str, #[case] allowed: bool) {
     let world = World::of(&format!("np x/p app=a Egress\n {rule}"));
     let cluster = world.engine.cluster();
-    let policies = Policies::new(cluster.network_policies.values().map(|policy| &**policy), []);
+    let policies = Policies::new(cluster.policies.values().map(|policy| &**policy));
     let labels = crate::text::labels("app=a");
     let source =
         Endpoint::Pod(PodEndpoint { namespace: "x".into(), labels, ..PodEndpoint::default() });
@@ -277,11 +267,8 @@ fn a_node_reaches_its_own_pods(#[case] node: &str, #[case] by: DecisionReason) {
         Endpoint::Node { name: node.into(), labels: Labels::default(), addresses: Vec::new() };
     let pod =
         PodEndpoint { name: Some("a".into()), node: Some("n1".into()), ..PodEndpoint::default() };
-    let parts = Policies::default().transport_decisions(
-        RuleDirection::Ingress,
-        &source,
-        &Endpoint::Pod(pod),
-    );
+    let parts =
+        Policies::default().transport_decisions(Direction::Ingress, &source, &Endpoint::Pod(pod));
     assert_eq!(
         parts,
         [TransportDecision { transports: TransportSet::all(), is_allowed: true, reason: by }]

@@ -6,12 +6,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ipnet::IpNet;
-use netenf_policy::cluster::{NamedPort, Node, Pod};
+use netenf_policy::cluster::{Node, Pod};
 use netenf_policy::dns::{Answer, CacheSettings, DnsClient, DomainName, Record, RecordData};
 use netenf_policy::{
-    Action, Cluster, ClusterPeer, ClusterPolicy, ClusterPort, ClusterRule, DomainCache,
-    DomainPattern, Engine, Labels, NetworkPolicy, Operator, Packet, Peer, PodSet, PortMatch,
-    PortRange, Protocol, Requirement, Rule, Selector, Tier, Transport,
+    Action, Cluster, DomainCache, DomainPattern, Engine, Labels, NamedPort, Operator, Packet, Peer,
+    PodSet, Policy, PolicyObject, Port, PortMatch, PortRange, Protocol, Requirement, Rule,
+    Selector, Tier, Transport,
 };
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -86,34 +86,36 @@ fn selector() -> impl Strategy<Value = Selector> {
 }
 
 fn rule() -> impl Strategy<Value = Rule> {
-    let blocks =
-        (block(), vec(block(), 0..6)).prop_map(|(cidr, except)| Peer::Block { cidr, except });
-    let pods = (proptest::option::of(selector()), proptest::option::of(selector()))
-        .prop_map(|(namespaces, pods)| Peer::Pods { namespaces, pods });
+    let blocks = (block(), vec(block(), 0..6)).prop_map(|(cidr, except)| Peer::block(cidr, except));
+    let pods = (selector(), selector())
+        .prop_map(|(namespaces, pods)| Peer::Pods(PodSet::by_labels(namespaces, pods)));
     let peer = prop_oneof![3 => blocks, 1 => pods];
-    (proptest::option::of(vec(peer, 0..4)), proptest::option::of(vec(port(), 0..4)))
-        .prop_map(|(peers, ports)| Rule { peers, ports })
+    (
+        proptest::option::of(vec(peer, 0..4)),
+        proptest::option::of(vec(port().prop_map(Port::Protocol), 0..4)),
+    )
+        .prop_map(|(peers, ports)| Rule::accept(peers, ports))
 }
 
-fn cluster_rule() -> impl Strategy<Value = ClusterRule> {
+fn cluster_rule() -> impl Strategy<Value = Rule> {
     let pattern = proptest::sample::select(vec!["*.a.io", "a.io", "b.a.io"])
         .prop_map(|text| DomainPattern::parse(text).unwrap());
     let peer = prop_oneof![
-        4 => vec(block(), 0..6).prop_map(ClusterPeer::Networks),
-        2 => selector().prop_map(ClusterPeer::Nodes),
+        4 => vec(block(), 0..6).prop_map(|blocks| Peer::Networks { blocks, except: Vec::new() }),
+        2 => selector().prop_map(Peer::Nodes),
         4 => (selector(), selector())
-            .prop_map(|(namespaces, pods)| ClusterPeer::Pods(PodSet { namespaces, pods })),
-        2 => vec(pattern, 0..3).prop_map(ClusterPeer::Domains),
-        1 => Just(ClusterPeer::Unknown),
+            .prop_map(|(namespaces, pods)| Peer::Pods(PodSet::by_labels(namespaces, pods))),
+        2 => vec(pattern, 0..3).prop_map(Peer::Domains),
+        1 => Just(Peer::Unknown),
     ];
     let action = proptest::sample::select(vec![Action::Accept, Action::Deny, Action::Pass]);
     let port = prop_oneof![
-        8 => port().prop_map(ClusterPort::Protocol),
-        1 => text().prop_map(|name| ClusterPort::Named(name.into())),
-        1 => Just(ClusterPort::Unknown),
+        8 => port().prop_map(Port::Protocol),
+        1 => text().prop_map(|name| Port::Named(name.into())),
+        1 => Just(Port::Unknown),
     ];
     (action, vec(peer, 0..4), proptest::option::of(vec(port, 0..4)))
-        .prop_map(|(action, peers, ports)| ClusterRule { name: None, action, peers, ports })
+        .prop_map(|(action, peers, ports)| Rule { name: None, action, peers, ports })
 }
 
 fn pod() -> impl Strategy<Value = Pod> {
@@ -147,31 +149,32 @@ fn node() -> impl Strategy<Value = Node> {
     })
 }
 
-fn network_policy() -> impl Strategy<Value = NetworkPolicy> {
+fn network_policy() -> impl Strategy<Value = Policy> {
     let rules = || proptest::option::of(vec(rule(), 0..4));
     (text(), text(), selector(), rules(), rules()).prop_map(
-        |(namespace, name, pods, ingress, egress)| NetworkPolicy {
-            kind: "NetworkPolicy".into(),
-            namespace: namespace.into(),
-            name: name.into(),
-            pods,
+        |(namespace, name, pods, ingress, egress)| Policy {
             ingress,
             egress,
+            ..Policy::new(
+                PolicyObject::namespaced("NetworkPolicy", &namespace, &name),
+                Tier::NETWORK_POLICY,
+                PodSet::in_namespace(&namespace, pods),
+            )
         },
     )
 }
 
-fn cluster_policy() -> impl Strategy<Value = ClusterPolicy> {
-    let rules = || vec(cluster_rule(), 0..4);
-    let tier = proptest::sample::select(vec![Tier::Admin, Tier::NetworkPolicy, Tier::Baseline]);
+fn cluster_policy() -> impl Strategy<Value = Policy> {
+    let rules = || vec(cluster_rule(), 0..4).prop_map(Some);
+    let tier = proptest::sample::select(vec![Tier::ADMIN, Tier::NETWORK_POLICY, Tier::BASELINE]);
     let priority = prop_oneof![any::<i32>(), Just(i32::MIN), Just(i32::MAX)];
     (text(), tier, priority, selector(), rules(), rules()).prop_map(
-        |(name, tier, priority, pods, ingress, egress)| ClusterPolicy {
-            kind: "ClusterNetworkPolicy".into(),
-            name: name.into(),
+        |(name, tier, priority, pods, ingress, egress)| Policy {
+            object: crate::text::cluster_wide(&name),
+            is_staged: false,
             tier,
             priority,
-            subject: PodSet { namespaces: Selector::default(), pods },
+            subject: PodSet::by_labels(Selector::default(), pods),
             ingress,
             egress,
         },
@@ -188,11 +191,8 @@ fn cluster() -> impl Strategy<Value = Cluster> {
         for node in nodes {
             engine.apply_node(node);
         }
-        for policy in network {
-            engine.apply_network_policy(policy);
-        }
-        for policy in cluster {
-            engine.apply_cluster_policy(policy);
+        for policy in network.into_iter().chain(cluster) {
+            engine.apply_policy(policy);
         }
         engine.cluster().clone()
     })

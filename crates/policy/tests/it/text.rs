@@ -13,17 +13,9 @@
 use std::sync::Arc;
 
 use netenf_policy::{
-    Action, ClusterPeer, ClusterPolicy, ClusterPort, ClusterRule, DomainPattern, Labels,
-    NetworkPolicy, Operator, Peer, PodSet, PortMatch, PortRange, Protocol, Requirement, Rule,
-    Selector, Tier,
+    Action, DomainPattern, Labels, Namespaces, Operator, Peer, PodSet, Policy, PolicyObject, Port,
+    PortMatch, PortRange, Protocol, Requirement, Rule, Selector, Tier,
 };
-
-/// A policy of either kind.
-#[derive(Debug, Clone)]
-pub(crate) enum Policy {
-    Network(NetworkPolicy),
-    Cluster(ClusterPolicy),
-}
 
 fn key(text: &str) -> Arc<str> {
     if text == "name" { "kubernetes.io/metadata.name".into() } else { text.into() }
@@ -63,18 +55,14 @@ fn parts(text: &str) -> (&str, &str) {
     inner.unwrap_or_else(|| panic!("no peer: {text}"))
 }
 
-fn network_peer(text: &str) -> Peer {
+fn network_peer(namespaces: &Namespaces, text: &str) -> Peer {
     let (kind, inner) = parts(text);
     match kind {
-        "ns" => Peer::Pods { namespaces: Some(selector(inner)), pods: None },
-        "own" => Peer::Pods { namespaces: None, pods: Some(selector(inner)) },
-        "pods" => {
-            let (namespaces, pods) = inner.split_once(';').unwrap();
-            Peer::Pods { namespaces: Some(selector(namespaces)), pods: Some(selector(pods)) }
-        }
+        "ns" | "pods" => Peer::Pods(pod_set(text)),
+        "own" => Peer::Pods(PodSet { namespaces: namespaces.clone(), pods: selector(inner) }),
         "block" => {
             let mut blocks = inner.split('!').map(|text| text.parse().unwrap());
-            Peer::Block { cidr: blocks.next().unwrap(), except: blocks.collect() }
+            Peer::block(blocks.next().unwrap(), blocks.collect())
         }
         other => panic!("no peer of a NetworkPolicy: {other}"),
     }
@@ -82,28 +70,29 @@ fn network_peer(text: &str) -> Peer {
 
 fn pod_set(text: &str) -> PodSet {
     match parts(text) {
-        ("ns", inner) => PodSet { namespaces: selector(inner), pods: Selector::default() },
+        ("ns", inner) => PodSet::by_labels(selector(inner), Selector::default()),
         ("pods", inner) => {
             let (namespaces, pods) = inner.split_once(';').unwrap();
-            PodSet { namespaces: selector(namespaces), pods: selector(pods) }
+            PodSet::by_labels(selector(namespaces), selector(pods))
         }
         (other, _) => panic!("no set of pods: {other}"),
     }
 }
 
-pub(crate) fn cluster_peer(text: &str) -> ClusterPeer {
+pub(crate) fn cluster_peer(text: &str) -> Peer {
     if text == "?" {
-        return ClusterPeer::Unknown;
+        return Peer::Unknown;
     }
     let (kind, inner) = parts(text);
     let list = || inner.split(',').filter(|one| !one.is_empty());
     match kind {
-        "nodes" => ClusterPeer::Nodes(selector(inner)),
-        "net" => ClusterPeer::Networks(list().map(|cidr| cidr.parse().unwrap()).collect()),
-        "dns" => {
-            ClusterPeer::Domains(list().map(|name| DomainPattern::parse(name).unwrap()).collect())
-        }
-        _ => ClusterPeer::Pods(pod_set(text)),
+        "nodes" => Peer::Nodes(selector(inner)),
+        "net" => Peer::Networks {
+            blocks: list().map(|cidr| cidr.parse().unwrap()).collect(),
+            except: Vec::new(),
+        },
+        "dns" => Peer::Domains(list().map(|name| DomainPattern::parse(name).unwrap()).collect()),
+        _ => Peer::Pods(pod_set(text)),
     }
 }
 
@@ -128,11 +117,11 @@ fn port(text: &str) -> PortMatch {
     PortMatch { protocol: protocol(name), range }
 }
 
-pub(crate) fn cluster_port(text: &str) -> ClusterPort {
+pub(crate) fn cluster_port(text: &str) -> Port {
     match text.strip_prefix('@') {
-        Some(name) => ClusterPort::Named(name.into()),
-        None if text == "?" => ClusterPort::Unknown,
-        None => ClusterPort::Protocol(port(text)),
+        Some(name) => Port::Named(name.into()),
+        None if text == "?" => Port::Unknown,
+        None => Port::Protocol(port(text)),
     }
 }
 
@@ -143,19 +132,22 @@ fn peers_and_ports<'a>(words: &[&'a str]) -> (Vec<&'a str>, Option<Vec<&'a str>>
     (peers, halves.next().map(<[&str]>::to_vec))
 }
 
-fn rule(words: &[&str]) -> Rule {
+fn rule(namespaces: &Namespaces, words: &[&str]) -> Rule {
     let (peers, ports) = peers_and_ports(words);
     // "none" stands for a list whose peers were all invalid: it matches nothing.
-    let listed = peers.iter().filter(|peer| **peer != "none").map(|peer| network_peer(peer));
-    Rule {
-        peers: (!peers.is_empty()).then(|| listed.collect()),
-        ports: ports.map(|ports| ports.into_iter().map(port).collect()),
-    }
+    let listed =
+        peers.iter().filter(|peer| **peer != "none").map(|peer| network_peer(namespaces, peer));
+    let ports = ports.map(|ports| ports.into_iter().map(port).map(Port::Protocol).collect());
+    Rule::accept((!peers.is_empty()).then(|| listed.collect()), ports)
 }
 
-pub(crate) fn cluster_rule(words: &[&str]) -> ClusterRule {
-    let (peers, ports) = peers_and_ports(&words[1..]);
-    ClusterRule {
+pub(crate) fn cluster_rule(words: &[&str]) -> Rule {
+    let (mut peers, ports) = peers_and_ports(&words[1..]);
+    // The API requires a peer, and reading an object treats an empty list as an unknown one.
+    if peers.is_empty() {
+        peers.push("?");
+    }
+    Rule {
         name: None,
         action: action(words[0]),
         peers: peers.into_iter().map(cluster_peer).collect(),
@@ -177,41 +169,33 @@ pub(crate) fn policy(words: &[&str]) -> Option<Policy> {
     match words {
         ["np", name, pods, types @ ..] => {
             let (namespace, name) = name.split_once('/').unwrap();
-            Some(Policy::Network(NetworkPolicy {
-                kind: "NetworkPolicy".into(),
-                namespace: namespace.into(),
-                name: name.into(),
-                pods: selector(pods),
+            let object = PolicyObject::namespaced("NetworkPolicy", namespace, name);
+            let subject = PodSet::in_namespace(namespace, selector(pods));
+            Some(Policy {
                 ingress: types.contains(&"Ingress").then(Vec::new),
                 egress: types.contains(&"Egress").then(Vec::new),
-            }))
+                ..Policy::new(object, Tier::NETWORK_POLICY, subject)
+            })
         }
-        ["cnp", name, tier, priority, subject] => Some(Policy::Cluster(ClusterPolicy {
-            kind: "ClusterNetworkPolicy".into(),
-            name: (*name).into(),
-            tier: if *tier == "Admin" { Tier::Admin } else { Tier::Baseline },
-            priority: priority.parse().unwrap(),
-            subject: pod_set(subject),
-            ingress: Vec::new(),
-            egress: Vec::new(),
-        })),
+        ["cnp", name, tier, priority, subject] => {
+            let tier = if *tier == "Admin" { Tier::ADMIN } else { Tier::BASELINE };
+            let policy = Policy::new(cluster_wide(name), tier, pod_set(subject));
+            Some(Policy { priority: priority.parse().unwrap(), ..policy })
+        }
         _ => None,
     }
 }
 
-// === impl Policy ===
+pub(crate) fn cluster_wide(name: &str) -> PolicyObject {
+    PolicyObject::cluster_wide("ClusterNetworkPolicy", name)
+}
 
-impl Policy {
-    /// Parses and adds a rule.
-    pub(crate) fn add(&mut self, words: &[&str]) {
-        match (self, words[0]) {
-            (Self::Network(policy), direction) => {
-                let rules =
-                    if direction == "ingress" { &mut policy.ingress } else { &mut policy.egress };
-                rules.as_mut().unwrap().push(rule(&words[1..]));
-            }
-            (Self::Cluster(policy), "ingress") => policy.ingress.push(cluster_rule(&words[1..])),
-            (Self::Cluster(policy), _) => policy.egress.push(cluster_rule(&words[1..])),
-        }
+/// Parses a rule with its direction, and adds it.
+pub(crate) fn add_rule(policy: &mut Policy, words: &[&str]) {
+    let rules = if words[0] == "ingress" { &mut policy.ingress } else { &mut policy.egress };
+    if policy.tier == Tier::NETWORK_POLICY {
+        rules.as_mut().unwrap().push(rule(&policy.subject.namespaces, &words[1..]));
+    } else {
+        rules.get_or_insert_default().push(cluster_rule(&words[1..]));
     }
 }

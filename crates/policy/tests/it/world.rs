@@ -5,10 +5,10 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netenf_policy::cluster::{NamedPort, Node, Phase, Pod};
-use netenf_policy::{ClusterPolicy, ClusterRule, Engine, Packet, Transport};
+use netenf_policy::cluster::{Node, Phase, Pod};
+use netenf_policy::{Engine, NamedPort, Packet, Policy, PolicyObject, Rule, Transport};
 
-use crate::text::{self, Policy};
+use crate::text;
 
 /// A cluster under test.
 #[derive(Debug, Default)]
@@ -44,7 +44,7 @@ impl World {
     pub(crate) fn line(&mut self, line: &str) -> bool {
         let words: Vec<&str> = line.split_whitespace().collect();
         if let ["ingress" | "egress", ..] = words[..] {
-            self.open.as_mut().unwrap().add(&words);
+            text::add_rule(self.open.as_mut().unwrap(), &words);
             return false;
         }
         self.close();
@@ -76,7 +76,11 @@ impl World {
             }),
             ["delete", name] => {
                 let (namespace, name) = name.split_once('/').unwrap();
-                self.engine.delete_network_policy(namespace, name);
+                self.engine.delete_policy(&PolicyObject::namespaced(
+                    "NetworkPolicy",
+                    namespace,
+                    name,
+                ));
             }
             ["priority", policy, number] => {
                 self.edit(policy, |policy| policy.priority = number.parse().unwrap());
@@ -151,18 +155,15 @@ impl World {
     }
 
     fn close(&mut self) {
-        match self.open.take() {
-            Some(Policy::Network(policy)) => self.engine.apply_network_policy(policy),
-            Some(Policy::Cluster(policy)) => self.engine.apply_cluster_policy(policy),
-            None => {}
+        if let Some(policy) = self.open.take() {
+            self.engine.apply_policy(policy);
         }
     }
 
-    fn edit(&mut self, name: &str, change: impl Fn(&mut ClusterPolicy)) {
-        let key = ("ClusterNetworkPolicy".into(), name.into());
-        let mut policy = (*self.engine.cluster().cluster_policies[&key]).clone();
+    fn edit(&mut self, name: &str, change: impl Fn(&mut Policy)) {
+        let mut policy = (*self.engine.cluster().policies[&text::cluster_wide(name)]).clone();
         change(&mut policy);
-        self.engine.apply_cluster_policy(policy);
+        self.engine.apply_policy(policy);
     }
 
     fn relabel(&mut self, name: &str, change: impl Fn(String) -> String) {
@@ -176,8 +177,9 @@ impl World {
     }
 }
 
-fn rules<'a>(policy: &'a mut ClusterPolicy, direction: &str) -> &'a mut Vec<ClusterRule> {
+fn rules<'a>(policy: &'a mut Policy, direction: &str) -> &'a mut Vec<Rule> {
     if direction == "ingress" { &mut policy.ingress } else { &mut policy.egress }
+        .get_or_insert_default()
 }
 
 /// Parses `ADDRESS,… LABELS [node=NAME] [ports=NAME/PROTOCOL/NUMBER,…] [finished|pending|host]`.

@@ -26,42 +26,6 @@ pub(crate) fn render_body(proposal: &Proposal) -> IstioPolicySpec {
     IstioPolicySpec { selector, rules: rules.collect() }
 }
 
-/// Whether a rule admits the identity on the port.
-pub fn istio_allows(body: &IstioPolicySpec, identity: &str, port: u16) -> bool {
-    istio_rule(body, identity, port).is_some()
-}
-
-/// The index of the first rule that admits the identity on the port. A rule without `from` admits
-/// everyone, one without `to` every port.
-pub fn istio_rule(body: &IstioPolicySpec, identity: &str, port: u16) -> Option<usize> {
-    body.rules.iter().position(|rule| admits(rule, identity) && has_port(rule, port))
-}
-
-fn admits(rule: &IstioRule, identity: &str) -> bool {
-    let mut principals = rule.from.iter().flat_map(|from| &from.source.principals);
-    rule.from.is_empty() || principals.any(|principal| principal_matches(principal, identity))
-}
-
-fn has_port(rule: &IstioRule, port: u16) -> bool {
-    let has =
-        |ports: &Vec<String>| ports.is_empty() || ports.iter().any(|one| one.parse() == Ok(port));
-    rule.to.is_empty() || rule.to.iter().any(|to| has(&to.operation.ports))
-}
-
-/// Matches a principal as Istio does: exactly, by a prefix `x*`, by a suffix `*x`, or any by `*`.
-pub(crate) fn principal_matches(pattern: &str, identity: &str) -> bool {
-    // A peer without an identity, over plain text, matches no principal, not even `*`.
-    if identity.is_empty() {
-        return false;
-    }
-    match (pattern.strip_prefix('*'), pattern.strip_suffix('*')) {
-        (Some(""), _) => true,
-        (Some(suffix), _) => identity.ends_with(suffix),
-        (None, Some(prefix)) => identity.starts_with(prefix),
-        (None, None) => pattern == identity,
-    }
-}
-
 /// Allows `port` from `principal`, sorted into the rules.
 pub(crate) fn add_principal(body: &mut IstioPolicySpec, principal: &str, port: u16) -> Addition {
     let text = port.to_string();
@@ -156,11 +120,6 @@ pub(crate) fn rules_as_evidence(body: &IstioPolicySpec) -> Vec<RuleEvidence> {
         })
     });
     entries.collect()
-}
-
-/// Every port that the body lists.
-pub(crate) fn ports(body: &IstioPolicySpec) -> impl Iterator<Item = u16> {
-    body.rules.iter().flat_map(ports_of)
 }
 
 /// Every principal of the body with the number of ports in its rule.

@@ -15,7 +15,7 @@ use super::body;
 use super::peer::{address_blocks, is_same_peer};
 use super::resource::Resource;
 use crate::backend::AllowedPeer;
-use crate::backend::authorization_policy::{allowed_peers, principal_matches};
+use crate::backend::authorization_policy::allowed_peers;
 use crate::backend::network_policy::named_namespace;
 use crate::backend::network_policy::pod_peer;
 use crate::backend::rule::{self, Rule};
@@ -304,9 +304,10 @@ impl AllowedPeer {
     fn may_include(&self, other: &PeerRef) -> bool {
         match self {
             Self::Any => true,
-            Self::Principal(pattern) => {
-                other.identity.as_ref().is_some_and(|own| principal_matches(pattern, own))
-            }
+            Self::Principal(pattern) => other
+                .identity
+                .as_ref()
+                .is_some_and(|own| netenf_policy::Principal(pattern.as_str().into()).matches(own)),
             Self::Peer(peer) => match &peer.ip_block {
                 Some(block) => is_in_block(&block.cidr, block.except.as_deref(), other),
                 None => is_in_namespaces(peer.namespace_selector.as_ref(), other),

@@ -1,13 +1,13 @@
 //! Rewrites documents into equivalent ones that the reference reads correctly.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
-use netenf_policy::cluster::NamedPort;
-use netenf_policy::{Cluster, RuleDirection, Selector};
+use netenf_policy::NamedPort;
+use netenf_policy::{Cluster, Direction, Selector};
 use serde_json::{Value, json};
 
 use crate::oracle::scenario::{Document, fields, list, name, rules};
 
-const DIRECTIONS: [RuleDirection; 2] = [RuleDirection::Egress, RuleDirection::Ingress];
+const DIRECTIONS: [Direction; 2] = [Direction::Egress, Direction::Ingress];
 /// A port that no generated packet uses.
 const NO_PORT: u16 = 1;
 
@@ -131,7 +131,7 @@ fn replace_ports(rule: &mut Value, none: Value, replaced: impl Fn(&Value) -> Vec
 
 pub(super) fn resolve_admin_names(
     document: &mut Document,
-    direction: RuleDirection,
+    direction: Direction,
     ports: &[NamedPort],
 ) {
     let number =
@@ -149,7 +149,7 @@ pub(super) fn resolve_admin_names(
 
 pub(super) fn resolve_policy_names(
     document: &mut Document,
-    direction: RuleDirection,
+    direction: Direction,
     ports: &[NamedPort],
 ) {
     for policy in document.network_policies() {
@@ -169,7 +169,7 @@ pub(super) fn resolve_policy_names(
 
 pub(super) fn replace_nodes_by_networks(document: &mut Document, cluster: &Cluster) {
     for policy in document.admin_policies() {
-        for rule in rules(policy, RuleDirection::Egress) {
+        for rule in rules(policy, Direction::Egress) {
             for peer in list(rule, "to") {
                 if let Some(selector) = peer.get("nodes") {
                     *peer = networks_of_nodes(selector, cluster);
@@ -190,7 +190,7 @@ fn networks_of_nodes(selector: &Value, cluster: &Cluster) -> Value {
 
 pub(super) fn close_denied_domains(document: &mut Document) {
     for policy in document.cluster_policies() {
-        for rule in rules(policy, RuleDirection::Egress) {
+        for rule in rules(policy, Direction::Egress) {
             if matches!(rule["action"].as_str(), Some("Allow" | "Accept")) {
                 continue;
             }
@@ -207,17 +207,17 @@ pub(super) fn drop_finished_pods(document: &mut Document) {
     });
 }
 
-pub(super) fn drop_policies_of_other_direction(document: &mut Document, direction: RuleDirection) {
+pub(super) fn drop_policies_of_other_direction(document: &mut Document, direction: Direction) {
     document
         .objects
         .retain(|object| object["kind"] != "NetworkPolicy" || isolates(object, direction));
 }
 
 /// Allows everything in the other direction, so that the verdict is that of `direction`.
-pub(super) fn allow_other_direction(document: &mut Document, direction: RuleDirection) {
+pub(super) fn allow_other_direction(document: &mut Document, direction: Direction) {
     let (other, other_type) = match direction {
-        RuleDirection::Egress => (RuleDirection::Ingress, "Ingress"),
-        RuleDirection::Ingress => (RuleDirection::Egress, "Egress"),
+        Direction::Egress => (Direction::Ingress, "Ingress"),
+        Direction::Ingress => (Direction::Egress, "Egress"),
     };
     let field = fields(other).0;
     for policy in document.cluster_policies() {
@@ -234,14 +234,14 @@ pub(super) fn allow_other_direction(document: &mut Document, direction: RuleDire
     }
 }
 
-fn isolates(policy: &Value, direction: RuleDirection) -> bool {
+fn isolates(policy: &Value, direction: Direction) -> bool {
     let types = policy["spec"]["policyTypes"].as_array();
     types.is_some_and(|types| types.iter().any(|one| one == type_of(direction)))
 }
 
-fn type_of(direction: RuleDirection) -> &'static str {
+fn type_of(direction: Direction) -> &'static str {
     match direction {
-        RuleDirection::Egress => "Egress",
-        RuleDirection::Ingress => "Ingress",
+        Direction::Egress => "Egress",
+        Direction::Ingress => "Ingress",
     }
 }

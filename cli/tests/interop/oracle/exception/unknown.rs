@@ -1,6 +1,6 @@
 //! Rules of cluster-wide policies with unknown fields or invalid values.
 
-use netenf_policy::RuleDirection;
+use netenf_policy::Direction;
 use serde_json::{Value, json};
 
 use super::rewrite::is_refused;
@@ -9,7 +9,7 @@ use crate::oracle::scenario::{Document, fields, rules};
 /// Removes such rules if they accept, and replaces the others by rules that deny everything.
 ///
 /// Ingress rules can deny only pods, as they have no peers for external addresses.
-pub(super) fn close(document: &mut Document, direction: RuleDirection) {
+pub(super) fn close(document: &mut Document, direction: Direction) {
     let (field, peers) = fields(direction);
     for policy in document.cluster_policies() {
         let closed: Vec<Value> = rules(policy, direction)
@@ -24,15 +24,15 @@ pub(super) fn close(document: &mut Document, direction: RuleDirection) {
     }
 }
 
-fn all_peers(direction: RuleDirection) -> Value {
+fn all_peers(direction: Direction) -> Value {
     match direction {
-        RuleDirection::Egress => json!([{"networks": ["0.0.0.0/0", "::/0"]}]),
-        RuleDirection::Ingress => json!([{"namespaces": {}}]),
+        Direction::Egress => json!([{"networks": ["0.0.0.0/0", "::/0"]}]),
+        Direction::Ingress => json!([{"namespaces": {}}]),
     }
 }
 
 /// Whether a rule has an unknown field or an invalid value.
-pub(super) fn is_in(rule: &Value, direction: RuleDirection) -> bool {
+pub(super) fn is_in(rule: &Value, direction: Direction) -> bool {
     let items = |field: &str| rule[field].as_array().into_iter().flatten();
     let is_empty = |item: &Value| item.as_object().is_some_and(serde_json::Map::is_empty);
     let peers = || items(fields(direction).1);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
-use netenf_policy::{Labels, Selector};
+use netenf_policy::{Labels, Namespaces, PodSet};
 
 /// All workloads, by namespace, with the labels of the namespace.
 #[derive(Debug)]
@@ -49,20 +49,14 @@ impl<'a> Workloads<'a> {
         self.0.get(name).into_iter().flat_map(|(_, workloads)| workloads)
     }
 
-    /// The workloads that a peer of a policy in `own` would match if none was on the host's network.
-    /// An absent selector for namespaces stands for `own`, one for pods for all of them.
-    pub(super) fn selected(
-        &self,
-        own: &str,
-        namespaces: Option<&Selector>,
-        pods: Option<&Selector>,
-    ) -> impl Iterator<Item = &KnownWorkload<'a>> {
-        let near = self.0.iter().filter(move |(name, (labels, _))| match namespaces {
-            None => ***name == *own,
-            Some(selector) => selector.matches(labels),
+    /// The workloads that would be in `set` if none was on the host's network.
+    pub(super) fn selected(&self, set: &PodSet) -> impl Iterator<Item = &KnownWorkload<'a>> {
+        let namespaces = self.0.iter().filter(move |(name, (labels, _))| match &set.namespaces {
+            Namespaces::Named(own) => ***name == **own,
+            Namespaces::Labels(selector) => selector.matches(labels),
         });
-        let workloads = near.flat_map(|(_, (_, workloads))| workloads);
-        workloads.filter(move |it| pods.is_none_or(|selector| selector.matches(&it.labels)))
+        let workloads = namespaces.flat_map(|(_, (_, workloads))| workloads);
+        workloads.filter(move |workload| set.pods.matches(&workload.labels))
     }
 }
 

@@ -41,15 +41,15 @@ fn ask(cluster: &str, policies: &str, from: &str, to: &str, port: u16) -> String
     let resources: Vec<Resource> = resources.collect();
     let index = Index::of(objects);
     let applicable = applicable_policies(&resources, PolicyScope::InForce);
+    let policies = index.policies_with(&applicable.policies);
     let context = QueryContext {
         index: &index,
         resources: &resources,
         namespace: Some("shop"),
         recorded_selectors: &NoRecordedSelectors,
-        istio_policies: &applicable.istio_policies,
+        trust_domain: crate::query::trust_domain(&policies),
     };
-    let cluster = index.cluster_policies().iter().map(|policy| &**policy);
-    let reach = Reachability::new(index.policies().iter().chain(&applicable.policies), cluster);
+    let reach = Reachability::new(&policies);
     let query = Query::parse(&context, from, to, (Protocol::Tcp, port));
     match query.and_then(|query| query.evaluate(&context, &reach)) {
         Err(error) => error.to_string(),

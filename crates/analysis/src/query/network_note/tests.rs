@@ -41,9 +41,9 @@ fn ask(index: &Index, from: &str, to: &str) -> (bool, String) {
         resources: &[],
         namespace: Some("shop"),
         recorded_selectors: &NoRecordedSelectors,
-        istio_policies: &[],
+        trust_domain: None,
     };
-    let reach = Reachability::new(index.policies(), []);
+    let reach = Reachability::new(index.policies());
     let query = Query::parse(&context, from, to, (Protocol::Tcp, 8080)).unwrap();
     let answer = query.evaluate(&context, &reach).unwrap();
     (answer.denied == 0, answer.notes.join("\n"))

@@ -67,7 +67,7 @@ fn changes(before: &str, after: &str) -> Vec<String> {
         index.top_workloads().map(endpoints).collect()
     };
     let (olds, news) = (workloads(&before), workloads(&after));
-    let reaches = [&before, &after].map(|index| Reachability::new(index.policies(), []));
+    let reaches = [&before, &after].map(|index| Reachability::new(index.policies()));
     let snapshots = [
         ReachabilitySnapshot { reach: &reaches[0], index: &before, workloads: &olds },
         ReachabilitySnapshot { reach: &reaches[1], index: &after, workloads: &news },

@@ -16,8 +16,7 @@ use std::collections::BTreeSet;
 
 use netenf_policy::transport_set::TransportSet;
 use netenf_policy::{
-    DecisionReason, Endpoint, PolicyObject, Protocol, RuleDirection, RuleId, Tier,
-    TransportDecision,
+    DecisionReason, Direction, Endpoint, PolicyObject, Protocol, RuleId, Tier, TransportDecision,
 };
 
 use super::{INGRESS_CONTROLLER, Input, line};
@@ -65,7 +64,7 @@ enum By {
 /// Parses the explanations of all pairs of endpoints.
 pub(super) fn pairs(text: &str) -> Vec<Pair> {
     let mut pairs: Vec<Pair> = Vec::new();
-    let mut side = RuleDirection::Egress;
+    let mut side = Direction::Egress;
     for line in text.lines() {
         let line = line.trim_start().trim_start_matches("- ");
         if let Some(endpoints) = line.strip_prefix("Connections between ") {
@@ -108,8 +107,8 @@ fn protocol(name: &str) -> Protocol {
 }
 
 /// `Ingress (Denied)`, with the default if that decides.
-fn said(line: &str) -> Option<(RuleDirection, DirectionResult)> {
-    let sides = [("Egress (", RuleDirection::Egress), ("Ingress (", RuleDirection::Ingress)];
+fn said(line: &str) -> Option<(Direction, DirectionResult)> {
+    let sides = [("Egress (", Direction::Egress), ("Ingress (", Direction::Ingress)];
     let (rest, side) =
         sides.into_iter().find_map(|(prefix, side)| Some((line.strip_prefix(prefix)?, side)))?;
     let by = rest.ends_with(DEFAULT).then_some(By::Default).into_iter().collect();
@@ -141,11 +140,11 @@ impl Pair {
     }
 
     /// The result of the last group for a direction.
-    fn last(&mut self, side: RuleDirection) -> &mut DirectionResult {
+    fn last(&mut self, side: Direction) -> &mut DirectionResult {
         let group = self.groups.last_mut().unwrap();
         match side {
-            RuleDirection::Egress => &mut group.egress,
-            RuleDirection::Ingress => &mut group.ingress,
+            Direction::Egress => &mut group.egress,
+            Direction::Ingress => &mut group.ingress,
         }
     }
 
@@ -154,7 +153,7 @@ impl Pair {
         let reach = input.reach();
         for source in endpoints(input, &self.source) {
             for destination in endpoints(input, &self.destination) {
-                let [egress_parts, ingress_parts] = [RuleDirection::Egress, RuleDirection::Ingress]
+                let [egress_parts, ingress_parts] = [Direction::Egress, Direction::Ingress]
                     .map(|side| reach.policies().transport_decisions(side, &source, &destination));
                 for Group { transports, egress, ingress } in &self.groups {
                     let what = line::transports(transports);
@@ -220,9 +219,10 @@ fn policy(object: &PolicyObject) -> String {
 
 /// Rules of NetworkPolicies have no names.
 fn named(rule: &RuleId) -> String {
-    match rule.tier {
-        Tier::NetworkPolicy => format!("#{}", rule.index + 1),
-        Tier::Admin | Tier::Baseline => rule.name.as_deref().unwrap_or_default().to_owned(),
+    if rule.tier == Tier::NETWORK_POLICY {
+        format!("#{}", rule.index + 1)
+    } else {
+        rule.name.as_deref().unwrap_or_default().to_owned()
     }
 }
 

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use netenf_policy::{DecisionReason, Endpoint, PodEndpoint, RuleDirection};
+use netenf_policy::{DecisionReason, Direction, Endpoint, PodEndpoint};
 
 use super::{Input, line};
 
@@ -31,8 +31,8 @@ pub(super) fn ours(input: &Input) -> BTreeSet<String> {
     for (workload, endpoints) in &input.workloads {
         let name = line::name(workload);
         let sides = [
-            (RuleDirection::Egress, "=>", reach.allowed_transports(endpoints, &any)),
-            (RuleDirection::Ingress, "<=", reach.allowed_transports(&any, endpoints)),
+            (Direction::Egress, "=>", reach.allowed_transports(endpoints, &any)),
+            (Direction::Ingress, "<=", reach.allowed_transports(&any, endpoints)),
         ];
         for (side, arrow, passing) in sides {
             if !passing.is_empty() {
@@ -50,12 +50,12 @@ pub(super) fn ours(input: &Input) -> BTreeSet<String> {
 }
 
 /// Whether no policy applies, whatever the peer.
-fn is_unprotected(input: &Input, endpoints: &[Endpoint], side: RuleDirection) -> bool {
+fn is_unprotected(input: &Input, endpoints: &[Endpoint], side: Direction) -> bool {
     let reach = input.reach();
     let is_default = |endpoint: &Endpoint, other: &Endpoint| {
         let parts = match side {
-            RuleDirection::Egress => reach.policies().transport_decisions(side, endpoint, other),
-            RuleDirection::Ingress => reach.policies().transport_decisions(side, other, endpoint),
+            Direction::Egress => reach.policies().transport_decisions(side, endpoint, other),
+            Direction::Ingress => reach.policies().transport_decisions(side, other, endpoint),
         };
         parts
             .iter()

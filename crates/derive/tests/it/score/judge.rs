@@ -6,8 +6,7 @@ use std::fmt;
 use netenf_derive::{Derivation, Origin, Peer, Port, WorkloadId, audit};
 use netenf_policy::connectivity::allowed_transports;
 use netenf_policy::{
-    self as model, Endpoint, NetworkPolicy, Policies, PortRange, RuleDirection, Transport,
-    TransportSet,
+    self as model, Direction, Endpoint, Policies, Policy, PortRange, Transport, TransportSet,
 };
 
 /// A client, a server and a port.
@@ -37,22 +36,24 @@ struct Pods {
 
 impl Judge {
     /// `sets` are the policies whose ports count.
-    pub(super) fn new(derivation: &Derivation<'_>, sets: [&[NetworkPolicy]; 2]) -> Self {
+    pub(super) fn new(derivation: &Derivation<'_>, sets: [&[Policy]; 2]) -> Self {
         let first = |peer: &Peer| audit::endpoints(derivation, peer).unwrap().remove(0);
         let workloads =
             derivation.workloads.values().filter(|it| it.origin != Origin::Service).map(
                 |workload| {
-                    let selecting = sets.iter().copied().flatten().filter(|it| {
-                        it.namespace == workload.id.namespace
-                            && !it.pods.is_empty()
-                            && it.pods.matches(&workload.labels)
+                    let selecting = sets.iter().copied().flatten().filter(|policy| {
+                        policy.object.key().0 == &*workload.id.namespace
+                            && !policy.subject.pods.is_empty()
+                            && policy.subject.pods.matches(&workload.labels)
                     });
                     let named = selecting
                         .flat_map(|policy| policy.ingress.iter().flatten())
                         .flat_map(|rule| rule.ports.iter().flatten());
-                    let named = named.filter_map(|it| {
-                        if let PortRange::Numbers(first, _) = it.range {
-                            Some(Port::new(it.protocol, first))
+                    let named = named.filter_map(|port| {
+                        if let model::Port::Protocol(port) = port
+                            && let PortRange::Numbers(first, _) = port.range
+                        {
+                            Some(Port::new(port.protocol, first))
                         } else {
                             None
                         }
@@ -72,14 +73,13 @@ impl Judge {
     }
 
     /// All that is allowed at both ends.
-    pub(super) fn allowed(&self, policies: &[NetworkPolicy]) -> BTreeSet<Link> {
-        let all = Policies::new(policies, []);
+    pub(super) fn allowed(&self, policies: &[Policy]) -> BTreeSet<Link> {
+        let all = Policies::new(policies);
         let mut links = BTreeSet::new();
         for server in &self.workloads {
             let own = all.selecting(&server.endpoint);
             for client in &self.workloads {
-                let ingress =
-                    allowed(&own, RuleDirection::Ingress, &client.endpoint, &server.endpoint);
+                let ingress = allowed(&own, Direction::Ingress, &client.endpoint, &server.endpoint);
                 // Only the client's end has an effect for a server on the host's network.
                 let is_on_host = server.address != server.endpoint;
                 let is_admitted = |port: &&Port| {
@@ -87,7 +87,7 @@ impl Judge {
                 };
                 for port in server.ports.iter().filter(is_admitted) {
                     if has(
-                        &allowed(&all, RuleDirection::Egress, &client.endpoint, &server.address),
+                        &allowed(&all, Direction::Egress, &client.endpoint, &server.address),
                         *port,
                     ) {
                         links.insert(Link {
@@ -103,33 +103,33 @@ impl Judge {
     }
 
     /// What is allowed by ingress rules that name specific pods.
-    pub(super) fn specific(&self, policies: &[NetworkPolicy]) -> BTreeSet<Link> {
+    pub(super) fn specific(&self, policies: &[Policy]) -> BTreeSet<Link> {
         let mut narrowed = policies.to_vec();
         for rule in narrowed.iter_mut().flat_map(|policy| policy.ingress.iter_mut().flatten()) {
-            let is_specific = |peer: &model::Peer| matches!(peer, model::Peer::Pods { pods: Some(pods), .. } if !pods.is_empty());
-            rule.peers.get_or_insert_default().retain(is_specific);
+            let is_specific =
+                |peer: &model::Peer| matches!(peer, model::Peer::Pods(set) if !set.pods.is_empty());
+            rule.peers.retain(is_specific);
         }
         let isolated = self.isolated(policies);
         self.allowed(&narrowed).into_iter().filter(|link| isolated.contains(&link.server)).collect()
     }
 
     /// The workloads whose ingress some policy limits.
-    pub(super) fn isolated(&self, policies: &[NetworkPolicy]) -> BTreeSet<WorkloadId> {
-        let all = Policies::new(policies, []);
-        let is_isolated = |pods: &&Pods| {
-            all.selecting(&pods.endpoint).network_policies().iter().any(|it| it.ingress.is_some())
-        };
+    pub(super) fn isolated(&self, policies: &[Policy]) -> BTreeSet<WorkloadId> {
+        let all = Policies::new(policies);
+        let is_isolated =
+            |pods: &&Pods| all.selecting(&pods.endpoint).iter().any(|it| it.ingress.is_some());
         self.workloads.iter().filter(is_isolated).map(|pods| pods.id.clone()).collect()
     }
 
     /// The open ports of isolated workloads.
-    pub(super) fn opens(&self, policies: &[NetworkPolicy]) -> Vec<Open> {
-        let (all, isolated) = (Policies::new(policies, []), self.isolated(policies));
+    pub(super) fn opens(&self, policies: &[Policy]) -> Vec<Open> {
+        let (all, isolated) = (Policies::new(policies), self.isolated(policies));
         let servers = self.workloads.iter().filter(|server| isolated.contains(&server.id));
         let ports = servers.flat_map(|server| server.ports.iter().map(move |port| (server, *port)));
         let open = ports.filter(|(server, port)| {
             self.strangers.iter().any(|stranger| {
-                has(&allowed(&all, RuleDirection::Ingress, stranger, &server.endpoint), *port)
+                has(&allowed(&all, Direction::Ingress, stranger, &server.endpoint), *port)
             })
         });
         open.map(|(server, port)| (server.id.clone(), port)).collect()
@@ -150,12 +150,12 @@ impl fmt::Display for Link {
 
 /// Whether only policies for the whole namespace select the pods.
 fn is_isolated_by_all(selecting: &Policies<'_>) -> bool {
-    selecting.network_policies().iter().all(|policy| policy.pods.is_empty())
+    selecting.iter().all(|policy| policy.subject.pods.is_empty())
 }
 
 fn allowed(
     policies: &Policies<'_>,
-    direction: RuleDirection,
+    direction: Direction,
     client: &Endpoint,
     server: &Endpoint,
 ) -> TransportSet {

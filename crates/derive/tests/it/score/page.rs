@@ -33,7 +33,7 @@ fn counts(score: &Score, declared: &BTreeSet<String>) -> Counts {
 fn table(
     corpus: &Path,
     hints: Hints,
-    generate: impl Fn(&Derivation<'_>, &Path) -> Vec<NetworkPolicy>,
+    generate: impl Fn(&Derivation<'_>, &Path) -> Vec<Policy>,
 ) -> String {
     let mut text = "| set | declared edges | all edges | precision | open ports | false opens | allowed, to truth |\n|---|---|---|---|---|---|---|\n".to_owned();
     let (labels, mut sum) = (labels(), Counts::default());
@@ -63,7 +63,7 @@ fn own_table(corpus: &Path, hints: Hints) -> String {
     table(corpus, hints, |derivation, _| ours(derivation))
 }
 
-fn np_guard(_: &Derivation<'_>, input: &Path) -> Vec<NetworkPolicy> {
+fn np_guard(_: &Derivation<'_>, input: &Path) -> Vec<Policy> {
     let mut command = Command::new(netenf_testkit::binary::peer_program("nettop"));
     let output = command
         .args(["-q", "-netpols", "-format", "yaml", "-dirpath"])

@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::RETENTION;
 use crate::object;
-use crate::object::{ClusterKind, Kind, Object};
+use crate::object::{Kind, Object, PolicyKind};
 use crate::{Diagnostic, Index, ObjectNames};
 
 mod sequence;
@@ -293,7 +293,7 @@ fn replaces_only_the_objects_of_the_listed_kind() {
     let admin = |name: &str| policy("AdminNetworkPolicy", name);
     let baseline = policy("BaselineAdminNetworkPolicy", "default");
     let mut index = Index::of([admin("a"), admin("b"), baseline.clone()]);
-    let kind = Kind::ClusterPolicy(ClusterKind::AdminNetworkPolicy);
+    let kind = Kind::PolicyDocument(PolicyKind::named("AdminNetworkPolicy").unwrap());
     replace(&mut index, &kind, [admin("b"), admin("c")], at("10:00:00"));
     assert_eq!(index, Index::of([admin("b"), admin("c"), baseline]));
 }

@@ -23,7 +23,11 @@ fn finds_services_that_hide_clients(#[case] spec: &str, #[case] expected: bool) 
     let pod = |app: &str| PodEndpoint {
         namespace: "shop".into(),
         labels: [("app", app)].into_iter().collect(),
-        ports: vec![("web".into(), Protocol::Tcp, 8080)],
+        ports: vec![netenf_policy::NamedPort {
+            name: "web".into(),
+            protocol: Protocol::Tcp,
+            number: 8080,
+        }],
         ..PodEndpoint::default()
     };
     let services = |app| index.services_hiding_clients(&pod(app), (Protocol::Tcp, 8080));

@@ -12,8 +12,16 @@ fn native(owner: &str) -> object::Object {
     object::parse_objects("test", &text).0.remove(0)
 }
 
-fn names<'a>(policies: impl Iterator<Item = &'a NetworkPolicy>) -> Vec<&'a str> {
-    policies.map(|policy| &*policy.name).collect()
+fn ours((namespace, name): (&str, &str)) -> Arc<Policy> {
+    let spec = k8s_openapi::api::networking::v1::NetworkPolicySpec::default();
+    crate::translation::network_policy("WorkloadNetworkPolicy", namespace, name, &spec).0.into()
+}
+
+/// The names of the native policies that decide together with the one of ours that has this key.
+fn names(index: &Index, key: (&str, &str)) -> Vec<String> {
+    let mut policies = index.policies_with([&ours(key)]);
+    assert_eq!(policies.pop(), Some(ours(key)));
+    policies.iter().map(|policy| policy.object.name.to_string()).collect()
 }
 
 #[rstest]
@@ -33,8 +41,9 @@ fn leaves_out_native_policies_that_ours_control(
     #[case] conflicts: &[&str],
 ) {
     let index = Index::of([native(owner)]);
-    let locations: Vec<String> = index.conflicts([ours]).map(|it| it.location).collect();
-    assert_eq!(names(index.other_native_policies([ours])), others);
+    let locations: Vec<String> =
+        index.conflicts([&self::ours(ours)]).into_iter().map(|it| it.location).collect();
+    assert_eq!(names(&index, ours), others);
     assert_eq!(locations, conflicts);
 }
 
@@ -43,7 +52,7 @@ fn leaves_out_native_policies_that_ours_control(
 #[case::taken_over(["", OURS], &[])]
 fn follows_a_change_of_the_controller(#[case] owners: [&str; 2], #[case] expected: &[&str]) {
     let index = Index::of(owners.map(native));
-    assert_eq!(names(index.other_native_policies([("shop", "web")])), expected);
+    assert_eq!(names(&index, ("shop", "web")), expected);
 }
 
 fn exported(name: &str, label: &str, selector: &str, types: &str) -> object::Object {
@@ -73,7 +82,7 @@ fn recognizes_exported_policies(
     #[case] is_ours: bool,
 ) {
     let index = Index::of([exported(name, label, selector, types)]);
-    assert_eq!(names(index.other_native_policies([("shop", name)])).is_empty(), is_ours);
-    assert_eq!(index.conflicts([("shop", name)]).count(), usize::from(!is_ours));
-    assert_eq!(names(index.other_native_policies([("shop", "other")])), [name]);
+    assert_eq!(names(&index, ("shop", name)).is_empty(), is_ours);
+    assert_eq!(index.conflicts([&self::ours(("shop", name))]).len(), usize::from(!is_ours));
+    assert_eq!(names(&index, ("shop", "other")), [name]);
 }

@@ -39,7 +39,7 @@ fn used_fields_give_the_same_index_as_whole_objects() {
             (Index::of(parse_objects("in", STATE).0), Vec::new())
         );
     }
-    assert!(whole.policies().len() == 1);
+    assert!(whole.policies().count() == 1);
 }
 
 /// Tools such as `PyYAML` write equal values once, also if they are in different items.

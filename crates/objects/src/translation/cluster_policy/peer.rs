@@ -1,7 +1,7 @@
 //! Peers of rules.
 
 use ipnet::IpNet;
-use netenf_policy::{ClusterPeer, DomainPattern, RuleDirection};
+use netenf_policy::{Direction, DomainPattern, Peer};
 
 use super::{Schema, Translator};
 use crate::translation::cidr::parse_cidr;
@@ -18,25 +18,26 @@ impl Translator {
     /// egress only, and a BaselineAdminNetworkPolicy has no domain names.
     pub(super) fn peer(
         &mut self,
-        direction: RuleDirection,
+        direction: Direction,
         field: &Field<'_>,
-    ) -> Result<ClusterPeer, Problem> {
+    ) -> Result<Peer, Problem> {
         let schema = self.schema;
         let (name, member) = field.only_member()?;
         match (name, direction) {
-            ("namespaces" | "pods", _) => Ok(ClusterPeer::Pods(self.pods(name, &member)?)),
-            ("nodes", RuleDirection::Egress) => {
-                Ok(ClusterPeer::Nodes(selector::parse_field(&member)?))
-            }
-            ("networks", RuleDirection::Egress) => {
+            ("namespaces" | "pods", _) => Ok(Peer::Pods(self.pods(name, &member)?)),
+            ("nodes", Direction::Egress) => Ok(Peer::Nodes(selector::parse_field(&member)?)),
+            ("networks", Direction::Egress) => {
                 let networks = self.values(&member, network)?;
                 if schema == Schema::Cluster {
                     self.report_host_bits(&member, &networks);
                 }
-                Ok(ClusterPeer::Networks(networks.iter().map(IpNet::trunc).collect()))
+                Ok(Peer::Networks {
+                    blocks: networks.iter().map(IpNet::trunc).collect(),
+                    except: Vec::new(),
+                })
             }
-            ("domainNames", RuleDirection::Egress) if schema != Schema::Baseline => {
-                Ok(ClusterPeer::Domains(self.values(&member, pattern)?))
+            ("domainNames", Direction::Egress) if schema != Schema::Baseline => {
+                Ok(Peer::Domains(self.values(&member, pattern)?))
             }
             _ => Err(member.problem("is not known")),
         }

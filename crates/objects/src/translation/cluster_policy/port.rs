@@ -1,13 +1,13 @@
 //! Ports of rules.
 
-use netenf_policy::{ClusterPort, PortMatch, PortRange, Protocol};
+use netenf_policy::{Port, Protocol};
 
 use super::Schema;
 use crate::translation::field::{Field, Problem};
 
 /// One of a rule's `ports` (v1alpha1) or `protocols` (since v1alpha2), which must have exactly one
 /// field.
-pub(super) fn port(schema: Schema, field: &Field<'_>) -> Result<ClusterPort, Problem> {
+pub(super) fn port(schema: Schema, field: &Field<'_>) -> Result<Port, Problem> {
     match schema {
         Schema::Admin | Schema::Baseline => v1alpha1_port(field),
         Schema::Cluster => v1alpha2_port(field),
@@ -15,13 +15,13 @@ pub(super) fn port(schema: Schema, field: &Field<'_>) -> Result<ClusterPort, Pro
 }
 
 /// A port in the form of v1alpha1.
-fn v1alpha1_port(field: &Field<'_>) -> Result<ClusterPort, Problem> {
+fn v1alpha1_port(field: &Field<'_>) -> Result<Port, Problem> {
     let (name, member) = field.only_member()?;
     match name {
         "portNumber" => {
             member.reject_unknown_members(&["protocol", "port"])?;
             let number = number(&member.required("port")?)?;
-            Ok(numbers(protocol(&member)?, number, number))
+            Ok(Port::numbers(protocol(&member)?, number, number))
         }
         "portRange" => {
             member.reject_unknown_members(&["protocol", "start", "end"])?;
@@ -29,7 +29,7 @@ fn v1alpha1_port(field: &Field<'_>) -> Result<ClusterPort, Problem> {
             if start > end {
                 return Err(member.problem(format!("from {start} to {end} is not a range")));
             }
-            Ok(numbers(protocol(&member)?, start, end))
+            Ok(Port::numbers(protocol(&member)?, start, end))
         }
         "namedPort" => named(&member),
         _ => Err(member.problem("is not known")),
@@ -37,7 +37,7 @@ fn v1alpha1_port(field: &Field<'_>) -> Result<ClusterPort, Problem> {
 }
 
 /// A port in the form of v1alpha2 and v1beta1.
-fn v1alpha2_port(field: &Field<'_>) -> Result<ClusterPort, Problem> {
+fn v1alpha2_port(field: &Field<'_>) -> Result<Port, Problem> {
     let (name, member) = field.only_member()?;
     let protocol = match name {
         "tcp" => Protocol::Tcp,
@@ -51,7 +51,7 @@ fn v1alpha2_port(field: &Field<'_>) -> Result<ClusterPort, Problem> {
     match name {
         "number" => {
             let number = number(&port)?;
-            Ok(numbers(protocol, number, number))
+            Ok(Port::numbers(protocol, number, number))
         }
         "range" => {
             port.reject_unknown_members(&["start", "end"])?;
@@ -61,20 +61,16 @@ fn v1alpha2_port(field: &Field<'_>) -> Result<ClusterPort, Problem> {
             if start >= end {
                 return Err(port.problem(format!("from {start} to {end} is not a range")));
             }
-            Ok(numbers(protocol, start, end))
+            Ok(Port::numbers(protocol, start, end))
         }
         _ => Err(port.problem("is not known")),
     }
 }
 
-fn numbers(protocol: Protocol, first: u16, last: u16) -> ClusterPort {
-    ClusterPort::Protocol(PortMatch { protocol, range: PortRange::Numbers(first, last) })
-}
-
-fn named(field: &Field<'_>) -> Result<ClusterPort, Problem> {
+fn named(field: &Field<'_>) -> Result<Port, Problem> {
     match field.text()? {
         "" => Err(field.problem("is empty")),
-        name => Ok(ClusterPort::Named(name.into())),
+        name => Ok(Port::Named(name.into())),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use netenf_policy::{Action, ClusterPeer, ClusterPort, ClusterRule, RuleDirection};
+use netenf_policy::{Action, Direction, Peer, Port, Rule};
 
 use super::{KeptRules, Schema, Translator, closed_rule, port};
 use crate::translation::field::{Field, Problem};
@@ -13,10 +13,10 @@ const MAX_NAME_LENGTH: usize = 100;
 // === impl Translator ===
 
 impl Translator {
-    pub(super) fn rules(&mut self, direction: RuleDirection, spec: &Field<'_>) -> Vec<ClusterRule> {
+    pub(super) fn rules(&mut self, direction: Direction, spec: &Field<'_>) -> Vec<Rule> {
         let name = match direction {
-            RuleDirection::Ingress => "ingress",
-            RuleDirection::Egress => "egress",
+            Direction::Ingress => "ingress",
+            Direction::Egress => "egress",
         };
         let Some(rules) = spec.member(name) else { return Vec::new() };
         match rules.items() {
@@ -31,7 +31,7 @@ impl Translator {
         }
     }
 
-    fn rule(&mut self, direction: RuleDirection, field: &Field<'_>) -> ClusterRule {
+    fn rule(&mut self, direction: Direction, field: &Field<'_>) -> Rule {
         let known = ["name", "action", peers_field(direction), self.schema.ports_field()];
         let mut problems = match field.unknown_members(&known) {
             Ok(unknown) => unknown,
@@ -51,7 +51,7 @@ impl Translator {
             (KeptRules::All, _) | (KeptRules::Denials, Action::Deny) => {}
         }
         // An unknown member or action closes the rule like an unknown peer.
-        let unknown = (!problems.is_empty()).then_some(ClusterPeer::Unknown);
+        let unknown = (!problems.is_empty()).then_some(Peer::Unknown);
         let mut peers = self.peers(direction, field, &mut problems);
         let ports = self.ports(field, &peers, &mut problems);
         peers.extend(unknown);
@@ -59,7 +59,7 @@ impl Translator {
             self.diagnostics.report(&problem, effect(action));
         }
         self.report_ignored_domains(direction, action, field, &peers);
-        ClusterRule { name: self.name(field), action, peers, ports }
+        Rule { name: self.name(field), action, peers, ports }
     }
 
     fn name(&mut self, rule: &Field<'_>) -> Option<Arc<str>> {
@@ -79,26 +79,27 @@ impl Translator {
     /// The peers. The API requires at least one, so an empty list closes the rule.
     fn peers(
         &mut self,
-        direction: RuleDirection,
+        direction: Direction,
         rule: &Field<'_>,
         problems: &mut Vec<Problem>,
-    ) -> Vec<ClusterPeer> {
+    ) -> Vec<Peer> {
         let list = rule.required(peers_field(direction));
         let (items, list) = match list.and_then(|list| Ok((list.items()?, list))) {
             Ok(found) => found,
             Err(problem) => {
                 problems.push(problem);
-                return vec![ClusterPeer::Unknown];
+                return vec![Peer::Unknown];
             }
         };
         if items.is_empty() {
             problems.push(list.problem("is empty"));
+            return vec![Peer::Unknown];
         }
         self.check_limit(&list, items.len(), self.schema.max_items());
         let peer = |item| {
             self.peer(direction, item).unwrap_or_else(|problem| {
                 problems.push(problem);
-                ClusterPeer::Unknown
+                Peer::Unknown
             })
         };
         items.iter().map(peer).collect()
@@ -108,15 +109,15 @@ impl Translator {
     fn ports(
         &mut self,
         rule: &Field<'_>,
-        peers: &[ClusterPeer],
+        peers: &[Peer],
         problems: &mut Vec<Problem>,
-    ) -> Option<Vec<ClusterPort>> {
+    ) -> Option<Vec<Port>> {
         let list = rule.member(self.schema.ports_field())?;
         let items = match list.items() {
             Ok(items) => items,
             Err(problem) => {
                 problems.push(problem);
-                return Some(vec![ClusterPort::Unknown]);
+                return Some(vec![Port::Unknown]);
             }
         };
         self.check_limit(&list, items.len(), self.schema.max_items());
@@ -125,7 +126,7 @@ impl Translator {
             let port = port.and_then(|port| check_port_name(port, peers, item));
             port.unwrap_or_else(|problem| {
                 problems.push(problem);
-                ClusterPort::Unknown
+                Port::Unknown
             })
         };
         (!items.is_empty()).then(|| items.iter().map(port).collect())
@@ -134,12 +135,12 @@ impl Translator {
     /// Reports domain names in a rule that does not accept, where they match nothing (NPEP-133).
     fn report_ignored_domains(
         &mut self,
-        direction: RuleDirection,
+        direction: Direction,
         action: Action,
         rule: &Field<'_>,
-        peers: &[ClusterPeer],
+        peers: &[Peer],
     ) {
-        let is_domains = |peer: &ClusterPeer| matches!(peer, ClusterPeer::Domains(_));
+        let is_domains = |peer: &Peer| matches!(peer, Peer::Domains(_));
         if action != Action::Accept && peers.iter().any(is_domains) {
             let path = format!("{}.{}", rule.path(), peers_field(direction));
             let what = "has domain names in a rule that does not accept".to_owned();
@@ -156,10 +157,10 @@ impl Translator {
     }
 }
 
-fn peers_field(direction: RuleDirection) -> &'static str {
+fn peers_field(direction: Direction) -> &'static str {
     match direction {
-        RuleDirection::Ingress => "from",
-        RuleDirection::Egress => "to",
+        Direction::Ingress => "from",
+        Direction::Egress => "to",
     }
 }
 
@@ -175,7 +176,7 @@ fn action(schema: Schema, rule: &Field<'_>) -> Result<Action, Problem> {
     }
 }
 
-/// The effect of a part of a rule that is not understood (see `ClusterRule::effect`).
+/// The effect of a part of a rule that is not understood (see `Rule::effect`).
 fn effect(action: Action) -> &'static str {
     match action {
         Action::Accept => "the rule accepts nothing",
@@ -184,19 +185,12 @@ fn effect(action: Action) -> &'static str {
 }
 
 /// Refuses a named port beside nodes, networks and domain names, as the API does.
-fn check_port_name(
-    port: ClusterPort,
-    peers: &[ClusterPeer],
-    field: &Field<'_>,
-) -> Result<ClusterPort, Problem> {
-    let has_no_port_names = |peer: &ClusterPeer| match peer {
-        ClusterPeer::Nodes(_) | ClusterPeer::Networks(_) | ClusterPeer::Domains(_) => true,
-        ClusterPeer::Pods(_) | ClusterPeer::Unknown => false,
-    };
+fn check_port_name(port: Port, peers: &[Peer], field: &Field<'_>) -> Result<Port, Problem> {
+    let has_no_port_names = |peer: &Peer| !matches!(peer, Peer::Pods(_) | Peer::Unknown);
     match port {
-        ClusterPort::Named(_) if peers.iter().any(has_no_port_names) => {
+        Port::Named(_) if peers.iter().any(has_no_port_names) => {
             Err(field.problem("names a port, and a peer of the rule has no port names"))
         }
-        ClusterPort::Named(_) | ClusterPort::Protocol(_) | ClusterPort::Unknown => Ok(port),
+        Port::Named(_) | Port::Protocol(_) | Port::Unknown => Ok(port),
     }
 }

@@ -2,7 +2,7 @@
 
 /// The schema by which a policy is read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::translation) enum Schema {
+pub(super) enum Schema {
     /// AdminNetworkPolicy of v1alpha1.
     Admin,
     /// BaselineAdminNetworkPolicy of v1alpha1.

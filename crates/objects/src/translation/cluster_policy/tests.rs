@@ -1,22 +1,34 @@
-use ClusterKind::{AdminNetworkPolicy, BaselineAdminNetworkPolicy, ClusterNetworkPolicy};
-use netenf_policy::cluster_policy::RuleEffect;
-use netenf_policy::{
-    ClusterPeer, ClusterPort, DomainPattern, Labels, PortMatch, PortRange, Protocol,
-};
+use Kind::{AdminNetworkPolicy, BaselineAdminNetworkPolicy, ClusterNetworkPolicy};
+use netenf_policy::RuleEffect;
+use netenf_policy::{DomainPattern, Labels, Port, PortMatch, PortRange, Protocol};
 use rstest::rstest;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::translation;
-use crate::translation::ClusterKind;
+use crate::translation::PolicyKind;
 
-fn translated(kind: ClusterKind, spec: &Value) -> (ClusterPolicy, Vec<Diagnostic>) {
+#[derive(Debug, Clone, Copy, PartialEq)]
+#[expect(clippy::enum_variant_names, reason = "these are the names of the kinds")]
+enum Kind {
+    AdminNetworkPolicy,
+    BaselineAdminNetworkPolicy,
+    ClusterNetworkPolicy,
+}
+
+impl std::fmt::Display for Kind {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(formatter, "{self:?}")
+    }
+}
+
+fn translated(kind: Kind, spec: &Value) -> (Policy, Vec<Diagnostic>) {
     let document = json!({"metadata": {"name": "default"}, "spec": spec});
-    translation::cluster_policy(&translation::ClusterPolicy { kind, document })
+    let kind = PolicyKind::named(&kind.to_string()).unwrap();
+    PolicyDocument { kind, document }.translate().unwrap()
 }
 
 /// The spec of a policy for every pod with one rule.
-fn with_rule(kind: ClusterKind, direction: RuleDirection, rule: &Value) -> Value {
+fn with_rule(kind: Kind, direction: Direction, rule: &Value) -> Value {
     let mut spec = json!({"subject": {"namespaces": {}}});
     match kind {
         AdminNetworkPolicy => spec["priority"] = json!(7),
@@ -27,20 +39,20 @@ fn with_rule(kind: ClusterKind, direction: RuleDirection, rule: &Value) -> Value
         }
     }
     match direction {
-        RuleDirection::Ingress => spec["ingress"] = json!([rule]),
-        RuleDirection::Egress => spec["egress"] = json!([rule]),
+        Direction::Ingress => spec["ingress"] = json!([rule]),
+        Direction::Egress => spec["egress"] = json!([rule]),
     }
     spec
 }
 
-fn accept(kind: ClusterKind) -> &'static str {
+fn accept(kind: Kind) -> &'static str {
     match kind {
         ClusterNetworkPolicy => "Accept",
         AdminNetworkPolicy | BaselineAdminNetworkPolicy => "Allow",
     }
 }
 
-fn ports_field(kind: ClusterKind) -> &'static str {
+fn ports_field(kind: Kind) -> &'static str {
     match kind {
         ClusterNetworkPolicy => "protocols",
         AdminNetworkPolicy | BaselineAdminNetworkPolicy => "ports",
@@ -52,17 +64,17 @@ fn labelled(label: &str, value: &str) -> Selector {
     Selector::of_labels(labels)
 }
 
-fn everywhere(pods: Selector) -> ClusterPeer {
-    ClusterPeer::Pods(PodSet { namespaces: Selector::default(), pods })
+fn everywhere(pods: Selector) -> Peer {
+    Peer::Pods(PodSet::by_labels(Selector::default(), pods))
 }
 
 #[rstest]
-#[case::admin(AdminNetworkPolicy, json!({"priority": 7}), Tier::Admin, 7)]
-#[case::baseline(BaselineAdminNetworkPolicy, json!({}), Tier::Baseline, 0)]
-#[case::cluster_admin(ClusterNetworkPolicy, json!({"tier": "Admin", "priority": 0}), Tier::Admin, 0)]
-#[case::cluster_baseline(ClusterNetworkPolicy, json!({"tier": "Baseline", "priority": 1000}), Tier::Baseline, 1000)]
+#[case::admin(AdminNetworkPolicy, json!({"priority": 7}), Tier::ADMIN, 7)]
+#[case::baseline(BaselineAdminNetworkPolicy, json!({}), Tier::BASELINE, 0)]
+#[case::cluster_admin(ClusterNetworkPolicy, json!({"tier": "Admin", "priority": 0}), Tier::ADMIN, 0)]
+#[case::cluster_baseline(ClusterNetworkPolicy, json!({"tier": "Baseline", "priority": 1000}), Tier::BASELINE, 1000)]
 fn translates_the_whole_policy(
-    #[case] kind: ClusterKind,
+    #[case] kind: Kind,
     #[case] mut spec: Value,
     #[case] tier: Tier,
     #[case] priority: i32,
@@ -71,25 +83,29 @@ fn translates_the_whole_policy(
     spec["ingress"] =
         json!([{"name": "first", "action": accept(kind), "from": [{"namespaces": {}}]}]);
     spec["egress"] = json!([{"action": "Deny", "to": [{"namespaces": {"matchLabels": {"ns": "y"}}}]}, {"action": accept(kind), "to": [{"networks": ["::/0"]}]}]);
-    let subject = PodSet { namespaces: labelled("ns", "x"), pods: labelled("app", "a") };
-    let other = PodSet { namespaces: labelled("ns", "y"), pods: Selector::default() };
-    let rule = |name: Option<&str>, action, peer| ClusterRule {
+    let subject = PodSet::by_labels(labelled("ns", "x"), labelled("app", "a"));
+    let other = PodSet::by_labels(labelled("ns", "y"), Selector::default());
+    let rule = |name: Option<&str>, action, peer| Rule {
         name: name.map(Into::into),
         action,
         peers: vec![peer],
         ports: None,
     };
-    let expected = ClusterPolicy {
-        kind: kind.to_string().into(),
-        name: "default".into(),
+    let expected = Policy {
+        object: PolicyObject::cluster_wide(&kind.to_string(), "default"),
+        is_staged: false,
         tier,
         priority,
         subject,
-        ingress: vec![rule(Some("first"), Action::Accept, everywhere(Selector::default()))],
-        egress: vec![
-            rule(None, Action::Deny, ClusterPeer::Pods(other)),
-            rule(None, Action::Accept, ClusterPeer::Networks(vec!["::/0".parse().unwrap()])),
-        ],
+        ingress: Some(vec![rule(Some("first"), Action::Accept, everywhere(Selector::default()))]),
+        egress: Some(vec![
+            rule(None, Action::Deny, Peer::Pods(other)),
+            rule(
+                None,
+                Action::Accept,
+                Peer::Networks { blocks: vec!["::/0".parse().unwrap()], except: Vec::new() },
+            ),
+        ]),
     };
     assert_eq!(translated(kind, &spec), (expected, Vec::new()));
 }
@@ -98,19 +114,18 @@ fn translates_the_whole_policy(
 #[case::namespaces(ClusterNetworkPolicy, json!({"namespaces": {}}), everywhere(Selector::default()))]
 #[case::pods(ClusterNetworkPolicy, json!({"pods": {"podSelector": {"matchLabels": {"app": "a"}}}}), everywhere(labelled("app", "a")))]
 #[case::null_is_absent(ClusterNetworkPolicy, json!({"pods": null, "namespaces": {"matchLabels": null}}), everywhere(Selector::default()))]
-#[case::nodes(ClusterNetworkPolicy, json!({"nodes": {"matchLabels": {"os": "linux"}}}), ClusterPeer::Nodes(labelled("os", "linux")))]
-#[case::networks(ClusterNetworkPolicy, json!({"networks": ["10.0.0.0/8", "FD00::/8"]}), ClusterPeer::Networks(vec!["10.0.0.0/8".parse().unwrap(), "fd00::/8".parse().unwrap()]))]
-#[case::masked_later(AdminNetworkPolicy, json!({"networks": ["10.1.2.3/8"]}), ClusterPeer::Networks(vec!["10.0.0.0/8".parse().unwrap()]))]
-#[case::names(ClusterNetworkPolicy, json!({"domainNames": ["*.example.com.", "EXAMPLE.com"]}), ClusterPeer::Domains(vec![DomainPattern::parse("*.example.com").unwrap(), DomainPattern::parse("example.com").unwrap()]))]
-#[case::names_in_v1alpha1(AdminNetworkPolicy, json!({"domainNames": ["example.com"]}), ClusterPeer::Domains(vec![DomainPattern::parse("example.com").unwrap()]))]
-fn translates_each_form_of_a_peer(
-    #[case] kind: ClusterKind,
-    #[case] peer: Value,
-    #[case] expected: ClusterPeer,
-) {
+#[case::nodes(ClusterNetworkPolicy, json!({"nodes": {"matchLabels": {"os": "linux"}}}), Peer::Nodes(labelled("os", "linux")))]
+#[case::networks(ClusterNetworkPolicy, json!({"networks": ["10.0.0.0/8", "FD00::/8"]}), Peer::Networks { blocks: vec!["10.0.0.0/8".parse().unwrap(), "fd00::/8".parse().unwrap()], except: Vec::new() })]
+#[case::masked_later(AdminNetworkPolicy, json!({"networks": ["10.1.2.3/8"]}), Peer::Networks { blocks: vec!["10.0.0.0/8".parse().unwrap()], except: Vec::new() })]
+#[case::names(ClusterNetworkPolicy, json!({"domainNames": ["*.example.com.", "EXAMPLE.com"]}), Peer::Domains(vec![DomainPattern::parse("*.example.com").unwrap(), DomainPattern::parse("example.com").unwrap()]))]
+#[case::names_in_v1alpha1(AdminNetworkPolicy, json!({"domainNames": ["example.com"]}), Peer::Domains(vec![DomainPattern::parse("example.com").unwrap()]))]
+fn translates_each_form_of_a_peer(#[case] kind: Kind, #[case] peer: Value, #[case] expected: Peer) {
     let rule = json!({"action": accept(kind), "to": [peer]});
-    let (policy, diagnostics) = translated(kind, &with_rule(kind, RuleDirection::Egress, &rule));
-    assert_eq!((&policy.egress[0].peers, diagnostics), (&vec![expected], Vec::new()));
+    let (policy, diagnostics) = translated(kind, &with_rule(kind, Direction::Egress, &rule));
+    assert_eq!(
+        (&policy.egress.as_ref().unwrap()[0].peers, diagnostics),
+        (&vec![expected], Vec::new())
+    );
 }
 
 /// The schemas of v1alpha1 and of the first release of v1alpha2 require a CIDR and no more.
@@ -118,15 +133,18 @@ fn translates_each_form_of_a_peer(
 #[case::admin(AdminNetworkPolicy)]
 #[case::baseline(BaselineAdminNetworkPolicy)]
 #[case::cluster(ClusterNetworkPolicy)]
-fn accepts_networks_with_bits_after_their_prefix(#[case] kind: ClusterKind) {
+fn accepts_networks_with_bits_after_their_prefix(#[case] kind: Kind) {
     let rule = json!({"action": accept(kind), "to": [{"networks": ["10.20.0.1/16"]}]});
-    let (policy, _) = translated(kind, &with_rule(kind, RuleDirection::Egress, &rule));
+    let (policy, _) = translated(kind, &with_rule(kind, Direction::Egress, &rule));
     let network = "10.20.0.0/16".parse().unwrap();
-    assert_eq!(policy.egress[0].peers, [ClusterPeer::Networks(vec![network])]);
+    assert_eq!(
+        policy.egress.as_ref().unwrap()[0].peers,
+        [Peer::Networks { blocks: vec![network], except: Vec::new() }]
+    );
 }
 
-fn ports(protocol: Protocol, first: u16, last: u16) -> ClusterPort {
-    ClusterPort::Protocol(PortMatch { protocol, range: PortRange::Numbers(first, last) })
+fn ports(protocol: Protocol, first: u16, last: u16) -> Port {
+    Port::Protocol(PortMatch { protocol, range: PortRange::Numbers(first, last) })
 }
 
 #[rstest]
@@ -134,19 +152,18 @@ fn ports(protocol: Protocol, first: u16, last: u16) -> ClusterPort {
 #[case::default_protocol(AdminNetworkPolicy, json!({"portNumber": {"port": 53}}), ports(Protocol::Tcp, 53, 53))]
 #[case::range(BaselineAdminNetworkPolicy, json!({"portRange": {"protocol": "SCTP", "start": 1, "end": 65535}}), ports(Protocol::Sctp, 1, 65535))]
 #[case::range_of_one(AdminNetworkPolicy, json!({"portRange": {"start": 80, "end": 80}}), ports(Protocol::Tcp, 80, 80))]
-#[case::name(AdminNetworkPolicy, json!({"namedPort": "web"}), ClusterPort::Named("web".into()))]
+#[case::name(AdminNetworkPolicy, json!({"namedPort": "web"}), Port::Named("web".into()))]
 #[case::tcp(ClusterNetworkPolicy, json!({"tcp": {"destinationPort": {"number": 80}}}), ports(Protocol::Tcp, 80, 80))]
 #[case::udp(ClusterNetworkPolicy, json!({"udp": {"destinationPort": {"range": {"start": 80, "end": 81}}}}), ports(Protocol::Udp, 80, 81))]
 #[case::sctp(ClusterNetworkPolicy, json!({"sctp": {"destinationPort": {"number": 65535}}}), ports(Protocol::Sctp, 65535, 65535))]
-#[case::later_name(ClusterNetworkPolicy, json!({"destinationNamedPort": "web"}), ClusterPort::Named("web".into()))]
-fn translates_each_form_of_a_port(
-    #[case] kind: ClusterKind,
-    #[case] port: Value,
-    #[case] expected: ClusterPort,
-) {
+#[case::later_name(ClusterNetworkPolicy, json!({"destinationNamedPort": "web"}), Port::Named("web".into()))]
+fn translates_each_form_of_a_port(#[case] kind: Kind, #[case] port: Value, #[case] expected: Port) {
     let rule = json!({"action": "Deny", "from": [{"namespaces": {}}], ports_field(kind): [port]});
-    let (policy, diagnostics) = translated(kind, &with_rule(kind, RuleDirection::Ingress, &rule));
-    assert_eq!((&policy.ingress[0].ports, diagnostics), (&Some(vec![expected]), Vec::new()));
+    let (policy, diagnostics) = translated(kind, &with_rule(kind, Direction::Ingress, &rule));
+    assert_eq!(
+        (&policy.ingress.as_ref().unwrap()[0].ports, diagnostics),
+        (&Some(vec![expected]), Vec::new())
+    );
 }
 
 #[rstest]
@@ -156,9 +173,9 @@ fn translates_each_form_of_a_port(
 fn a_rule_without_ports_matches_every_protocol(#[case] mut rule: Value) {
     rule["action"] = json!("Pass");
     rule["from"] = json!([{"namespaces": {}}]);
-    let spec = with_rule(ClusterNetworkPolicy, RuleDirection::Ingress, &rule);
+    let spec = with_rule(ClusterNetworkPolicy, Direction::Ingress, &rule);
     let (policy, diagnostics) = translated(ClusterNetworkPolicy, &spec);
-    assert_eq!((&policy.ingress[0].ports, diagnostics), (&None, Vec::new()));
+    assert_eq!((&policy.ingress.as_ref().unwrap()[0].ports, diagnostics), (&None, Vec::new()));
 }
 
 /// Each egress rule of a [`ClusterNetworkPolicy`] has one problem.
@@ -200,23 +217,23 @@ fn a_rule_without_ports_matches_every_protocol(#[case] mut rule: Value) {
 #[case::port_name_of_a_network(json!({"to": [{"networks": ["0.0.0.0/0"]}], "protocols": [{"destinationNamedPort": "web"}]}), "protocols[0]", "names a port, and a peer of the rule has no port names")]
 #[case::one_of_two_peers(json!({"to": [{"namespaces": {}}, {}]}), "to[1]", "is empty")]
 fn one_unknown_part_closes_the_rule(#[case] rule: Value, #[case] path: &str, #[case] what: &str) {
-    check_closed(ClusterNetworkPolicy, RuleDirection::Egress, &rule, path, what);
+    check_closed(ClusterNetworkPolicy, Direction::Egress, &rule, path, what);
 }
 
 #[rstest]
-#[case::nodes_for_ingress(ClusterNetworkPolicy, RuleDirection::Ingress, json!({"from": [{"nodes": {}}]}), "from[0].nodes", "is not known")]
-#[case::networks_for_ingress(AdminNetworkPolicy, RuleDirection::Ingress, json!({"from": [{"networks": ["0.0.0.0/0"]}]}), "from[0].networks", "is not known")]
-#[case::names_for_ingress(ClusterNetworkPolicy, RuleDirection::Ingress, json!({"from": [{"domainNames": ["example.com"]}]}), "from[0].domainNames", "is not known")]
-#[case::names_of_baseline(BaselineAdminNetworkPolicy, RuleDirection::Egress, json!({"to": [{"domainNames": ["example.com"]}]}), "to[0].domainNames", "is not known")]
-#[case::same_labels(AdminNetworkPolicy, RuleDirection::Ingress, json!({"from": [{"namespaces": {"sameLabels": ["a"]}}]}), "from[0].namespaces.sameLabels", "is not known")]
-#[case::protocols_of_the_other_version(AdminNetworkPolicy, RuleDirection::Ingress, json!({"from": [{"namespaces": {}}], "protocols": []}), "protocols", "is not known")]
-#[case::protocol(AdminNetworkPolicy, RuleDirection::Ingress, json!({"from": [{"namespaces": {}}], "ports": [{"portNumber": {"protocol": "ICMP", "port": 1}}]}), "ports[0].portNumber.protocol", r#""ICMP" is not known"#)]
-#[case::start_after_end(BaselineAdminNetworkPolicy, RuleDirection::Ingress, json!({"from": [{"namespaces": {}}], "ports": [{"portRange": {"start": 2, "end": 1}}]}), "ports[0].portRange", "from 2 to 1 is not a range")]
-#[case::unknown_port(AdminNetworkPolicy, RuleDirection::Ingress, json!({"from": [{"namespaces": {}}], "ports": [{"portSet": "x"}]}), "ports[0].portSet", "is not known")]
-#[case::ports_are_not_a_list(AdminNetworkPolicy, RuleDirection::Ingress, json!({"from": [{"namespaces": {}}], "ports": 80}), "ports", "is not a list")]
+#[case::nodes_for_ingress(ClusterNetworkPolicy, Direction::Ingress, json!({"from": [{"nodes": {}}]}), "from[0].nodes", "is not known")]
+#[case::networks_for_ingress(AdminNetworkPolicy, Direction::Ingress, json!({"from": [{"networks": ["0.0.0.0/0"]}]}), "from[0].networks", "is not known")]
+#[case::names_for_ingress(ClusterNetworkPolicy, Direction::Ingress, json!({"from": [{"domainNames": ["example.com"]}]}), "from[0].domainNames", "is not known")]
+#[case::names_of_baseline(BaselineAdminNetworkPolicy, Direction::Egress, json!({"to": [{"domainNames": ["example.com"]}]}), "to[0].domainNames", "is not known")]
+#[case::same_labels(AdminNetworkPolicy, Direction::Ingress, json!({"from": [{"namespaces": {"sameLabels": ["a"]}}]}), "from[0].namespaces.sameLabels", "is not known")]
+#[case::protocols_of_the_other_version(AdminNetworkPolicy, Direction::Ingress, json!({"from": [{"namespaces": {}}], "protocols": []}), "protocols", "is not known")]
+#[case::protocol(AdminNetworkPolicy, Direction::Ingress, json!({"from": [{"namespaces": {}}], "ports": [{"portNumber": {"protocol": "ICMP", "port": 1}}]}), "ports[0].portNumber.protocol", r#""ICMP" is not known"#)]
+#[case::start_after_end(BaselineAdminNetworkPolicy, Direction::Ingress, json!({"from": [{"namespaces": {}}], "ports": [{"portRange": {"start": 2, "end": 1}}]}), "ports[0].portRange", "from 2 to 1 is not a range")]
+#[case::unknown_port(AdminNetworkPolicy, Direction::Ingress, json!({"from": [{"namespaces": {}}], "ports": [{"portSet": "x"}]}), "ports[0].portSet", "is not known")]
+#[case::ports_are_not_a_list(AdminNetworkPolicy, Direction::Ingress, json!({"from": [{"namespaces": {}}], "ports": 80}), "ports", "is not a list")]
 fn refuses_fields_of_other_versions_and_directions(
-    #[case] kind: ClusterKind,
-    #[case] direction: RuleDirection,
+    #[case] kind: Kind,
+    #[case] direction: Direction,
     #[case] rule: Value,
     #[case] path: &str,
     #[case] what: &str,
@@ -226,7 +243,7 @@ fn refuses_fields_of_other_versions_and_directions(
 
 /// Checks that `rule` matches nothing with an accepting action and everything with Deny, and its
 /// diagnostic.
-fn check_closed(kind: ClusterKind, direction: RuleDirection, rule: &Value, path: &str, what: &str) {
+fn check_closed(kind: Kind, direction: Direction, rule: &Value, path: &str, what: &str) {
     let cases = [
         (accept(kind), RuleEffect::MatchesNothing, "the rule accepts nothing"),
         ("Deny", RuleEffect::DeniesAll, "the rule denies everything"),
@@ -236,10 +253,10 @@ fn check_closed(kind: ClusterKind, direction: RuleDirection, rule: &Value, path:
         rule["action"] = json!(action);
         let (policy, diagnostics) = translated(kind, &with_rule(kind, direction, &rule));
         let (rules, name) = match direction {
-            RuleDirection::Ingress => (&policy.ingress, "ingress"),
-            RuleDirection::Egress => (&policy.egress, "egress"),
+            Direction::Ingress => (&policy.ingress, "ingress"),
+            Direction::Egress => (&policy.egress, "egress"),
         };
-        assert_eq!(rules[0].effect(), expected);
+        assert_eq!(rules.as_ref().unwrap()[0].effect(), expected);
         let diagnostics: Vec<_> =
             diagnostics.into_iter().filter(|it| it.message.ends_with(effect)).collect();
         let location = format!("{kind} default: spec.{name}[0].{path}");
@@ -257,9 +274,9 @@ fn a_rule_without_a_known_action_denies_everything(
     #[case] path: &str,
     #[case] what: &str,
 ) {
-    let spec = with_rule(ClusterNetworkPolicy, RuleDirection::Egress, &rule);
+    let spec = with_rule(ClusterNetworkPolicy, Direction::Egress, &rule);
     let (policy, diagnostics) = translated(ClusterNetworkPolicy, &spec);
-    assert_eq!(policy.egress[0].effect(), RuleEffect::DeniesAll);
+    assert_eq!(policy.egress.as_ref().unwrap()[0].effect(), RuleEffect::DeniesAll);
     let location = format!("ClusterNetworkPolicy default: spec.egress{path}");
     assert_eq!(
         diagnostics,
@@ -271,7 +288,7 @@ fn a_rule_without_a_known_action_denies_everything(
 fn denies_everything_if_the_rules_are_not_a_list() {
     let spec = json!({"tier": "Admin", "priority": 1, "subject": {"namespaces": {}}, "egress": {}});
     let (policy, diagnostics) = translated(ClusterNetworkPolicy, &spec);
-    assert_eq!((policy.ingress.len(), policy.egress[0].effect()), (0, RuleEffect::DeniesAll));
+    assert_eq!((policy.ingress, policy.egress.unwrap()[0].effect()), (None, RuleEffect::DeniesAll));
     assert_eq!(diagnostics.len(), 1);
 }
 
@@ -310,15 +327,15 @@ fn keeps_only_denials_if_the_subject_tier_or_priority_is_unknown(
         "tier" => "the policy is evaluated in the Admin tier",
         _ => "the policy comes first in its tier",
     };
-    let expected = ClusterPolicy {
-        tier: if field == "tier" { Tier::Admin } else { whole.tier },
+    let expected = Policy {
+        tier: if field == "tier" { Tier::ADMIN } else { whole.tier.clone() },
         priority: if field == "priority" { i32::MIN } else { whole.priority },
         subject: if field == "subject" { PodSet::default() } else { whole.subject.clone() },
-        ingress: vec![
+        ingress: Some(vec![
             closed_rule(Action::Accept),
             closed_rule(Action::Accept),
-            whole.ingress[2].clone(),
-        ],
+            whole.ingress.as_ref().unwrap()[2].clone(),
+        ]),
         ..whole
     };
     let location = format!("ClusterNetworkPolicy default: spec.{path}");
@@ -350,7 +367,7 @@ fn reports_problems_that_close_no_rule(
     let (policy, diagnostics) = translated(ClusterNetworkPolicy, &spec);
     let location = format!("ClusterNetworkPolicy default: {path}");
     assert_eq!(diagnostics, [Diagnostic { location, message: message.to_owned() }]);
-    let rules = policy.ingress.iter().chain(&policy.egress);
+    let rules = policy.ingress.iter().chain(&policy.egress).flatten();
     assert!(rules.clone().all(|rule| rule.effect() == RuleEffect::AsWritten));
 }
 
@@ -358,9 +375,8 @@ fn reports_problems_that_close_no_rule(
 fn reports_a_baseline_policy_with_a_wrong_name() {
     let spec = json!({"subject": {"namespaces": {}}});
     let document = json!({"metadata": {"name": "mine"}, "spec": spec});
-    let kind = BaselineAdminNetworkPolicy;
-    let (_, diagnostics) =
-        translation::cluster_policy(&translation::ClusterPolicy { kind, document });
+    let kind = PolicyKind::named("BaselineAdminNetworkPolicy").unwrap();
+    let (_, diagnostics) = PolicyDocument { kind, document }.translate().unwrap();
     let location = "BaselineAdminNetworkPolicy mine: metadata.name".to_owned();
     let message = "is not \"default\", which the API refuses: the policy is evaluated anyway";
     assert_eq!(diagnostics, [Diagnostic { location, message: message.to_owned() }]);
@@ -370,9 +386,9 @@ fn reports_a_baseline_policy_with_a_wrong_name() {
 #[test]
 fn reports_what_v1alpha1_requires() {
     let rule = json!({"action": "Pass", "to": [{"pods": {}}]});
-    let spec = with_rule(BaselineAdminNetworkPolicy, RuleDirection::Egress, &rule);
+    let spec = with_rule(BaselineAdminNetworkPolicy, Direction::Egress, &rule);
     let (policy, diagnostics) = translated(BaselineAdminNetworkPolicy, &spec);
-    assert_eq!(policy.egress[0].effect(), RuleEffect::DeniesAll);
+    assert_eq!(policy.egress.as_ref().unwrap()[0].effect(), RuleEffect::DeniesAll);
     let paths = diagnostics.iter().map(|it| it.location.rsplit_once("[0].").unwrap().1);
     assert_eq!(paths.collect::<Vec<_>>(), ["pods.namespaceSelector", "pods.podSelector", "action"]);
 }

@@ -1,10 +1,12 @@
-use netenf_policy::{Connection, Endpoint, Labels, Operator, PodEndpoint, Requirement, evaluate};
+use netenf_policy::{
+    Connection, Endpoint, Labels, NamedPort, Operator, PodEndpoint, Policies, Requirement,
+};
 use rstest::rstest;
 use serde_json::{Value, json};
 
 use super::*;
 
-fn translated(spec: &Value) -> (NetworkPolicy, Vec<Diagnostic>) {
+fn translated(spec: &Value) -> (Policy, Vec<Diagnostic>) {
     let spec = serde_json::from_value(spec.clone()).unwrap();
     network_policy("NetworkPolicy", "shop", "p", &spec)
 }
@@ -14,16 +16,16 @@ fn pod(namespace: &str, labels: &[(&str, &str)]) -> Endpoint {
         namespace: namespace.into(),
         namespace_labels: [("kubernetes.io/metadata.name", namespace)].into_iter().collect(),
         labels: labels.iter().copied().collect::<Labels>(),
-        ports: vec![("http".into(), Protocol::Tcp, 8080)],
+        ports: vec![NamedPort { name: "http".into(), protocol: Protocol::Tcp, number: 8080 }],
         ..PodEndpoint::default()
     })
 }
 
 /// Whether shop{app=web} reaches the destination.
-fn reaches(policy: &NetworkPolicy, destination: Endpoint, protocol: Protocol, port: u16) -> bool {
+fn reaches(policy: &Policy, destination: Endpoint, protocol: Protocol, port: u16) -> bool {
     let source = pod("shop", &[("app", "web")]);
     let connection = Connection { source, destination, protocol, port };
-    evaluate(std::slice::from_ref(policy), &connection).egress.is_allowed
+    Policies::new([policy]).explain(&connection).egress.is_allowed
 }
 
 fn with_rule(rule: &Value) -> Value {
@@ -90,8 +92,8 @@ fn reports_and_ignores_bits_after_the_prefix(
 ) {
     let (policy, diagnostics) =
         translated(&with_rule(&json!({"to": [{"ipBlock": {"cidr": written}}]})));
-    let block = Peer::Block { cidr: read.parse().unwrap(), except: Vec::new() };
-    assert_eq!(policy.egress, Some(vec![Rule { peers: Some(vec![block]), ports: None }]));
+    let block = Peer::block(read.parse().unwrap(), Vec::new());
+    assert_eq!(policy.egress, Some(vec![Rule::accept(Some(vec![block]), None)]));
     assert_eq!(diagnostics.len(), count);
 }
 
@@ -100,13 +102,15 @@ fn isolates_every_pod_if_the_api_refuses_the_pod_selector() {
     let selector = json!({"matchExpressions": [{"key": "a", "operator": "In"}]});
     let (policy, diagnostics) =
         translated(&json!({"podSelector": selector, "ingress": [{}], "egress": [{}]}));
-    let expected = NetworkPolicy {
-        kind: "NetworkPolicy".into(),
-        namespace: "shop".into(),
-        name: "p".into(),
-        pods: Selector::default(),
+    let object = PolicyObject::namespaced("NetworkPolicy", "shop", "p");
+    let expected = Policy {
         ingress: Some(Vec::new()),
         egress: Some(Vec::new()),
+        ..Policy::new(
+            object,
+            Tier::NETWORK_POLICY,
+            PodSet::in_namespace("shop", Selector::default()),
+        )
     };
     assert_eq!((policy, diagnostics.len()), (expected, 1));
     assert_eq!(

@@ -11,9 +11,9 @@ fn selector(key: &str, operator: Operator) -> Selector {
 fn unused_selectors_are_removed() {
     let mut pod_selectors = PodSelectors::default();
     let namespaces = [
-        NamespaceSelector::Named("x".into()),
-        NamespaceSelector::Labels(Selector::default()),
-        NamespaceSelector::Labels(selector("team", Operator::In(vec!["a".into(), "b".into()]))),
+        Namespaces::Named("x".into()),
+        Namespaces::Labels(Selector::default()),
+        Namespaces::Labels(selector("team", Operator::In(vec!["a".into(), "b".into()]))),
     ];
     let pods = [
         Selector::default(),
@@ -26,13 +26,10 @@ fn unused_selectors_are_removed() {
         let mut numbers = Vec::new();
         for namespaces in &namespaces {
             for pods in &pods {
-                let pod_selector =
-                    PodSelector { namespaces: namespaces.clone(), pods: pods.clone() };
+                let pod_selector = PodSet { namespaces: namespaces.clone(), pods: pods.clone() };
                 // It is used twice, so a single release does not remove it.
-                numbers.extend([
-                    pod_selectors.add(pod_selector.clone()),
-                    pod_selectors.add(pod_selector),
-                ]);
+                numbers
+                    .extend([pod_selectors.add(&pod_selector), pod_selectors.add(&pod_selector)]);
             }
         }
         assert_eq!(pod_selectors.len(), 15);

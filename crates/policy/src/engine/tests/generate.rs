@@ -11,18 +11,18 @@ use proptest::option;
 use proptest::prelude::*;
 use proptest::sample::select;
 
-use crate::cluster::{Cluster, NamedPort, Node, Phase, Pod};
-use crate::cluster_policy::{
-    Action, ClusterPeer, ClusterPolicy, ClusterPort, ClusterRule, PodSet, Tier,
-};
+use crate::cluster::{Cluster, Node, Phase, Pod};
 use crate::dns::{
     Answer, CacheScope, CacheSettings, DnsClient, DomainCache, DomainPattern, Record, RecordData,
 };
 use crate::engine::Engine;
 use crate::label::Labels;
-use crate::network_policy::{NetworkPolicy, Peer, PortMatch, PortRange, Protocol, Rule};
 use crate::packet::{Packet, Transport};
-use crate::selector::{Operator, Requirement, Selector};
+use crate::{
+    Action, DefaultAction, Endpoint, Entity, Layer, NamedPort, Namespaces, Operator, Peer,
+    PodEndpoint, PodSet, Policy, PolicyObject, Port, PortMatch, PortRange, Principal, Protocol,
+    Requirement, Rule, Selector, Tier,
+};
 
 const NAMESPACES: [&str; 3] = ["x", "y", "z"];
 const NODES: [&str; 2] = ["n1", "n2"];
@@ -58,6 +58,9 @@ const NAMES: [&str; 5] =
 const PATTERNS: [&str; 5] =
     ["*.example.com", "a.example.com", "example.com", "*.a.example.com", "*.example.org"];
 const PORT_NAMES: [&str; 3] = ["web", "dns", "none"];
+const IDENTITIES: [&str; 3] = ["td/ns/x/sa/a", "td/ns/x/sa/b", "td/ns/y/sa/a"];
+const PRINCIPALS: [&str; 5] = ["td/ns/x/sa/a", "td/ns/y/sa/a", "td/ns/x/*", "*/sa/a", "*"];
+const KINDS: [&str; 2] = ["One", "Other"];
 const RESOLVER: &str = "10.0.1.1";
 
 fn text(texts: &'static [&'static str]) -> impl Strategy<Value = Arc<str>> {
@@ -110,69 +113,93 @@ fn port() -> impl Strategy<Value = PortMatch> {
     (protocol(), range).prop_map(|(protocol, range)| PortMatch { protocol, range })
 }
 
-pub(super) fn rule() -> impl Strategy<Value = Rule> {
-    let pods = (option::of(selector()), option::of(selector()))
-        .prop_map(|(namespaces, pods)| Peer::Pods { namespaces, pods });
-    let blocks =
-        (block(), vec(block(), 0..3)).prop_map(|(cidr, except)| Peer::Block { cidr, except });
-    let peer = prop_oneof![3 => pods, 2 => blocks];
-    (option::of(vec(peer, 0..3)), option::of(vec(port(), 0..3)))
-        .prop_map(|(peers, ports)| Rule { peers, ports })
-}
-
-fn network_policy() -> impl Strategy<Value = NetworkPolicy> {
-    let rules = || option::of(vec(rule(), 0..3));
-    (text(&NAMESPACES), text(&PODS), selector(), rules(), rules()).prop_map(
-        |(namespace, name, pods, ingress, egress)| NetworkPolicy {
-            kind: "NetworkPolicy".into(),
-            namespace,
-            name,
-            pods,
-            ingress,
-            egress,
-        },
-    )
-}
-
 fn pod_set() -> impl Strategy<Value = PodSet> {
-    (selector(), selector()).prop_map(|(namespaces, pods)| PodSet { namespaces, pods })
+    let named = text(&NAMESPACES).prop_map(Namespaces::Named);
+    let namespaces = prop_oneof![1 => named, 2 => selector().prop_map(Namespaces::Labels)];
+    (namespaces, selector()).prop_map(|(namespaces, pods)| PodSet { namespaces, pods })
 }
 
-fn cluster_rule() -> impl Strategy<Value = ClusterRule> {
+fn peer() -> impl Strategy<Value = Peer> {
     let patterns = select(&PATTERNS[..]).prop_map(|text| DomainPattern::parse(text).unwrap());
-    let peer = prop_oneof![
-        8 => pod_set().prop_map(ClusterPeer::Pods),
-        2 => selector().prop_map(ClusterPeer::Nodes),
-        4 => vec(block(), 0..3).prop_map(ClusterPeer::Networks),
-        3 => vec(patterns, 0..3).prop_map(ClusterPeer::Domains),
-        1 => Just(ClusterPeer::Unknown),
-    ];
+    let networks = (vec(block(), 0..3), prop_oneof![Just(Vec::new()), vec(block(), 0..3)]);
+    prop_oneof![
+        8 => pod_set().prop_map(Peer::Pods),
+        2 => selector().prop_map(Peer::Nodes),
+        5 => networks.prop_map(|(blocks, except)| Peer::Networks { blocks, except }),
+        3 => vec(patterns, 0..3).prop_map(Peer::Domains),
+        3 => text(&PRINCIPALS).prop_map(|principal| Peer::Principal(Principal(principal))),
+        3 => select(&[Entity::All, Entity::Cluster, Entity::World][..]).prop_map(Peer::Entity),
+        1 => Just(Peer::Unknown),
+    ]
+}
+
+pub(super) fn rule() -> impl Strategy<Value = Rule> {
     let port = prop_oneof![
-        8 => port().prop_map(ClusterPort::Protocol),
-        3 => text(&PORT_NAMES).prop_map(ClusterPort::Named),
-        1 => Just(ClusterPort::Unknown),
+        8 => port().prop_map(Port::Protocol),
+        3 => text(&PORT_NAMES).prop_map(Port::Named),
+        1 => Just(Port::Unknown),
     ];
     let action = select(&[Action::Accept, Action::Accept, Action::Deny, Action::Pass][..]);
-    let peers = prop_oneof![1 => vec(peer.clone(), 0..1), 12 => vec(peer, 1..4)];
+    let peers = prop_oneof![1 => Just(Vec::new()), 12 => vec(peer(), 1..4)];
     (action, peers, option::of(vec(port, 0..3)), option::of(text(&["r1", "r2"])))
-        .prop_map(|(action, peers, ports, name)| ClusterRule { name, action, peers, ports })
+        .prop_map(|(action, peers, ports, name)| Rule { name, action, peers, ports })
 }
 
-fn cluster_policy() -> impl Strategy<Value = ClusterPolicy> {
-    let tier = select(&[Tier::Admin, Tier::Baseline][..]);
-    let kind = text(&["ClusterNetworkPolicy", "AdminNetworkPolicy"]);
-    let rules = || vec(cluster_rule(), 0..4);
-    (kind, text(&PODS), tier, 0..3, pod_set(), rules(), rules()).prop_map(
-        |(kind, name, tier, priority, subject, ingress, egress)| ClusterPolicy {
-            kind,
-            name,
+/// The tiers of Kubernetes and Istio, and others between them.
+fn tier() -> impl Strategy<Value = Tier> {
+    let known = [Tier::ADMIN, Tier::NETWORK_POLICY, Tier::BASELINE, Tier::MESH_ALLOW];
+    let default_action = select(&[DefaultAction::Pass, DefaultAction::Deny][..]);
+    let other = (select(&Layer::ALL[..]), select(&[5, 5_000, 5_000_000][..]), default_action);
+    let other = other.prop_map(|(layer, order, default_action)| Tier {
+        layer,
+        order,
+        name: "other".into(),
+        default_action,
+    });
+    prop_oneof![4 => select(known.to_vec()), 1 => other]
+}
+
+fn object() -> impl Strategy<Value = PolicyObject> {
+    (option::of(text(&NAMESPACES[..1])), text(&PODS), text(&KINDS))
+        .prop_map(|(namespace, name, kind)| PolicyObject { namespace, name, kind })
+}
+
+fn policy() -> impl Strategy<Value = Policy> {
+    let rules = || option::weighted(0.8, vec(rule(), 0..4));
+    let is_staged = proptest::bool::weighted(0.15);
+    (object(), tier(), 0..3, is_staged, pod_set(), rules(), rules()).prop_map(
+        |(object, tier, priority, is_staged, subject, ingress, egress)| Policy {
+            object,
             tier,
             priority,
+            is_staged,
             subject,
             ingress,
             egress,
         },
     )
+}
+
+/// An endpoint of any kind, which need not be in the cluster.
+pub(super) fn endpoint() -> impl Strategy<Value = Endpoint> {
+    let pod = (pod(), namespace(), option::of(text(&IDENTITIES)));
+    let pod = pod.prop_map(|(pod, (namespace, namespace_labels), identity)| PodEndpoint {
+        namespace,
+        namespace_labels,
+        labels: pod.labels,
+        addresses: pod.addresses,
+        ports: pod.ports.to_vec(),
+        identity,
+        ..PodEndpoint::default()
+    });
+    let name = select(&NAMES[..]).prop_map(|name| crate::dns::DomainName::parse(name).unwrap());
+    prop_oneof![
+        8 => pod.prop_map(Endpoint::Pod),
+        2 => node().prop_map(|Node { name, labels, addresses }| Endpoint::Node { name, labels, addresses }),
+        2 => address().prop_map(Endpoint::Address),
+        1 => name.prop_map(Endpoint::DomainName),
+        1 => Just(Endpoint::Unknown),
+    ]
 }
 
 fn pod() -> impl Strategy<Value = Pod> {
@@ -266,18 +293,13 @@ fn domains() -> impl Strategy<Value = DomainCache> {
 }
 
 pub(crate) fn cluster() -> impl Strategy<Value = Cluster> {
-    let policies = (vec(network_policy(), 0..5), vec(cluster_policy(), 0..5));
+    let policies = vec(policy(), 0..11);
     (vec(namespace(), 0..4), vec(pod(), 0..8), vec(node(), 0..3), policies, domains()).prop_map(
-        |(namespaces, pods, nodes, (network, cluster), domains)| Cluster {
+        |(namespaces, pods, nodes, policies, domains)| Cluster {
             namespaces: namespaces.into_iter().collect(),
             pods: by_key(pods, |pod| (pod.namespace.clone(), pod.name.clone())),
             nodes: by_key(nodes, |node| node.name.clone()),
-            network_policies: by_key(network.into_iter().map(Arc::new), |policy| {
-                (policy.namespace.clone(), policy.name.clone())
-            }),
-            cluster_policies: by_key(cluster.into_iter().map(Arc::new), |policy| {
-                (policy.kind.clone(), policy.name.clone())
-            }),
+            policies: by_key(policies.into_iter().map(Arc::new), |policy| policy.object.clone()),
             dns: domains,
         },
     )
@@ -313,10 +335,8 @@ enum Edit {
     DeleteNamespace(Arc<str>),
     Node(Node),
     DeleteNode(Arc<str>),
-    Network(NetworkPolicy),
-    DeleteNetwork(Arc<str>, Arc<str>),
-    Cluster(ClusterPolicy),
-    DeleteCluster(Arc<str>),
+    Policy(Policy),
+    DeletePolicy(PolicyObject),
     DnsAnswer(DnsAnswer),
     RemoveExpired(u64),
 }
@@ -329,10 +349,8 @@ pub(super) fn changes() -> impl Strategy<Value = Vec<Change>> {
         1 => text(&NAMESPACES).prop_map(Edit::DeleteNamespace),
         2 => node().prop_map(Edit::Node),
         1 => text(&NODES).prop_map(Edit::DeleteNode),
-        3 => network_policy().prop_map(Edit::Network),
-        1 => (text(&NAMESPACES), text(&PODS)).prop_map(|(namespace, name)| Edit::DeleteNetwork(namespace, name)),
-        3 => cluster_policy().prop_map(Edit::Cluster),
-        1 => text(&PODS).prop_map(Edit::DeleteCluster),
+        6 => policy().prop_map(Edit::Policy),
+        2 => object().prop_map(Edit::DeletePolicy),
         2 => dns_answer().prop_map(Edit::DnsAnswer),
         1 => (0_u64..400).prop_map(Edit::RemoveExpired),
     ];
@@ -351,12 +369,8 @@ impl Change {
             Edit::DeleteNamespace(name) => engine.delete_namespace(&name),
             Edit::Node(node) => engine.apply_node(node),
             Edit::DeleteNode(name) => engine.delete_node(&name),
-            Edit::Network(policy) => engine.apply_network_policy(policy),
-            Edit::DeleteNetwork(namespace, name) => engine.delete_network_policy(&namespace, &name),
-            Edit::Cluster(policy) => engine.apply_cluster_policy(policy),
-            Edit::DeleteCluster(name) => {
-                engine.delete_cluster_policy("ClusterNetworkPolicy", &name);
-            }
+            Edit::Policy(policy) => engine.apply_policy(policy),
+            Edit::DeletePolicy(object) => engine.delete_policy(&object),
             Edit::DnsAnswer(dns_answer) => {
                 engine
                     .apply_dns_answer(&dns_answer.answer(), Duration::from_secs(dns_answer.at))

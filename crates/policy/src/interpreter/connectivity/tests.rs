@@ -4,8 +4,8 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::cluster::Cluster;
+use crate::endpoint::Connection;
 use crate::engine::tests::generate::{cluster, packets};
-use crate::evaluate::Connection;
 use crate::explanation::ExplainedDecision;
 use crate::packet::Packet;
 
@@ -19,28 +19,20 @@ fn decision(decisions: &[TransportDecision], transport: Transport) -> (bool, &De
 
 fn check(cluster: &Cluster, packet: &Packet) {
     let Transport::Port(protocol, port @ 1..) = packet.transport else { return };
-    let policies = Policies::new(
-        cluster.network_policies.values().map(|one| &**one),
-        cluster.cluster_policies.values().map(|one| &**one),
-    )
-    .with_domains(&cluster.dns, Duration::ZERO);
+    let policies = Policies::new(cluster.policies.values().map(|policy| &**policy))
+        .with_domains(&cluster.dns, Duration::ZERO);
     let endpoint = |address| cluster.endpoint(cluster.pod_at(address), address);
     let (source, destination) = (endpoint(packet.source), endpoint(packet.destination));
-    let [egress, ingress] =
-        [(RuleDirection::Egress, &source), (RuleDirection::Ingress, &destination)].map(
-            |(direction, endpoint)| {
-                let decisions = policies.transport_decisions(direction, &source, &destination);
-                assert_eq!(
-                    policies.selecting(endpoint).transport_decisions(
-                        direction,
-                        &source,
-                        &destination
-                    ),
-                    decisions
-                );
+    let [egress, ingress] = [(Direction::Egress, &source), (Direction::Ingress, &destination)].map(
+        |(direction, endpoint)| {
+            let decisions = policies.transport_decisions(direction, &source, &destination);
+            assert_eq!(
+                policies.selecting(endpoint).transport_decisions(direction, &source, &destination),
                 decisions
-            },
-        );
+            );
+            decisions
+        },
+    );
     let explanation = policies.explain(&Connection { source, destination, protocol, port });
     let same = |decisions: &[TransportDecision], decision: &ExplainedDecision| {
         assert_eq!(

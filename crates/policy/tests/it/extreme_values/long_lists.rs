@@ -5,8 +5,8 @@ use std::time::Duration;
 use ipnet::{IpNet, Ipv4Net};
 use netenf_policy::cluster::Pod;
 use netenf_policy::{
-    Engine, Labels, NetworkPolicy, Operator, Packet, Peer, PortMatch, PortRange, Protocol,
-    Requirement, Rule, Selector,
+    Engine, Labels, Operator, Packet, Peer, PodSet, Policy, PolicyObject, Port, Protocol,
+    Requirement, Rule, Selector, Tier,
 };
 use rstest::rstest;
 
@@ -24,20 +24,20 @@ fn around() -> IpNet {
 fn block_without_half() -> Vec<Peer> {
     let half: IpNet = "11.0.0.0/9".parse().unwrap();
     let except = |index| vec![half, host(index)];
-    (0..LENGTH).map(|index| Peer::Block { cidr: around(), except: except(index) }).collect()
+    (0..LENGTH).map(|index| Peer::block(around(), except(index))).collect()
 }
 
 /// Many equal blocks. Each excepts another address, so together they contain all addresses.
 fn block_without_each() -> Vec<Peer> {
-    (0..LENGTH).map(|index| Peer::Block { cidr: around(), except: vec![host(index)] }).collect()
+    (0..LENGTH).map(|index| Peer::block(around(), vec![host(index)])).collect()
 }
 
 fn block_without_all() -> Vec<Peer> {
-    vec![Peer::Block { cidr: around(), except: (0..LENGTH).map(host).collect() }]
+    vec![Peer::block(around(), (0..LENGTH).map(host).collect())]
 }
 
 fn hosts() -> Vec<Peer> {
-    (0..LENGTH).map(|index| Peer::Block { cidr: host(index), except: Vec::new() }).collect()
+    (0..LENGTH).map(|index| Peer::block(host(index), Vec::new())).collect()
 }
 
 /// Blocks that contain each other, repeated many times.
@@ -46,21 +46,20 @@ fn nested() -> Vec<Peer> {
         let length = u8::try_from(index % 33).unwrap();
         Ipv4Net::new(0x0B00_0000.into(), length).unwrap().trunc().into()
     };
-    (0..LENGTH).map(|index| Peer::Block { cidr: cidr(index), except: vec![host(index)] }).collect()
+    (0..LENGTH).map(|index| Peer::block(cidr(index), vec![host(index)])).collect()
 }
 
 fn pods_of_many_values() -> Vec<Peer> {
     let values = (0..LENGTH).map(|value| format!("{value}").into()).collect();
     let requirement = Requirement { key: "app".into(), operator: Operator::In(values) };
     let pods = Selector { labels: Labels::default(), requirements: vec![requirement] };
-    vec![Peer::Pods { namespaces: None, pods: Some(pods) }]
+    vec![Peer::Pods(PodSet::in_namespace("x", pods))]
 }
 
-fn wide_ports() -> Vec<PortMatch> {
+fn wide_ports() -> Vec<Port> {
     let port = |index: u32| {
         let first = u16::try_from(index % 100).unwrap();
-        let range = PortRange::Numbers(first, u16::MAX - first);
-        PortMatch { protocol: Protocol::Tcp, range }
+        Port::numbers(Protocol::Tcp, first, u16::MAX - first)
     };
     (0..LENGTH).map(port).collect()
 }
@@ -86,13 +85,10 @@ fn both_evaluators_agree_on_long_lists(#[case] peers: Vec<Peer>) {
     let mut engine = Engine::default();
     engine.apply_pod(pod("subject", "10.0.0.1"));
     engine.apply_pod(pod("9999", "10.0.0.2"));
-    engine.apply_network_policy(NetworkPolicy {
-        kind: "NetworkPolicy".into(),
-        namespace: "x".into(),
-        name: "long".into(),
-        pods: Selector::default(),
-        ingress: None,
-        egress: Some(vec![Rule { peers: Some(peers), ports: Some(wide_ports()) }]),
+    let object = PolicyObject::namespaced("NetworkPolicy", "x", "long");
+    engine.apply_policy(Policy {
+        egress: Some(vec![Rule::accept(Some(peers), Some(wide_ports()))]),
+        ..Policy::new(object, Tier::NETWORK_POLICY, PodSet::in_namespace("x", Selector::default()))
     });
     let snapshot = engine.publish();
     for destination in ["11.0.0.0", "11.0.0.1", "11.0.78.30", "11.200.0.1", "10.0.0.2", "12.0.0.1"]

@@ -7,10 +7,12 @@ use std::time::Duration;
 use netenf_policy::cluster::{Node, Pod};
 use netenf_policy::dns::{Answer, CacheSettings, DnsClient, Record, RecordData};
 use netenf_policy::{
-    Cluster, ClusterPolicy, DomainCache, Engine, Labels, NetworkPolicy, Packet, Protocol,
+    Cluster, DomainCache, Engine, Labels, Packet, PodSet, Policy, PolicyObject, Protocol,
 };
 use proptest::collection::vec;
 use proptest::prelude::*;
+
+use crate::text::cluster_wide;
 
 use super::{address, cluster_policy, labels, near, network_policy, node, number, pod};
 
@@ -23,8 +25,7 @@ enum Change {
     Pod(Pod),
     Namespace(Labels),
     Node(Node),
-    Network(NetworkPolicy),
-    Cluster(ClusterPolicy),
+    Policy(Policy),
     Deletion(Deletion),
     Answer(IpAddr, Duration, Duration),
     RemoveExpired(Duration),
@@ -37,6 +38,10 @@ enum Deletion {
     Node(Arc<str>),
     Network(Arc<str>),
     Cluster(Arc<str>),
+}
+
+fn in_namespace(name: &str) -> PolicyObject {
+    PolicyObject::namespaced("NetworkPolicy", "x", name)
 }
 
 fn name() -> impl Strategy<Value = Arc<str>> {
@@ -72,16 +77,19 @@ fn change() -> impl Strategy<Value = Change> {
     let node = (name(), vec(near(), 0..3), node());
     let node = node.prop_map(|(name, addresses, node)| Node { name, addresses, ..node });
     let network = (name(), network_policy());
-    let network =
-        network.prop_map(|(name, policy)| NetworkPolicy { namespace: "x".into(), name, ..policy });
-    let cluster =
-        (name(), cluster_policy()).prop_map(|(name, policy)| ClusterPolicy { name, ..policy });
+    let network = network.prop_map(|(name, policy)| Policy {
+        object: in_namespace(&name),
+        subject: PodSet::in_namespace("x", policy.subject.pods.clone()),
+        ..policy
+    });
+    let cluster = (name(), cluster_policy())
+        .prop_map(|(name, policy)| Policy { object: cluster_wide(&name), ..policy });
     prop_oneof![
         4 => pod.prop_map(Change::Pod),
         1 => labels().prop_map(Change::Namespace),
         1 => node.prop_map(Change::Node),
-        4 => network.prop_map(Change::Network),
-        6 => cluster.prop_map(Change::Cluster),
+        4 => network.prop_map(Change::Policy),
+        6 => cluster.prop_map(Change::Policy),
         3 => deletion().prop_map(Change::Deletion),
         3 => (near(), time(), time())
             .prop_map(|(address, ttl, at)| Change::Answer(address, ttl, at)),
@@ -97,8 +105,7 @@ impl Change {
             Self::Pod(pod) => engine.apply_pod(pod),
             Self::Namespace(labels) => engine.apply_namespace(&"x".into(), labels),
             Self::Node(node) => engine.apply_node(node),
-            Self::Network(policy) => engine.apply_network_policy(policy),
-            Self::Cluster(policy) => engine.apply_cluster_policy(policy),
+            Self::Policy(policy) => engine.apply_policy(policy),
             Self::Deletion(deletion) => deletion.apply(engine),
             Self::Answer(address, ttl, at) => {
                 let record = Record { owner: "b.a.io", ttl, data: RecordData::Address(address) };
@@ -119,8 +126,8 @@ impl Deletion {
             Self::Pod(name) => engine.delete_pod("x", &name),
             Self::Namespace => engine.delete_namespace("x"),
             Self::Node(name) => engine.delete_node(&name),
-            Self::Network(name) => engine.delete_network_policy("x", &name),
-            Self::Cluster(name) => engine.delete_cluster_policy("ClusterNetworkPolicy", &name),
+            Self::Network(name) => engine.delete_policy(&in_namespace(&name)),
+            Self::Cluster(name) => engine.delete_policy(&cluster_wide(&name)),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use netenf_api::istio::{AuthorizationPolicySpec, IstioAction, IstioRule};
 
-use super::principal_matches;
+use netenf_policy::Principal;
 
 /// Whether `new` denies nothing that `old` does not deny: it selects no other pods and allows at
 /// least the same connections.
@@ -71,7 +71,7 @@ fn covers(
 fn principal_covers(wider: &str, pattern: &str) -> bool {
     // A suffix says nothing about a prefix.
     let is_comparable = wider == "*" || !(wider.starts_with('*') && pattern.ends_with('*'));
-    wider == pattern || (is_comparable && principal_matches(wider, pattern))
+    wider == pattern || (is_comparable && Principal(wider.into()).matches(pattern))
 }
 
 #[cfg(test)]

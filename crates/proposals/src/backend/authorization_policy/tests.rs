@@ -48,3 +48,14 @@ fn matches_principals_as_istio_does(
     assert_eq!(istio_allows(&body, identity, 80), is_admitted);
     assert!(!istio_allows(&body, identity, 81));
 }
+
+/// Whether the body admits the identity on a TCP port.
+pub(super) fn istio_allows(body: &IstioPolicySpec, identity: &str, port: u16) -> bool {
+    let policy = netenf_objects::translation::authorization_policy("", "", "", body);
+    let transport = netenf_policy::Transport::Port(netenf_policy::Protocol::Tcp, port);
+    policy.allows(
+        netenf_policy::Direction::Ingress,
+        &netenf_policy::Endpoint::mesh_client(identity),
+        transport,
+    )
+}

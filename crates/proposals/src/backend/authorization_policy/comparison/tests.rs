@@ -80,7 +80,7 @@ proptest! {
         let (old, new) = (policy(&format!("/{old}")), policy(&format!("/{new}")));
         let allows = |spec: &AuthorizationPolicySpec, client: &str, port: u16| {
             let body = netenf_api::IstioPolicySpec { rules: spec.rules.clone(), ..Default::default() };
-            super::super::istio_allows(&body, client, port)
+            crate::backend::authorization_policy::tests::istio_allows(&body, client, port)
         };
         let all = ["", "a", "b", "ab", "ac", "cb", "c"].iter().flat_map(|one| [(one, 1), (one, 2), (one, 3)]);
         let mut denied = all.filter(|(one, port)| allows(&old, one, *port) && !allows(&new, one, *port));

@@ -1,0 +1,281 @@
+//! Evaluates recorded traffic with the policies of all layers and tiers.
+//!
+//! The policies in force decide together: the cluster's own, and monitored ones in protect mode. A
+//! policy in monitor mode allows nothing yet, so each is evaluated as if it alone were protected
+//! next: together with those in force, and without the others in monitor mode.
+
+use std::collections::{BTreeMap, HashMap};
+use std::net::IpAddr;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use netenf_learn as learn;
+use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
+use netenf_objects::index::Index;
+use netenf_policy::dns::{Answer, CacheSettings, DnsClient, Record, RecordData};
+use netenf_policy::{
+    CompiledEndpoint, Decision, DecisionReason, Direction, DomainCache, Endpoint,
+    ExplainedDecision, Layer, NamedPort, PairRules, Policy, RuleId, Transport,
+};
+use netenf_proposals::render;
+
+use super::endpoint::EndpointResolver;
+use super::{DeniedTraffic, Monitor};
+
+/// Evaluates one batch of recorded traffic.
+pub(super) struct TrafficEvaluator<'a> {
+    monitor: &'a Monitor,
+    resolver: EndpointResolver<'a>,
+    domains: DomainCache,
+    /// Cache: each recorded endpoint is compiled once.
+    candidates: HashMap<Arc<ObservedEndpoint>, Rc<Candidates>>,
+}
+
+/// All endpoints that a recorded one may have been.
+struct Candidates {
+    /// Never empty.
+    endpoints: Vec<CompiledEndpoint>,
+    /// Whether they are pods, which then differ only in their addresses.
+    are_pods: bool,
+    /// What a mesh sees of a client that has an identity and was not recorded as a pod.
+    mesh_client: Option<CompiledEndpoint>,
+}
+
+/// An edge with its endpoints compiled.
+struct CompiledEdge<'a> {
+    monitor: &'a Monitor,
+    source: Rc<Candidates>,
+    destination: Rc<Candidates>,
+    transport: Transport,
+    named_ports: Vec<NamedPort>,
+}
+
+/// The decision of one layer about one side of an edge.
+#[derive(Clone, Copy)]
+struct SideDecision<'a> {
+    rules: PairRules<'a>,
+    decision: Decision,
+}
+
+impl<'a> TrafficEvaluator<'a> {
+    /// Prepares the evaluation of `edges`, whose DNS names count for all of them.
+    pub(super) fn new<'e>(
+        monitor: &'a Monitor,
+        index: &'a Index,
+        edges: impl Iterator<Item = &'e ObservedEdge>,
+    ) -> Self {
+        Self {
+            monitor,
+            resolver: EndpointResolver::new(index, &monitor.compiled),
+            domains: domain_cache(edges.take_while(|_| monitor.compiled.has_domains)),
+            candidates: HashMap::new(),
+        }
+    }
+
+    /// The monitored policies that `edge` violates.
+    ///
+    /// These are the policies that isolate an endpoint while no rule allows the edge. If a policy
+    /// of another tier denies the edge, these are the monitored policies that select the endpoint.
+    pub(super) fn denied(&mut self, edge: &ObservedEdge) -> Vec<DeniedTraffic> {
+        let compiled = self.compile(edge);
+        let mut found = Vec::new();
+        for layer in Layer::ALL {
+            for direction in Direction::BOTH {
+                for (position, rule) in compiled.violated(layer, direction) {
+                    let policy = &self.monitor.policies()[position];
+                    let denied = policy.denied_traffic(render::direction(direction), edge);
+                    if rule.is_some() || !policy.allows_network(&denied) {
+                        found.push(DeniedTraffic { rule, ..denied });
+                    }
+                }
+            }
+        }
+        found
+    }
+
+    /// The decision on one side that explains the edge best: the denial by a policy in force, or
+    /// else what a policy in monitor mode would decide. `None` if that side is not a pod.
+    pub(super) fn decision(
+        &mut self,
+        edge: &ObservedEdge,
+        direction: Direction,
+    ) -> Option<ExplainedDecision> {
+        let compiled = self.compile(edge);
+        let in_force =
+            Layer::ALL.into_iter().filter_map(|layer| compiled.in_force(layer, direction));
+        let in_force = in_force.map(SideDecision::describe).reduce(ExplainedDecision::and)?;
+        if !in_force.is_allowed {
+            return Some(in_force);
+        }
+        let staged = Layer::ALL.into_iter().flat_map(|layer| compiled.staged(layer, direction));
+        let first = staged.map(|(_, side)| side).min_by_key(|side| side.decision.is_allowed());
+        Some(first.map_or(in_force, SideDecision::describe))
+    }
+
+    /// The monitored policies that explain a reported denial: the one that the flow source names,
+    /// or else those that do not allow the connection on the side that reported it.
+    ///
+    /// This includes policies in monitor mode, because they would have denied the connection too.
+    pub(super) fn reported_denial(
+        &mut self,
+        (direction, by): (Option<Direction>, Option<&learn::PolicyRef>),
+        edge: &ObservedEdge,
+    ) -> Vec<DeniedTraffic> {
+        let reported = direction.map(render::direction);
+        let Some(by) = by else {
+            let mut found = self.denied(edge);
+            found.retain(|denied| reported.is_none_or(|direction| direction == denied.direction));
+            return found;
+        };
+        let named = self.monitor.named(by.namespace.as_deref().unwrap_or_default(), &by.name);
+        let named = named.filter(|policy| policy.is_enforced_by(by));
+        named
+            .map(|policy| policy.denied_traffic(reported.unwrap_or(policy.direction()), edge))
+            .collect()
+    }
+
+    fn compile(&mut self, edge: &ObservedEdge) -> CompiledEdge<'a> {
+        let named_port = |name: &Arc<str>| NamedPort {
+            name: name.clone(),
+            protocol: edge.protocol,
+            number: edge.port,
+        };
+        let destination = self.candidates(&edge.destination);
+        let port_names = if destination.are_pods { &edge.port_names[..] } else { &[] };
+        CompiledEdge {
+            monitor: self.monitor,
+            source: self.candidates(&edge.source),
+            destination,
+            transport: Transport::Port(edge.protocol, edge.port),
+            named_ports: port_names.iter().map(named_port).collect(),
+        }
+    }
+
+    fn candidates(&mut self, recorded: &Arc<ObservedEndpoint>) -> Rc<Candidates> {
+        if let Some(known) = self.candidates.get(recorded) {
+            return Rc::clone(known);
+        }
+        let compile = |endpoint: &Endpoint| {
+            self.monitor.compiled.engine.compile_endpoint(endpoint, &self.domains)
+        };
+        let pod = self.resolver.pod(recorded);
+        let are_pods = pod.is_some();
+        let endpoints = match pod {
+            Some(pod) => self.resolver.pods(&recorded.peer, pod),
+            None => self.resolver.outside(&recorded.peer),
+        };
+        let identity = recorded.peer.identity.as_deref().filter(|_| !are_pods);
+        let mesh_client = identity.map(|identity| compile(&Endpoint::mesh_client(identity)));
+        let endpoints = endpoints.iter().map(compile).collect();
+        let candidates = Rc::new(Candidates { endpoints, are_pods, mesh_client });
+        self.candidates.insert(Arc::clone(recorded), Rc::clone(&candidates));
+        candidates
+    }
+}
+
+impl CompiledEdge<'_> {
+    /// The positions of the monitored policies that deny, or would; each with the rule of another
+    /// tier that decides.
+    fn violated(&self, layer: Layer, direction: Direction) -> BTreeMap<usize, Option<RuleId>> {
+        let mut violated = BTreeMap::new();
+        let mut add = |policy: &Policy, side: SideDecision<'_>| {
+            if let Some(position) = self.monitor.position(policy) {
+                violated.insert(position, side.denying_rule());
+            }
+        };
+        if let Some(side) =
+            self.in_force(layer, direction).filter(|side| !side.decision.is_allowed())
+        {
+            for policy in side.rules.isolating().filter(|policy| policy.tier.layer == layer) {
+                add(policy, side);
+            }
+        }
+        for (policy, side) in self.staged(layer, direction) {
+            if !side.decision.is_allowed() {
+                add(policy, side);
+            }
+        }
+        violated
+    }
+
+    /// The decision of the policies in force; `None` if that side is not a pod.
+    fn in_force(&self, layer: Layer, direction: Direction) -> Option<SideDecision<'_>> {
+        Some(self.decide(layer, direction, self.rules(direction)?))
+    }
+
+    /// Each policy in monitor mode that isolates the pod, and the decision if it were in force too.
+    fn staged(
+        &self,
+        layer: Layer,
+        direction: Direction,
+    ) -> impl Iterator<Item = (&Arc<Policy>, SideDecision<'_>)> {
+        let staged = self.rules(direction).into_iter().flat_map(PairRules::with_each_staged);
+        let restricts = layer.restricts(self.transport);
+        let of_layer = staged.filter(move |(policy, _)| restricts && policy.tier.layer == layer);
+        of_layer.map(move |(policy, rules)| (policy, self.decide(layer, direction, rules)))
+    }
+
+    /// The rules between the first candidates; `None` if that side is not a pod.
+    fn rules(&self, direction: Direction) -> Option<PairRules<'_>> {
+        let (subject, _) = direction.subject_and_peer(&self.source, &self.destination);
+        let (source, destination) = (&self.source.endpoints[0], &self.destination.endpoints[0]);
+        subject
+            .are_pods
+            .then(|| self.monitor.compiled.engine.between(direction, source, destination))
+    }
+
+    /// The peer may have been one of several endpoints: the side allows the edge if it allows one
+    /// of them.
+    fn decide<'s>(
+        &'s self,
+        layer: Layer,
+        direction: Direction,
+        rules: PairRules<'s>,
+    ) -> SideDecision<'s> {
+        let (_, peer) = direction.subject_and_peer(&self.source, &self.destination);
+        let candidates = match (layer, &peer.mesh_client) {
+            (Layer::Mesh, Some(client)) => std::slice::from_ref(client),
+            (Layer::Mesh, None) | (Layer::Network, _) => &peer.endpoints,
+        };
+        let decide = |peer| {
+            let rules = rules.with_peer(peer);
+            SideDecision { rules, decision: rules.decide(layer, self.transport, &self.named_ports) }
+        };
+        let first = decide(&candidates[0]);
+        let mut all = std::iter::once(first).chain(candidates[1..].iter().map(decide));
+        all.find(|side| side.decision.is_allowed()).unwrap_or(first)
+    }
+}
+
+impl SideDecision<'_> {
+    fn describe(self) -> ExplainedDecision {
+        self.rules.describe(self.decision)
+    }
+
+    /// The rule that denies; `None` if only the isolation does.
+    fn denying_rule(self) -> Option<RuleId> {
+        let Decision::Denied(_) = self.decision else { return None };
+        let DecisionReason::Rule(rule) = self.describe().reason else { return None };
+        Some(rule)
+    }
+}
+
+/// The recorded DNS names of addresses, which rules with domain names need.
+fn domain_cache<'e>(edges: impl Iterator<Item = &'e ObservedEdge>) -> DomainCache {
+    let resolver = IpAddr::from([127, 0, 0, 1]);
+    let resolvers = [resolver].into();
+    let mut cache = DomainCache::new(CacheSettings { resolvers, ..CacheSettings::default() });
+    for peer in edges.flat_map(|edge| [&edge.source.peer, &edge.destination.peer]) {
+        for name in &peer.names {
+            for address in peer.address.iter().chain(&peer.addresses) {
+                let (ttl, data) = (Duration::ZERO, RecordData::Address(*address));
+                let records = vec![Record { owner: name, ttl, data }];
+                let answer = Answer { resolver, client: DnsClient::Node, question: name, records };
+                // No rule can match an invalid name.
+                let _ = cache.insert_answer(&answer, Duration::ZERO);
+            }
+        }
+    }
+    cache
+}

@@ -1,0 +1,52 @@
+//! The identities that a mesh gives to pods.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use netenf_policy::{Endpoint, Layer, Peer, Policy};
+
+use super::QueryContext;
+
+/// The trust domain of a mesh that has no other.
+const DEFAULT_TRUST_DOMAIN: &str = "cluster.local";
+
+/// The trust domain of the mesh; `None` if none of the policies is for a mesh.
+///
+/// Objects do not show it, so this is the domain that the principals of the policies name most
+/// often.
+pub fn trust_domain<'a>(policies: impl IntoIterator<Item = &'a Arc<Policy>>) -> Option<&'a str> {
+    let mut of_mesh =
+        policies.into_iter().filter(|policy| policy.tier.layer == Layer::Mesh).peekable();
+    of_mesh.peek()?;
+    let mut counts = BTreeMap::from([(DEFAULT_TRUST_DOMAIN, 0_usize)]);
+    for peer in of_mesh.flat_map(|policy| policy.all_peers()) {
+        if let Peer::Principal(principal) = peer
+            && let Some((domain, _)) = principal.0.split_once("/ns/")
+            && !domain.contains('*')
+        {
+            *counts.entry(domain).or_default() += 1;
+        }
+    }
+    let rank = |(domain, count): &(&str, usize)| (Reverse(*count), *domain != DEFAULT_TRUST_DOMAIN);
+    counts.into_iter().min_by_key(rank).map(|(domain, _)| domain)
+}
+
+impl QueryContext<'_> {
+    /// Gives each pod the identity of its service account, if a mesh has policies. A pod whose
+    /// account is unknown has none.
+    pub(super) fn with_identities(&self, mut endpoints: Vec<Endpoint>) -> Vec<Endpoint> {
+        let Some(domain) = self.trust_domain else { return endpoints };
+        for endpoint in &mut endpoints {
+            let Endpoint::Pod(pod) = endpoint else { continue };
+            let account = self.index.service_account(pod).map(|account| account.to_string());
+            let account = account.or_else(|| self.recorded_selectors.service_account(pod));
+            pod.identity =
+                account.map(|account| format!("{domain}/ns/{}/sa/{account}", pod.namespace).into());
+        }
+        endpoints
+    }
+}
+
+#[cfg(test)]
+mod tests;

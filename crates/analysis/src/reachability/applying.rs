@@ -1,0 +1,92 @@
+//! The policies that apply to the pods of a workload, in the order of evaluation.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use netenf_policy::{Direction, Endpoint, Layer, Policy, PolicyObject};
+
+use super::Reachability;
+
+/// The policies of one layer that apply to a workload in one direction.
+#[derive(Debug, Clone)]
+pub struct ApplyingPolicies {
+    /// The policies, in the order of evaluation.
+    pub policies: Vec<ApplyingPolicy>,
+    /// Whether they isolate its pods.
+    pub isolation: Isolation,
+}
+
+/// A policy that selects pods of a workload.
+#[derive(Debug, Clone)]
+pub struct ApplyingPolicy {
+    /// The policy.
+    pub policy: Arc<Policy>,
+    /// Whether it selects all pods of the workload.
+    pub selects_all: bool,
+    /// Whether its rules can decide. They cannot if an earlier tier isolates all pods that it
+    /// selects.
+    pub is_evaluated: bool,
+}
+
+/// Whether policies isolate the pods of a workload.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Isolation {
+    /// All pods are on the host network, where policies do not apply.
+    HostNetwork,
+    /// No pod is isolated.
+    NoPod,
+    /// Some of the pods are isolated.
+    SomePods,
+    /// All pods are isolated.
+    AllPods,
+}
+
+impl Reachability {
+    /// The policies that apply to the `endpoints` of a workload, of which there is at least one.
+    pub fn applying(
+        &self,
+        layer: Layer,
+        direction: Direction,
+        endpoints: &[Endpoint],
+    ) -> ApplyingPolicies {
+        // For each policy: how many endpoints it selects, and whether it is evaluated for one.
+        let mut found: BTreeMap<_, (&Arc<Policy>, usize, bool)> = BTreeMap::new();
+        let mut isolated = 0;
+        for endpoint in endpoints {
+            let selecting = self.engine.selecting(direction, &self.compile(endpoint));
+            let mut isolating_tier = None;
+            for policy in selecting.filter(|policy| policy.tier.layer == layer) {
+                let (_, selected, is_evaluated) =
+                    found.entry(policy.precedence()).or_insert((policy, 0, false));
+                *selected += 1;
+                *is_evaluated |= isolating_tier.is_none_or(|tier| tier == &policy.tier);
+                if policy.tier.isolates() {
+                    isolating_tier.get_or_insert(&policy.tier);
+                }
+            }
+            isolated += usize::from(isolating_tier.is_some());
+        }
+        let isolation = match isolated {
+            0 if endpoints.iter().all(|endpoint| endpoint.as_pod().is_none()) => {
+                Isolation::HostNetwork
+            }
+            0 => Isolation::NoPod,
+            _ if isolated == endpoints.len() => Isolation::AllPods,
+            _ => Isolation::SomePods,
+        };
+        let policies = found.into_values().map(|(policy, selected, is_evaluated)| ApplyingPolicy {
+            policy: Arc::clone(policy),
+            selects_all: selected == endpoints.len(),
+            is_evaluated,
+        });
+        ApplyingPolicies { policies: policies.collect(), isolation }
+    }
+}
+
+impl ApplyingPolicies {
+    /// The policies that isolate pods.
+    pub fn isolating(&self) -> impl Iterator<Item = &PolicyObject> {
+        let policies = self.policies.iter().map(|applying| &applying.policy);
+        policies.filter(|policy| policy.tier.isolates()).map(|policy| &policy.object)
+    }
+}

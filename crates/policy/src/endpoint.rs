@@ -1,0 +1,130 @@
+//! The endpoints of connections, described by what policies can match.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use crate::direction::Direction;
+use crate::dns::DomainName;
+use crate::explanation::DecisionReason;
+use crate::label::Labels;
+use crate::peer::PodLabels;
+use crate::port::{NamedPort, Protocol};
+
+/// A connection between two endpoints.
+#[derive(Debug, Clone)]
+pub struct Connection {
+    /// The endpoint that opens the connection.
+    pub source: Endpoint,
+    /// The endpoint that accepts the connection.
+    pub destination: Endpoint,
+    /// Protocol.
+    pub protocol: Protocol,
+    /// Port of the destination pod, not of a Service.
+    pub port: u16,
+}
+
+/// One side of a connection.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Endpoint {
+    /// A pod.
+    Pod(PodEndpoint),
+    /// An address that does not belong to a pod.
+    Address(IpAddr),
+    /// A node. NetworkPolicies match its addresses only, cluster-wide policies also its labels.
+    Node {
+        /// Name of the node.
+        name: Arc<str>,
+        /// Labels of the node.
+        labels: Labels,
+        /// Addresses of the node, of one family.
+        addresses: Vec<IpAddr>,
+    },
+    /// A destination outside the cluster that is known by name; its address is unknown.
+    DomainName(DomainName),
+    /// An endpoint of which nothing is known: only rules for every peer match it.
+    Unknown,
+}
+
+/// The properties of a pod that policies match.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct PodEndpoint {
+    /// Namespace.
+    pub namespace: Arc<str>,
+    /// Name; `None` stands for any pod of a workload.
+    pub name: Option<Arc<str>>,
+    /// The node that the pod runs on, if it is known.
+    pub node: Option<Arc<str>>,
+    /// Labels of the namespace; `kubernetes.io/metadata.name` is among them.
+    pub namespace_labels: Labels,
+    /// Labels of the pod.
+    pub labels: Labels,
+    /// Addresses of one family, as they appear in packets. If the list is empty, the pod may have
+    /// any address.
+    pub addresses: Vec<IpAddr>,
+    /// Named container ports.
+    pub ports: Vec<NamedPort>,
+    /// Its identity in a mesh, without `spiffe://`, if it has one.
+    pub identity: Option<Arc<str>>,
+}
+
+impl Endpoint {
+    /// A client of which only its identity in a mesh is known. An empty one stands for none.
+    pub fn mesh_client(identity: &str) -> Self {
+        Self::Pod(PodEndpoint { identity: Some(identity.into()), ..PodEndpoint::default() })
+    }
+
+    /// The pod, if the endpoint is one.
+    pub fn as_pod(&self) -> Option<&PodEndpoint> {
+        if let Self::Pod(pod) = self { Some(pod) } else { None }
+    }
+
+    /// Its known addresses.
+    pub fn addresses(&self) -> &[IpAddr] {
+        match self {
+            Self::Pod(PodEndpoint { addresses, .. }) | Self::Node { addresses, .. } => addresses,
+            Self::Address(address) => std::slice::from_ref(address),
+            Self::DomainName(_) | Self::Unknown => &[],
+        }
+    }
+
+    /// The named ports of a pod.
+    pub fn named_ports(&self) -> &[NamedPort] {
+        self.as_pod().map_or(&[], |pod| &pod.ports)
+    }
+
+    /// The identity of a pod in a mesh.
+    pub(crate) fn identity(&self) -> Option<&str> {
+        self.as_pod()?.identity.as_deref()
+    }
+}
+
+impl PodEndpoint {
+    /// What selectors match.
+    pub fn selectable(&self) -> PodLabels<'_> {
+        let Self { namespace, namespace_labels, labels, .. } = self;
+        PodLabels { namespace, namespace_labels, labels }
+    }
+}
+
+/// The reason why no policy applies to a direction of a connection, if there is one.
+///
+/// "A Pod cannot block access to itself", and "traffic to and from the node where a Pod is running
+/// is always allowed" (Kubernetes documentation, Network Policies). Cluster-wide policies keep the
+/// second exception for connections from a node to its pods only, and so does this function.
+pub fn unrestricted_reason(
+    direction: Direction,
+    source: &Endpoint,
+    destination: &Endpoint,
+) -> Option<DecisionReason> {
+    match (direction, source, destination) {
+        (_, Endpoint::Pod(source), Endpoint::Pod(destination)) => {
+            let is_same =
+                (&source.namespace, &source.name) == (&destination.namespace, &destination.name);
+            (is_same && source.name.is_some()).then_some(DecisionReason::SamePod)
+        }
+        (Direction::Ingress, Endpoint::Node { name, .. }, Endpoint::Pod(pod)) => {
+            (pod.node.as_ref() == Some(name)).then_some(DecisionReason::OwnNode)
+        }
+        _ => None,
+    }
+}

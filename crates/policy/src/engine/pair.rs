@@ -1,0 +1,208 @@
+//! Decides about the connections between two compiled endpoints.
+
+use std::sync::Arc;
+
+use crate::direction::Direction;
+use crate::explanation::{DecisionReason, ExplainedDecision, RuleId};
+use crate::packet::Transport;
+use crate::policy::Policy;
+use crate::port::NamedPort;
+use crate::rule::Action;
+use crate::tier::Layer;
+use crate::transport_set::TransportSet;
+
+use super::endpoint::CompiledEndpoint;
+use super::rule_set::{self, Bits, RuleSet, RuleSetView};
+use super::rule_table::{RuleTable, SelectorIndex, direction_index};
+use super::search::{PeerRules, Search};
+use super::{Decision, Engine};
+
+/// The rules of one direction between two endpoints.
+///
+/// It leaves out the exceptions that depend on the names of pods and nodes; see
+/// [`unrestricted_reason`](crate::endpoint::unrestricted_reason).
+#[derive(Debug, Clone, Copy)]
+pub struct PairRules<'a> {
+    direction: Direction,
+    table: &'a RuleTable,
+    index: &'a SelectorIndex,
+    subject: &'a CompiledEndpoint,
+    peer: &'a CompiledEndpoint,
+    /// The index of a staged policy that counts as if it were in force.
+    staged: Option<u32>,
+}
+
+/// The rules whose subject and peers match a pair of endpoints. In one direction, pairs with equal
+/// rules and equal named ports get the same decisions.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
+pub struct MatchingRules(Vec<(usize, u64)>);
+
+impl Engine {
+    /// The rules in force for one direction of the connections from `source` to `destination`.
+    pub fn between<'a>(
+        &'a self,
+        direction: Direction,
+        source: &'a CompiledEndpoint,
+        destination: &'a CompiledEndpoint,
+    ) -> PairRules<'a> {
+        let (table, index) = self.table(direction);
+        let (subject, peer) = direction.subject_and_peer(source, destination);
+        PairRules { direction, table, index, subject, peer, staged: None }
+    }
+}
+
+impl<'a> PairRules<'a> {
+    /// The policies that isolate the subject, in the order of evaluation.
+    pub fn isolating(self) -> impl Iterator<Item = &'a Arc<Policy>> {
+        let counts = move |(number, policy): &(u32, &Arc<Policy>)| {
+            !policy.is_staged || self.staged == Some(*number)
+        };
+        self.isolating_or_staged().filter(counts).map(|(_, policy)| policy)
+    }
+
+    /// Each staged policy that would isolate the subject, and the rules if it alone came into force.
+    pub fn with_each_staged(self) -> impl Iterator<Item = (&'a Arc<Policy>, Self)> {
+        let staged = self.isolating_or_staged().filter(|(_, policy)| policy.is_staged);
+        staged.map(move |(number, policy)| (policy, Self { staged: Some(number), ..self }))
+    }
+
+    /// The same rules with another peer.
+    #[must_use]
+    pub fn with_peer(self, peer: &'a CompiledEndpoint) -> Self {
+        Self { peer, ..self }
+    }
+
+    /// The decision of one layer, for a destination with these named ports.
+    pub fn decide(self, layer: Layer, transport: Transport, named_ports: &[NamedPort]) -> Decision {
+        if !self.subject.is_pod() {
+            return Decision::NotAPod;
+        }
+        if !layer.restricts(transport) {
+            return Decision::Default;
+        }
+        let search = Search {
+            table: self.table,
+            subject: self.subject_rules(),
+            peer: PeerRules::of(self.peer_rules()),
+            ports: self.table.ports.matching_rules(transport, || named_ports),
+        };
+        search.decide(layer)
+    }
+
+    /// Whether all layers allow `transport`, for a destination with these named ports.
+    pub fn allows(self, transport: Transport, named_ports: &[NamedPort]) -> bool {
+        Layer::ALL.into_iter().all(|layer| self.decide(layer, transport, named_ports).is_allowed())
+    }
+
+    /// A decision of these rules with the rule or the policies that made it. Only the interpreter
+    /// finds the nearest rule.
+    pub fn describe(self, decision: Decision) -> ExplainedDecision {
+        let reason = match decision {
+            Decision::NotAPod => DecisionReason::NotAPod,
+            Decision::SamePod => DecisionReason::SamePod,
+            Decision::OwnNode => DecisionReason::OwnNode,
+            Decision::Default => DecisionReason::Default,
+            Decision::Accepted(position)
+            | Decision::Denied(position)
+            | Decision::Isolated(position) => self.reason_at(position),
+        };
+        ExplainedDecision { is_allowed: decision.is_allowed(), reason, nearest_rule: None }
+    }
+
+    /// Replaces `matching` by the rules whose subject and peers match, whatever their ports are.
+    pub fn find_matching(self, matching: &mut MatchingRules) {
+        matching.0.clear();
+        if !self.subject.is_pod() {
+            return;
+        }
+        let (subject, peer) = (self.subject_rules(), self.peer_rules());
+        for block in 0..self.table.blocks() {
+            let words = Bits(rule_set::summary(&peer, block) & rule_set::summary(&subject, block));
+            for word in words.map(|bit| block * 64 + bit) {
+                let bits = rule_set::word(&subject, word) & rule_set::word(&peer, word);
+                if bits != 0 {
+                    matching.0.push((word, bits));
+                }
+            }
+        }
+    }
+
+    /// The ports and protocols that all layers allow, for a destination with these named ports.
+    pub fn allowed_transports(self, named_ports: &[NamedPort]) -> TransportSet {
+        let mut matching = MatchingRules::default();
+        self.find_matching(&mut matching);
+        let mut allowed = TransportSet::all();
+        for layer in Layer::ALL {
+            let of_layer = self.table.positions(layer);
+            let mut positions = matching.positions().filter(|at| of_layer.contains(at)).peekable();
+            if positions.peek().is_some() {
+                allowed = allowed.difference(&self.denied(layer, positions, named_ports));
+            }
+        }
+        allowed
+    }
+
+    /// What the rules at these positions of one layer deny. Each rule decides about the transports
+    /// that no earlier rule decided.
+    fn denied(
+        self,
+        layer: Layer,
+        positions: impl Iterator<Item = u32>,
+        named_ports: &[NamedPort],
+    ) -> TransportSet {
+        let mut undecided = layer.transports();
+        let (mut denied, mut passed) = (TransportSet::default(), TransportSet::default());
+        let mut tier_end = 0;
+        for position in positions {
+            if position >= tier_end {
+                undecided = undecided.union(&std::mem::take(&mut passed));
+                tier_end = self.table.tier_end(position);
+            }
+            let rule = self.table.rule(self.direction, position);
+            let transports =
+                rule.map_or_else(TransportSet::all, |(.., rule)| rule.transports(named_ports));
+            let decided = undecided.take(&transports);
+            match self.table.rules[position as usize].action {
+                Action::Accept => {}
+                Action::Deny => denied = denied.union(&decided),
+                Action::Pass => passed = passed.union(&decided),
+            }
+        }
+        denied
+    }
+
+    fn reason_at(self, position: u32) -> DecisionReason {
+        if let Some((policy, index, rule)) = self.table.rule(self.direction, position) {
+            return DecisionReason::Rule(RuleId::applied(policy, index, rule));
+        }
+        let tier = self.table.policy(position).map(|policy| &policy.tier);
+        let isolating = self.isolating().filter(|policy| Some(&policy.tier) == tier);
+        DecisionReason::Isolated(isolating.map(|policy| policy.object.clone()).collect())
+    }
+
+    fn isolating_or_staged(self) -> impl Iterator<Item = (u32, &'a Arc<Policy>)> {
+        let numbers = &self.subject.rules[direction_index(self.direction)].isolating;
+        numbers.iter().map(move |number| (*number, &self.table.policies[*number as usize]))
+    }
+
+    fn subject_rules(self) -> [RuleSetView<'a>; 3] {
+        let own = &self.subject.rules[direction_index(self.direction)].subject;
+        let staged = self.staged.and_then(|number| self.index.staged.get(&number));
+        [self.table.every_subject.view(), own.view(), staged.map(RuleSet::view).unwrap_or_default()]
+    }
+
+    fn peer_rules(self) -> [RuleSetView<'a>; 4] {
+        let nothing = RuleSetView::default();
+        let every_pod = if self.peer.is_pod() { self.table.every_peer.view() } else { nothing };
+        let own = &self.peer.rules[direction_index(self.direction)].peer;
+        [self.table.any_peer.view(), every_pod, own.view(), nothing]
+    }
+}
+
+impl MatchingRules {
+    fn positions(&self) -> impl Iterator<Item = u32> {
+        let positions =
+            self.0.iter().flat_map(|(word, bits)| Bits(*bits).map(move |bit| word * 64 + bit));
+        positions.filter_map(|position| u32::try_from(position).ok())
+    }
+}
