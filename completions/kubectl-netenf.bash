@@ -210,7 +210,7 @@ _kubectl__netenf() {
 
     case "${cmd}" in
         kubectl__netenf)
-            opts="-n -A -s -v -h --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help"
+            opts="-n -A -s -v -h --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 1 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3661,7 +3661,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__help)
-            opts="learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help"
+            opts="learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

@@ -66,20 +66,20 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "apply
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "get" -d 'List proposals and policies'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "review" -d 'Review proposals rule by rule, promote them and follow violations, in a terminal'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "check" -d 'Check whether policies allow a connection, and show which rules decide'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "explain" -d 'Explain which connections policies allow'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "allow" -d 'Add a rule for an uncovered item, a violation or a suggested port range'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "promote" -d 'Turn proposals into policies that monitor or protect'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "confirm" -d 'Keep a policy in protect mode that would return to monitor mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "demote" -d 'Take a policy one step back: from protect to monitor, or from monitor to a proposal'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "violations" -d 'List connections that policies deny, or would deny in protect mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "ack" -d 'Acknowledge violations, so that they are no longer reported'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "allow" -d 'Add a rule for an uncovered item, a violation or a suggested port range'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "flows" -d 'Show the flows of a cluster or a recording'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "export" -d 'Export policies as Kubernetes objects to apply'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "history" -d 'Show the changes of proposals and policies'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "rollback" -d 'Restore an earlier revision of a proposal or policy'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "check" -d 'Check whether policies allow a connection, and show which rules decide'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "explain" -d 'Explain which connections policies allow'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "flows" -d 'Show the flows of a cluster or a recording'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "status" -d 'Show how many flows were received, learned, skipped and lost'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "install" -d 'Install or upgrade the agent in the cluster'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "uninstall" -d 'Remove the agent from the cluster'
@@ -466,88 +466,132 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -l ascii -d 'Draw borders with ASCII characters'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l from -d 'Source of the connection' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l to -d 'Destination, with the port of the pod or Service: ENDPOINT:PORT[/PROTOCOL], IPv6 addresses in brackets' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s o -l output -d 'Output: json' -r -f -a "json\t'JSON'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l cidr -d 'Allow a CIDR that contains the addresses that were seen (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l except -d 'CIDR that --any leaves out, such as a network of the cluster (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
+server\t'Also let the API server check it'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l kubeconfig -d 'Kubeconfig to use instead of KUBECONFIG or ~/.kube/config' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l context -d 'Context of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l cluster -d 'Cluster of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l user -d 'User of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s s -l server -d 'Address of the API server' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l as -d 'User or service account to impersonate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l as-group -d 'Group to impersonate (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l as-uid -d 'UID to impersonate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l as-user-extra -d 'Extra attribute of the user to impersonate (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l token -d 'Bearer token for the API server' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l username -d 'User name for basic authentication' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l password -d 'Password for basic authentication' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l client-certificate -d 'Client certificate for TLS' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l client-key -d 'Key of the client certificate' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l certificate-authority -d 'CA certificates to verify the API server with' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l tls-server-name -d 'Name to expect in the API server\'s certificate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l insecure-skip-tls-verify -d 'Do not verify the API server\'s certificate' -r -f -a "true\t''
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l kubeconfig -d 'Kubeconfig to use instead of KUBECONFIG or ~/.kube/config' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l context -d 'Context of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l cluster -d 'Cluster of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l user -d 'User of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s s -l server -d 'Address of the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l as -d 'User or service account to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l as-group -d 'Group to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l as-uid -d 'UID to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l as-user-extra -d 'Extra attribute of the user to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l token -d 'Bearer token for the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l username -d 'User name for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l password -d 'Password for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l client-certificate -d 'Client certificate for TLS' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l client-key -d 'Key of the client certificate' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l certificate-authority -d 'CA certificates to verify the API server with' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l tls-server-name -d 'Name to expect in the API server\'s certificate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l insecure-skip-tls-verify -d 'Do not verify the API server\'s certificate' -r -f -a "true\t''
 false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l request-timeout -d 'Time limit of a request, 30s by default; 0 for none' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l warnings-as-errors -d 'Exit with 1 if the API server sent a warning' -r -f -a "true\t''
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l request-timeout -d 'Time limit of a request, 30s by default; 0 for none' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l warnings-as-errors -d 'Exit with 1 if the API server sent a warning' -r -f -a "true\t''
 false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s v -l v -d 'Log the context and server from 1, and each request from 6' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l agent-namespace -d 'Namespace of the agent, for users who may not search for it' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l direct -d 'Reach the agent\'s gRPC service at this address, without a port-forward' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l cache-dir -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l disable-compression -r -f -a "true\t''
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s v -l v -d 'Log the context and server from 1, and each request from 6' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l agent-namespace -d 'Namespace of the agent, for users who may not search for it' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l direct -d 'Reach the agent\'s gRPC service at this address, without a port-forward' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l cache-dir -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l disable-compression -r -f -a "true\t''
 false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l all -d 'List allowed and denied connections between workloads, as test cases for a cluster'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l dry-run -d 'With --all, only list the cases; this is also the default, as no packet is ever sent'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s o -l output -d 'Output: json' -r -f -a "json\t'JSON'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l addresses -d 'Allow each address that was seen (the default for external peers)'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l any -d 'Allow all external IPv4 and IPv6 addresses; for Istio, every caller'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l peer -d 'Allow the pods of the peer (the default for pods), or its mesh identity'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
+egress\t'Out of the workload'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
+server\t'Also let the API server check it'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l kubeconfig -d 'Kubeconfig to use instead of KUBECONFIG or ~/.kube/config' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l context -d 'Context of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l cluster -d 'Cluster of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l user -d 'User of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s s -l server -d 'Address of the API server' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l as -d 'User or service account to impersonate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l as-group -d 'Group to impersonate (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l as-uid -d 'UID to impersonate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l as-user-extra -d 'Extra attribute of the user to impersonate (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l token -d 'Bearer token for the API server' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l username -d 'User name for basic authentication' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l password -d 'Password for basic authentication' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l client-certificate -d 'Client certificate for TLS' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l client-key -d 'Key of the client certificate' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l certificate-authority -d 'CA certificates to verify the API server with' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l tls-server-name -d 'Name to expect in the API server\'s certificate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l insecure-skip-tls-verify -d 'Do not verify the API server\'s certificate' -r -f -a "true\t''
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l kubeconfig -d 'Kubeconfig to use instead of KUBECONFIG or ~/.kube/config' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l context -d 'Context of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l cluster -d 'Cluster of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l user -d 'User of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -s s -l server -d 'Address of the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l as -d 'User or service account to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l as-group -d 'Group to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l as-uid -d 'UID to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l as-user-extra -d 'Extra attribute of the user to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l token -d 'Bearer token for the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l username -d 'User name for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l password -d 'Password for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l client-certificate -d 'Client certificate for TLS' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l client-key -d 'Key of the client certificate' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l certificate-authority -d 'CA certificates to verify the API server with' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l tls-server-name -d 'Name to expect in the API server\'s certificate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l insecure-skip-tls-verify -d 'Do not verify the API server\'s certificate' -r -f -a "true\t''
 false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l request-timeout -d 'Time limit of a request, 30s by default; 0 for none' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l warnings-as-errors -d 'Exit with 1 if the API server sent a warning' -r -f -a "true\t''
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l request-timeout -d 'Time limit of a request, 30s by default; 0 for none' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l warnings-as-errors -d 'Exit with 1 if the API server sent a warning' -r -f -a "true\t''
 false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s v -l v -d 'Log the context and server from 1, and each request from 6' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l agent-namespace -d 'Namespace of the agent, for users who may not search for it' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l direct -d 'Reach the agent\'s gRPC service at this address, without a port-forward' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l cache-dir -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l disable-compression -r -f -a "true\t''
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -s v -l v -d 'Log the context and server from 1, and each request from 6' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l agent-namespace -d 'Namespace of the agent, for users who may not search for it' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l direct -d 'Reach the agent\'s gRPC service at this address, without a port-forward' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l cache-dir -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l disable-compression -r -f -a "true\t''
 false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l all -d 'Select all proposals of the namespace'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l undo -d 'No longer ignore the proposals'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
+egress\t'Out of the workload'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
+server\t'Also let the API server check it'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l kubeconfig -d 'Kubeconfig to use instead of KUBECONFIG or ~/.kube/config' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l context -d 'Context of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l cluster -d 'Cluster of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l user -d 'User of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s s -l server -d 'Address of the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l as -d 'User or service account to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l as-group -d 'Group to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l as-uid -d 'UID to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l as-user-extra -d 'Extra attribute of the user to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l token -d 'Bearer token for the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l username -d 'User name for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l password -d 'Password for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l client-certificate -d 'Client certificate for TLS' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l client-key -d 'Key of the client certificate' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l certificate-authority -d 'CA certificates to verify the API server with' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l tls-server-name -d 'Name to expect in the API server\'s certificate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l insecure-skip-tls-verify -d 'Do not verify the API server\'s certificate' -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l request-timeout -d 'Time limit of a request, 30s by default; 0 for none' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l warnings-as-errors -d 'Exit with 1 if the API server sent a warning' -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s v -l v -d 'Log the context and server from 1, and each request from 6' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l agent-namespace -d 'Namespace of the agent, for users who may not search for it' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l direct -d 'Reach the agent\'s gRPC service at this address, without a port-forward' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l cache-dir -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l disable-compression -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l all -d 'Select all proposals of the namespace'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s y -l yes -d 'Do not ask for confirmation; required without a terminal'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
@@ -692,90 +736,6 @@ false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l all -d 'Demote all policies of the namespace'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
-egress\t'Out of the workload'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
-server\t'Also let the API server check it'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
-always\t'Always'
-never\t'Never'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l kubeconfig -d 'Kubeconfig to use instead of KUBECONFIG or ~/.kube/config' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l context -d 'Context of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l cluster -d 'Cluster of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l user -d 'User of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -s s -l server -d 'Address of the API server' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l as -d 'User or service account to impersonate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l as-group -d 'Group to impersonate (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l as-uid -d 'UID to impersonate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l as-user-extra -d 'Extra attribute of the user to impersonate (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l token -d 'Bearer token for the API server' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l username -d 'User name for basic authentication' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l password -d 'Password for basic authentication' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l client-certificate -d 'Client certificate for TLS' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l client-key -d 'Key of the client certificate' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l certificate-authority -d 'CA certificates to verify the API server with' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l tls-server-name -d 'Name to expect in the API server\'s certificate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l insecure-skip-tls-verify -d 'Do not verify the API server\'s certificate' -r -f -a "true\t''
-false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l request-timeout -d 'Time limit of a request, 30s by default; 0 for none' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l warnings-as-errors -d 'Exit with 1 if the API server sent a warning' -r -f -a "true\t''
-false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -s v -l v -d 'Log the context and server from 1, and each request from 6' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l agent-namespace -d 'Namespace of the agent, for users who may not search for it' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l direct -d 'Reach the agent\'s gRPC service at this address, without a port-forward' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l cache-dir -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l disable-compression -r -f -a "true\t''
-false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l all -d 'Select all proposals of the namespace'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l undo -d 'No longer ignore the proposals'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
-egress\t'Out of the workload'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
-server\t'Also let the API server check it'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
-always\t'Always'
-never\t'Never'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l kubeconfig -d 'Kubeconfig to use instead of KUBECONFIG or ~/.kube/config' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l context -d 'Context of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l cluster -d 'Cluster of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l user -d 'User of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s s -l server -d 'Address of the API server' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l as -d 'User or service account to impersonate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l as-group -d 'Group to impersonate (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l as-uid -d 'UID to impersonate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l as-user-extra -d 'Extra attribute of the user to impersonate (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l token -d 'Bearer token for the API server' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l username -d 'User name for basic authentication' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l password -d 'Password for basic authentication' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l client-certificate -d 'Client certificate for TLS' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l client-key -d 'Key of the client certificate' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l certificate-authority -d 'CA certificates to verify the API server with' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l tls-server-name -d 'Name to expect in the API server\'s certificate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l insecure-skip-tls-verify -d 'Do not verify the API server\'s certificate' -r -f -a "true\t''
-false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l request-timeout -d 'Time limit of a request, 30s by default; 0 for none' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l warnings-as-errors -d 'Exit with 1 if the API server sent a warning' -r -f -a "true\t''
-false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s v -l v -d 'Log the context and server from 1, and each request from 6' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l agent-namespace -d 'Namespace of the agent, for users who may not search for it' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l direct -d 'Reach the agent\'s gRPC service at this address, without a port-forward' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l cache-dir -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l disable-compression -r -f -a "true\t''
-false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l all -d 'Select all proposals of the namespace'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s y -l yes -d 'Do not ask for confirmation; required without a terminal'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
@@ -889,127 +849,6 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l un
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s y -l yes -d 'Do not ask for confirmation; required for --all without a terminal'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l cidr -d 'Allow a CIDR that contains the addresses that were seen (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l except -d 'CIDR that --any leaves out, such as a network of the cluster (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
-server\t'Also let the API server check it'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
-always\t'Always'
-never\t'Never'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l kubeconfig -d 'Kubeconfig to use instead of KUBECONFIG or ~/.kube/config' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l context -d 'Context of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l cluster -d 'Cluster of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l user -d 'User of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s s -l server -d 'Address of the API server' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l as -d 'User or service account to impersonate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l as-group -d 'Group to impersonate (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l as-uid -d 'UID to impersonate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l as-user-extra -d 'Extra attribute of the user to impersonate (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l token -d 'Bearer token for the API server' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l username -d 'User name for basic authentication' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l password -d 'Password for basic authentication' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l client-certificate -d 'Client certificate for TLS' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l client-key -d 'Key of the client certificate' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l certificate-authority -d 'CA certificates to verify the API server with' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l tls-server-name -d 'Name to expect in the API server\'s certificate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l insecure-skip-tls-verify -d 'Do not verify the API server\'s certificate' -r -f -a "true\t''
-false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l request-timeout -d 'Time limit of a request, 30s by default; 0 for none' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l warnings-as-errors -d 'Exit with 1 if the API server sent a warning' -r -f -a "true\t''
-false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s v -l v -d 'Log the context and server from 1, and each request from 6' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l agent-namespace -d 'Namespace of the agent, for users who may not search for it' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l direct -d 'Reach the agent\'s gRPC service at this address, without a port-forward' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l cache-dir -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l disable-compression -r -f -a "true\t''
-false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l addresses -d 'Allow each address that was seen (the default for external peers)'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l any -d 'Allow all external IPv4 and IPv6 addresses; for Istio, every caller'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l peer -d 'Allow the pods of the peer (the default for pods), or its mesh identity'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l input-file -d 'File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l provider -d 'Provider that wrote the recording; found from its content by default' -r -f -a "cilium\t'Cilium: Hubble'
-calico\t'Calico: Goldmane'
-istio\t'Istio ambient: ztunnel'
-netenf\t'The agent: flows -o json on a cluster, or node --output'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l cluster-state -d 'The cluster\'s objects, to identify the workloads of pods: a file, a folder or -' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l first -d 'Show only the first N matches' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l last -d 'Show only the last N matches' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s o -l output -d 'Output: compact, wide, json (records that learn accepts) or a template' -r -f -a "compact\t''
-wide\t''
-json\t''
-jsonpath=\t''
-go-template=\t''
-custom-columns=\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l from -d 'Sender, in the same form as WORKLOAD' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l to -d 'Receiver, in the same form as WORKLOAD' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l peer -d 'Sender or receiver, in the same form as WORKLOAD' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l match -d 'Regular expression for the sender or receiver as printed, such as \'^shop/web-\'' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l port -d 'Port number of the sender or receiver' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l protocol -d 'Protocol: tcp, udp, sctp, icmp, vrrp, igmp, esp, ah, gre or a number' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l verdict -d 'Verdict that the source reported; on a cluster, would-deny includes monitor mode' -r -f -a "allowed\t''
-denied\t''
-would-deny\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l direction -d 'Direction that the source reported' -r -f -a "ingress\t''
-egress\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l since -d 'Only flows after a time (RFC 3339) or age (5m, 2h, 3d)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l until -d 'Only flows before a time (RFC 3339) or age (5m, 2h, 3d)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not-from -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not-to -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not-peer -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not-match -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not-port -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not-protocol -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not-verdict -r -f -a "allowed\t''
-denied\t''
-would-deny\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not-direction -r -f -a "ingress\t''
-egress\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
-always\t'Always'
-never\t'Never'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l kubeconfig -d 'Kubeconfig to use instead of KUBECONFIG or ~/.kube/config' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l context -d 'Context of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l cluster -d 'Cluster of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l user -d 'User of the kubeconfig to use' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s s -l server -d 'Address of the API server' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l as -d 'User or service account to impersonate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l as-group -d 'Group to impersonate (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l as-uid -d 'UID to impersonate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l as-user-extra -d 'Extra attribute of the user to impersonate (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l token -d 'Bearer token for the API server' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l username -d 'User name for basic authentication' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l password -d 'Password for basic authentication' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l client-certificate -d 'Client certificate for TLS' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l client-key -d 'Key of the client certificate' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l certificate-authority -d 'CA certificates to verify the API server with' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l tls-server-name -d 'Name to expect in the API server\'s certificate' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l insecure-skip-tls-verify -d 'Do not verify the API server\'s certificate' -r -f -a "true\t''
-false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l request-timeout -d 'Time limit of a request, 30s by default; 0 for none' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l warnings-as-errors -d 'Exit with 1 if the API server sent a warning' -r -f -a "true\t''
-false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s v -l v -d 'Log the context and server from 1, and each request from 6' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l agent-namespace -d 'Namespace of the agent, for users who may not search for it' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l direct -d 'Reach the agent\'s gRPC service at this address, without a port-forward' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l cache-dir -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l disable-compression -r -f -a "true\t''
-false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l strict -d 'Fail on the first line that cannot be decoded'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s f -l follow -d 'Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l group -d 'Count connections by source and destination instead of listing flows'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l raw -d 'Also show replies, repeated packets and socket events'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l print-filters -d 'Print the parsed filters, one per line, and exit'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not -d 'Invert the next filter, for example --not --peer host'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
@@ -1133,6 +972,167 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" 
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l from -d 'Source of the connection' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l to -d 'Destination, with the port of the pod or Service: ENDPOINT:PORT[/PROTOCOL], IPv6 addresses in brackets' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s o -l output -d 'Output: json' -r -f -a "json\t'JSON'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l kubeconfig -d 'Kubeconfig to use instead of KUBECONFIG or ~/.kube/config' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l context -d 'Context of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l cluster -d 'Cluster of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l user -d 'User of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s s -l server -d 'Address of the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l as -d 'User or service account to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l as-group -d 'Group to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l as-uid -d 'UID to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l as-user-extra -d 'Extra attribute of the user to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l token -d 'Bearer token for the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l username -d 'User name for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l password -d 'Password for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l client-certificate -d 'Client certificate for TLS' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l client-key -d 'Key of the client certificate' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l certificate-authority -d 'CA certificates to verify the API server with' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l tls-server-name -d 'Name to expect in the API server\'s certificate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l insecure-skip-tls-verify -d 'Do not verify the API server\'s certificate' -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l request-timeout -d 'Time limit of a request, 30s by default; 0 for none' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l warnings-as-errors -d 'Exit with 1 if the API server sent a warning' -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s v -l v -d 'Log the context and server from 1, and each request from 6' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l agent-namespace -d 'Namespace of the agent, for users who may not search for it' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l direct -d 'Reach the agent\'s gRPC service at this address, without a port-forward' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l cache-dir -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l disable-compression -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l all -d 'List allowed and denied connections between workloads, as test cases for a cluster'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l dry-run -d 'With --all, only list the cases; this is also the default, as no packet is ever sent'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s o -l output -d 'Output: json' -r -f -a "json\t'JSON'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l kubeconfig -d 'Kubeconfig to use instead of KUBECONFIG or ~/.kube/config' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l context -d 'Context of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l cluster -d 'Cluster of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l user -d 'User of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s s -l server -d 'Address of the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l as -d 'User or service account to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l as-group -d 'Group to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l as-uid -d 'UID to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l as-user-extra -d 'Extra attribute of the user to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l token -d 'Bearer token for the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l username -d 'User name for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l password -d 'Password for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l client-certificate -d 'Client certificate for TLS' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l client-key -d 'Key of the client certificate' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l certificate-authority -d 'CA certificates to verify the API server with' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l tls-server-name -d 'Name to expect in the API server\'s certificate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l insecure-skip-tls-verify -d 'Do not verify the API server\'s certificate' -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l request-timeout -d 'Time limit of a request, 30s by default; 0 for none' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l warnings-as-errors -d 'Exit with 1 if the API server sent a warning' -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s v -l v -d 'Log the context and server from 1, and each request from 6' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l agent-namespace -d 'Namespace of the agent, for users who may not search for it' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l direct -d 'Reach the agent\'s gRPC service at this address, without a port-forward' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l cache-dir -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l disable-compression -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l input-file -d 'File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l provider -d 'Provider that wrote the recording; found from its content by default' -r -f -a "cilium\t'Cilium: Hubble'
+calico\t'Calico: Goldmane'
+istio\t'Istio ambient: ztunnel'
+netenf\t'The agent: flows -o json on a cluster, or node --output'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l cluster-state -d 'The cluster\'s objects, to identify the workloads of pods: a file, a folder or -' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l first -d 'Show only the first N matches' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l last -d 'Show only the last N matches' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s o -l output -d 'Output: compact, wide, json (records that learn accepts) or a template' -r -f -a "compact\t''
+wide\t''
+json\t''
+jsonpath=\t''
+go-template=\t''
+custom-columns=\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l from -d 'Sender, in the same form as WORKLOAD' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l to -d 'Receiver, in the same form as WORKLOAD' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l peer -d 'Sender or receiver, in the same form as WORKLOAD' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l match -d 'Regular expression for the sender or receiver as printed, such as \'^shop/web-\'' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l port -d 'Port number of the sender or receiver' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l protocol -d 'Protocol: tcp, udp, sctp, icmp, vrrp, igmp, esp, ah, gre or a number' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l verdict -d 'Verdict that the source reported; on a cluster, would-deny includes monitor mode' -r -f -a "allowed\t''
+denied\t''
+would-deny\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l direction -d 'Direction that the source reported' -r -f -a "ingress\t''
+egress\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l since -d 'Only flows after a time (RFC 3339) or age (5m, 2h, 3d)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l until -d 'Only flows before a time (RFC 3339) or age (5m, 2h, 3d)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not-from -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not-to -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not-peer -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not-match -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not-port -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not-protocol -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not-verdict -r -f -a "allowed\t''
+denied\t''
+would-deny\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not-direction -r -f -a "ingress\t''
+egress\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l kubeconfig -d 'Kubeconfig to use instead of KUBECONFIG or ~/.kube/config' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l context -d 'Context of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l cluster -d 'Cluster of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l user -d 'User of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s s -l server -d 'Address of the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l as -d 'User or service account to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l as-group -d 'Group to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l as-uid -d 'UID to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l as-user-extra -d 'Extra attribute of the user to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l token -d 'Bearer token for the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l username -d 'User name for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l password -d 'Password for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l client-certificate -d 'Client certificate for TLS' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l client-key -d 'Key of the client certificate' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l certificate-authority -d 'CA certificates to verify the API server with' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l tls-server-name -d 'Name to expect in the API server\'s certificate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l insecure-skip-tls-verify -d 'Do not verify the API server\'s certificate' -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l request-timeout -d 'Time limit of a request, 30s by default; 0 for none' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l warnings-as-errors -d 'Exit with 1 if the API server sent a warning' -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s v -l v -d 'Log the context and server from 1, and each request from 6' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l agent-namespace -d 'Namespace of the agent, for users who may not search for it' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l direct -d 'Reach the agent\'s gRPC service at this address, without a port-forward' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l cache-dir -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l disable-compression -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l strict -d 'Fail on the first line that cannot be decoded'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s f -l follow -d 'Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l group -d 'Count connections by source and destination instead of listing flows'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l raw -d 'Also show replies, repeated packets and socket events'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l print-filters -d 'Print the parsed filters, one per line, and exit'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l not -d 'Invert the next filter, for example --not --peer host'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -s o -l output -d 'Output: json or a template' -r -f -a "json\t'JSON'
 jsonpath=\t''
 go-template=\t''
@@ -1506,34 +1506,34 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "learn" -d 'Learn from traffic and propose policies'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "derive" -d 'Derive policies from manifests, before there is any traffic'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "apply" -d 'Apply manifests with their derived policies, policies first'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "get" -d 'List proposals and policies'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "review" -d 'Review proposals rule by rule, promote them and follow violations, in a terminal'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "check" -d 'Check whether policies allow a connection, and show which rules decide'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "explain" -d 'Explain which connections policies allow'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "promote" -d 'Turn proposals into policies that monitor or protect'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "confirm" -d 'Keep a policy in protect mode that would return to monitor mode'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "demote" -d 'Take a policy one step back: from protect to monitor, or from monitor to a proposal'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "violations" -d 'List connections that policies deny, or would deny in protect mode'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "ack" -d 'Acknowledge violations, so that they are no longer reported'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "allow" -d 'Add a rule for an uncovered item, a violation or a suggested port range'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "flows" -d 'Show the flows of a cluster or a recording'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "export" -d 'Export policies as Kubernetes objects to apply'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "history" -d 'Show the changes of proposals and policies'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "rollback" -d 'Restore an earlier revision of a proposal or policy'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "status" -d 'Show how many flows were received, learned, skipped and lost'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "install" -d 'Install or upgrade the agent in the cluster'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "uninstall" -d 'Remove the agent from the cluster'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "completion" -d 'Set up completion for kubectl, or print a script for a shell'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "options" -d 'List the connection flags that every command takes'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "version" -d 'Print the version'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "reference" -d 'Print all commands and flags as Markdown'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "man" -d 'Write the manual pages'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "__complete" -d 'Print completion candidates for the last word'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review check explain promote confirm demote ignore relearn violations ack allow flows export history rollback status install uninstall completion options version reference man __complete help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "learn" -d 'Learn from traffic and propose policies'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "derive" -d 'Derive policies from manifests, before there is any traffic'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "apply" -d 'Apply manifests with their derived policies, policies first'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "get" -d 'List proposals and policies'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "review" -d 'Review proposals rule by rule, promote them and follow violations, in a terminal'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "allow" -d 'Add a rule for an uncovered item, a violation or a suggested port range'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "promote" -d 'Turn proposals into policies that monitor or protect'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "confirm" -d 'Keep a policy in protect mode that would return to monitor mode'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "demote" -d 'Take a policy one step back: from protect to monitor, or from monitor to a proposal'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "violations" -d 'List connections that policies deny, or would deny in protect mode'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "ack" -d 'Acknowledge violations, so that they are no longer reported'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "export" -d 'Export policies as Kubernetes objects to apply'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "history" -d 'Show the changes of proposals and policies'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "rollback" -d 'Restore an earlier revision of a proposal or policy'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "check" -d 'Check whether policies allow a connection, and show which rules decide'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "explain" -d 'Explain which connections policies allow'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "flows" -d 'Show the flows of a cluster or a recording'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "status" -d 'Show how many flows were received, learned, skipped and lost'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "install" -d 'Install or upgrade the agent in the cluster'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "uninstall" -d 'Remove the agent from the cluster'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "completion" -d 'Set up completion for kubectl, or print a script for a shell'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "options" -d 'List the connection flags that every command takes'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "version" -d 'Print the version'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "reference" -d 'Print all commands and flags as Markdown'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "man" -d 'Write the manual pages'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "__complete" -d 'Print completion candidates for the last word'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and __fish_seen_subcommand_from completion" -f -a "install" -d 'Install the script with which kubectl completes the plugin'

@@ -446,15 +446,12 @@ never\:"Never"))' \
 '--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
 ;;
-(check)
+(allow)
 _arguments "${_arguments_options[@]}" : \
-'--from=[Source of the connection]:ENDPOINT:_default' \
-'--to=[Destination, with the port of the pod or Service\: ENDPOINT\:PORT\[/PROTOCOL\], IPv6 addresses in brackets]:ENDPOINT:PORT:_default' \
-'*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
-'*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
-'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
-'-o+[Output\: json]:FORMAT:((json\:"JSON"))' \
-'--output=[Output\: json]:FORMAT:((json\:"JSON"))' \
+'*--cidr=[Allow a CIDR that contains the addresses that were seen (repeatable)]:CIDR:_default' \
+'*--except=[CIDR that --any leaves out, such as a network of the cluster (repeatable)]:CIDR:_default' \
+'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
+server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
@@ -488,22 +485,24 @@ never\:"Never"))' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
-'(--from --to)--all[List allowed and denied connections between workloads, as test cases for a cluster]' \
-'--dry-run[With --all, only list the cases; this is also the default, as no packet is ever sent]' \
-'--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
+'--addresses[Allow each address that was seen (the default for external peers)]' \
+'--any[Allow all external IPv4 and IPv6 addresses; for Istio, every caller]' \
+'--peer[Allow the pods of the peer (the default for pods), or its mesh identity]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
+'*::ids -- IDs of uncovered items, violations or suggestions:_default' \
 && ret=0
 ;;
-(explain)
+(ignore)
 _arguments "${_arguments_options[@]}" : \
-'*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
-'*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
-'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
-'-o+[Output\: json]:FORMAT:((json\:"JSON"))' \
-'--output=[Output\: json]:FORMAT:((json\:"JSON"))' \
+'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
+egress\:"Out of the workload"))' \
+'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
+server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
@@ -537,12 +536,64 @@ never\:"Never"))' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
-'--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
+'()--all[Select all proposals of the namespace]' \
+'--undo[No longer ignore the proposals]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::workloads -- Workloads\: KIND/NAME or NAMESPACE/KIND/NAME:_default' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+&& ret=0
+;;
+(relearn)
+_arguments "${_arguments_options[@]}" : \
+'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
+egress\:"Out of the workload"))' \
+'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
+server\:"Also let the API server check it"))' \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'()--all[Select all proposals of the namespace]' \
+'-y[Do not ask for confirmation; required without a terminal]' \
+'--yes[Do not ask for confirmation; required without a terminal]' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
 && ret=0
 ;;
 (promote)
@@ -709,107 +760,6 @@ never\:"Never"))' \
 '*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
 && ret=0
 ;;
-(ignore)
-_arguments "${_arguments_options[@]}" : \
-'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
-'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
-'--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
-egress\:"Out of the workload"))' \
-'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
-server\:"Also let the API server check it"))' \
-'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
-'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
-always\:"Always"
-never\:"Never"))' \
-'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
-'--context=[Context of the kubeconfig to use]:NAME:_default' \
-'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
-'--user=[User of the kubeconfig to use]:NAME:_default' \
-'-s+[Address of the API server]:URL:_default' \
-'--server=[Address of the API server]:URL:_default' \
-'--as=[User or service account to impersonate]:USER:_default' \
-'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
-'--as-uid=[UID to impersonate]:UID:_default' \
-'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
-'--token=[Bearer token for the API server]:TOKEN:_default' \
-'--username=[User name for basic authentication]:NAME:_default' \
-'--password=[Password for basic authentication]:PASSWORD:_default' \
-'--client-certificate=[Client certificate for TLS]:FILE:_files' \
-'--client-key=[Key of the client certificate]:FILE:_files' \
-'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
-'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
-'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
-'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
-'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
-'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
-'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
-'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
-'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
-'*--cache-dir=[]:CACHE_DIR:_default' \
-'*--disable-compression=[]::BOOL:(true false)' \
-'()--all[Select all proposals of the namespace]' \
-'--undo[No longer ignore the proposals]' \
-'-A[Work in all namespaces and ignore -n]' \
-'--all-namespaces[Work in all namespaces and ignore -n]' \
-'-h[Print help (see more with '\''--help'\'')]' \
-'--help[Print help (see more with '\''--help'\'')]' \
-'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
-&& ret=0
-;;
-(relearn)
-_arguments "${_arguments_options[@]}" : \
-'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
-'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
-'--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
-egress\:"Out of the workload"))' \
-'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
-server\:"Also let the API server check it"))' \
-'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
-'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
-always\:"Always"
-never\:"Never"))' \
-'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
-'--context=[Context of the kubeconfig to use]:NAME:_default' \
-'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
-'--user=[User of the kubeconfig to use]:NAME:_default' \
-'-s+[Address of the API server]:URL:_default' \
-'--server=[Address of the API server]:URL:_default' \
-'--as=[User or service account to impersonate]:USER:_default' \
-'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
-'--as-uid=[UID to impersonate]:UID:_default' \
-'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
-'--token=[Bearer token for the API server]:TOKEN:_default' \
-'--username=[User name for basic authentication]:NAME:_default' \
-'--password=[Password for basic authentication]:PASSWORD:_default' \
-'--client-certificate=[Client certificate for TLS]:FILE:_files' \
-'--client-key=[Key of the client certificate]:FILE:_files' \
-'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
-'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
-'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
-'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
-'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
-'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
-'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
-'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
-'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
-'*--cache-dir=[]:CACHE_DIR:_default' \
-'*--disable-compression=[]::BOOL:(true false)' \
-'()--all[Select all proposals of the namespace]' \
-'-y[Do not ask for confirmation; required without a terminal]' \
-'--yes[Do not ask for confirmation; required without a terminal]' \
-'-A[Work in all namespaces and ignore -n]' \
-'--all-namespaces[Work in all namespaces and ignore -n]' \
-'-h[Print help (see more with '\''--help'\'')]' \
-'--help[Print help (see more with '\''--help'\'')]' \
-'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
-&& ret=0
-;;
 (violations)
 _arguments "${_arguments_options[@]}" : \
 '()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
@@ -934,132 +884,6 @@ never\:"Never"))' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::ids -- IDs of violations:_default' \
-&& ret=0
-;;
-(allow)
-_arguments "${_arguments_options[@]}" : \
-'*--cidr=[Allow a CIDR that contains the addresses that were seen (repeatable)]:CIDR:_default' \
-'*--except=[CIDR that --any leaves out, such as a network of the cluster (repeatable)]:CIDR:_default' \
-'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
-server\:"Also let the API server check it"))' \
-'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
-'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
-always\:"Always"
-never\:"Never"))' \
-'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
-'--context=[Context of the kubeconfig to use]:NAME:_default' \
-'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
-'--user=[User of the kubeconfig to use]:NAME:_default' \
-'-s+[Address of the API server]:URL:_default' \
-'--server=[Address of the API server]:URL:_default' \
-'--as=[User or service account to impersonate]:USER:_default' \
-'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
-'--as-uid=[UID to impersonate]:UID:_default' \
-'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
-'--token=[Bearer token for the API server]:TOKEN:_default' \
-'--username=[User name for basic authentication]:NAME:_default' \
-'--password=[Password for basic authentication]:PASSWORD:_default' \
-'--client-certificate=[Client certificate for TLS]:FILE:_files' \
-'--client-key=[Key of the client certificate]:FILE:_files' \
-'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
-'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
-'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
-'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
-'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
-'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
-'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
-'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
-'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
-'*--cache-dir=[]:CACHE_DIR:_default' \
-'*--disable-compression=[]::BOOL:(true false)' \
-'--addresses[Allow each address that was seen (the default for external peers)]' \
-'--any[Allow all external IPv4 and IPv6 addresses; for Istio, every caller]' \
-'--peer[Allow the pods of the peer (the default for pods), or its mesh identity]' \
-'-A[Work in all namespaces and ignore -n]' \
-'--all-namespaces[Work in all namespaces and ignore -n]' \
-'-h[Print help (see more with '\''--help'\'')]' \
-'--help[Print help (see more with '\''--help'\'')]' \
-'*::ids -- IDs of uncovered items, violations or suggestions:_default' \
-&& ret=0
-;;
-(flows)
-_arguments "${_arguments_options[@]}" : \
-'*--input-file=[File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)]:FILE:_files' \
-'--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
-calico\:"Calico\: Goldmane"
-istio\:"Istio ambient\: ztunnel"
-netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
-'*--cluster-state=[The cluster'\''s objects, to identify the workloads of pods\: a file, a folder or -]:PLACE:_files' \
-'(--last)--first=[Show only the first N matches]:N:_default' \
-'--last=[Show only the last N matches]:N:_default' \
-'-o+[Output\: compact, wide, json (records that learn accepts) or a template]:FORMAT:(compact wide json jsonpath= go-template= custom-columns=)' \
-'--output=[Output\: compact, wide, json (records that learn accepts) or a template]:FORMAT:(compact wide json jsonpath= go-template= custom-columns=)' \
-'*--from=[Sender, in the same form as WORKLOAD]:ENDPOINT:_default' \
-'*--to=[Receiver, in the same form as WORKLOAD]:ENDPOINT:_default' \
-'*--peer=[Sender or receiver, in the same form as WORKLOAD]:ENDPOINT:_default' \
-'*--match=[Regular expression for the sender or receiver as printed, such as '\''^shop/web-'\'']:REGEX:_default' \
-'*--port=[Port number of the sender or receiver]:PORT:_default' \
-'*--protocol=[Protocol\: tcp, udp, sctp, icmp, vrrp, igmp, esp, ah, gre or a number]:PROTOCOL:_default' \
-'*--verdict=[Verdict that the source reported; on a cluster, would-deny includes monitor mode]:VERDICT:(allowed denied would-deny)' \
-'*--direction=[Direction that the source reported]:DIRECTION:(ingress egress)' \
-'--since=[Only flows after a time (RFC 3339) or age (5m, 2h, 3d)]:TIME:_default' \
-'--until=[Only flows before a time (RFC 3339) or age (5m, 2h, 3d)]:TIME:_default' \
-'*--not-from=[]:NOT_FROM:_default' \
-'*--not-to=[]:NOT_TO:_default' \
-'*--not-peer=[]:NOT_PEER:_default' \
-'*--not-match=[]:NOT_MATCH:_default' \
-'*--not-port=[]:NOT_PORT:_default' \
-'*--not-protocol=[]:NOT_PROTOCOL:_default' \
-'*--not-verdict=[]:NOT_VERDICT:(allowed denied would-deny)' \
-'*--not-direction=[]:NOT_DIRECTION:(ingress egress)' \
-'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
-'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
-'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
-always\:"Always"
-never\:"Never"))' \
-'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
-'--context=[Context of the kubeconfig to use]:NAME:_default' \
-'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
-'--user=[User of the kubeconfig to use]:NAME:_default' \
-'-s+[Address of the API server]:URL:_default' \
-'--server=[Address of the API server]:URL:_default' \
-'--as=[User or service account to impersonate]:USER:_default' \
-'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
-'--as-uid=[UID to impersonate]:UID:_default' \
-'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
-'--token=[Bearer token for the API server]:TOKEN:_default' \
-'--username=[User name for basic authentication]:NAME:_default' \
-'--password=[Password for basic authentication]:PASSWORD:_default' \
-'--client-certificate=[Client certificate for TLS]:FILE:_files' \
-'--client-key=[Key of the client certificate]:FILE:_files' \
-'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
-'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
-'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
-'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
-'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
-'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
-'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
-'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
-'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
-'*--cache-dir=[]:CACHE_DIR:_default' \
-'*--disable-compression=[]::BOOL:(true false)' \
-'--strict[Fail on the first line that cannot be decoded]' \
-'(--input-file)-f[Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C]' \
-'(--input-file)--follow[Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C]' \
-'(--raw --first --last)--group[Count connections by source and destination instead of listing flows]' \
-'--raw[Also show replies, repeated packets and socket events]' \
-'--print-filters[Print the parsed filters, one per line, and exit]' \
-'--not[Invert the next filter, for example --not --peer host]' \
-'-A[Work in all namespaces and ignore -n]' \
-'--all-namespaces[Work in all namespaces and ignore -n]' \
-'-h[Print help (see more with '\''--help'\'')]' \
-'--help[Print help (see more with '\''--help'\'')]' \
-'*::endpoints -- Sender or receiver\: KIND/NAME, pod/NAME, node/NAME, namespace/NAME, an address, CIDR or domain name, world, host, apiserver:_default' \
 && ret=0
 ;;
 (export)
@@ -1208,6 +1032,182 @@ never\:"Never"))' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+&& ret=0
+;;
+(check)
+_arguments "${_arguments_options[@]}" : \
+'--from=[Source of the connection]:ENDPOINT:_default' \
+'--to=[Destination, with the port of the pod or Service\: ENDPOINT\:PORT\[/PROTOCOL\], IPv6 addresses in brackets]:ENDPOINT:PORT:_default' \
+'*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
+'-o+[Output\: json]:FORMAT:((json\:"JSON"))' \
+'--output=[Output\: json]:FORMAT:((json\:"JSON"))' \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'(--from --to)--all[List allowed and denied connections between workloads, as test cases for a cluster]' \
+'--dry-run[With --all, only list the cases; this is also the default, as no packet is ever sent]' \
+'--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
+&& ret=0
+;;
+(explain)
+_arguments "${_arguments_options[@]}" : \
+'*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
+'-o+[Output\: json]:FORMAT:((json\:"JSON"))' \
+'--output=[Output\: json]:FORMAT:((json\:"JSON"))' \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
+'*::workloads -- Workloads\: KIND/NAME or NAMESPACE/KIND/NAME:_default' \
+&& ret=0
+;;
+(flows)
+_arguments "${_arguments_options[@]}" : \
+'*--input-file=[File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)]:FILE:_files' \
+'--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
+calico\:"Calico\: Goldmane"
+istio\:"Istio ambient\: ztunnel"
+netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
+'*--cluster-state=[The cluster'\''s objects, to identify the workloads of pods\: a file, a folder or -]:PLACE:_files' \
+'(--last)--first=[Show only the first N matches]:N:_default' \
+'--last=[Show only the last N matches]:N:_default' \
+'-o+[Output\: compact, wide, json (records that learn accepts) or a template]:FORMAT:(compact wide json jsonpath= go-template= custom-columns=)' \
+'--output=[Output\: compact, wide, json (records that learn accepts) or a template]:FORMAT:(compact wide json jsonpath= go-template= custom-columns=)' \
+'*--from=[Sender, in the same form as WORKLOAD]:ENDPOINT:_default' \
+'*--to=[Receiver, in the same form as WORKLOAD]:ENDPOINT:_default' \
+'*--peer=[Sender or receiver, in the same form as WORKLOAD]:ENDPOINT:_default' \
+'*--match=[Regular expression for the sender or receiver as printed, such as '\''^shop/web-'\'']:REGEX:_default' \
+'*--port=[Port number of the sender or receiver]:PORT:_default' \
+'*--protocol=[Protocol\: tcp, udp, sctp, icmp, vrrp, igmp, esp, ah, gre or a number]:PROTOCOL:_default' \
+'*--verdict=[Verdict that the source reported; on a cluster, would-deny includes monitor mode]:VERDICT:(allowed denied would-deny)' \
+'*--direction=[Direction that the source reported]:DIRECTION:(ingress egress)' \
+'--since=[Only flows after a time (RFC 3339) or age (5m, 2h, 3d)]:TIME:_default' \
+'--until=[Only flows before a time (RFC 3339) or age (5m, 2h, 3d)]:TIME:_default' \
+'*--not-from=[]:NOT_FROM:_default' \
+'*--not-to=[]:NOT_TO:_default' \
+'*--not-peer=[]:NOT_PEER:_default' \
+'*--not-match=[]:NOT_MATCH:_default' \
+'*--not-port=[]:NOT_PORT:_default' \
+'*--not-protocol=[]:NOT_PROTOCOL:_default' \
+'*--not-verdict=[]:NOT_VERDICT:(allowed denied would-deny)' \
+'*--not-direction=[]:NOT_DIRECTION:(ingress egress)' \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'--strict[Fail on the first line that cannot be decoded]' \
+'(--input-file)-f[Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C]' \
+'(--input-file)--follow[Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C]' \
+'(--raw --first --last)--group[Count connections by source and destination instead of listing flows]' \
+'--raw[Also show replies, repeated packets and socket events]' \
+'--print-filters[Print the parsed filters, one per line, and exit]' \
+'--not[Invert the next filter, for example --not --peer host]' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
+'*::endpoints -- Sender or receiver\: KIND/NAME, pod/NAME, node/NAME, namespace/NAME, an address, CIDR or domain name, world, host, apiserver:_default' \
 && ret=0
 ;;
 (status)
@@ -1696,11 +1696,15 @@ _arguments "${_arguments_options[@]}" : \
 _arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
-(check)
+(allow)
 _arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
-(explain)
+(ignore)
+_arguments "${_arguments_options[@]}" : \
+&& ret=0
+;;
+(relearn)
 _arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
@@ -1716,27 +1720,11 @@ _arguments "${_arguments_options[@]}" : \
 _arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
-(ignore)
-_arguments "${_arguments_options[@]}" : \
-&& ret=0
-;;
-(relearn)
-_arguments "${_arguments_options[@]}" : \
-&& ret=0
-;;
 (violations)
 _arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
 (ack)
-_arguments "${_arguments_options[@]}" : \
-&& ret=0
-;;
-(allow)
-_arguments "${_arguments_options[@]}" : \
-&& ret=0
-;;
-(flows)
 _arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
@@ -1749,6 +1737,18 @@ _arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
 (rollback)
+_arguments "${_arguments_options[@]}" : \
+&& ret=0
+;;
+(check)
+_arguments "${_arguments_options[@]}" : \
+&& ret=0
+;;
+(explain)
+_arguments "${_arguments_options[@]}" : \
+&& ret=0
+;;
+(flows)
 _arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
@@ -1826,20 +1826,20 @@ _kubectl-netenf_commands() {
 'get:List proposals and policies' \
 'diff:Show what promoting would allow, or what protecting would have denied' \
 'review:Review proposals rule by rule, promote them and follow violations, in a terminal' \
-'check:Check whether policies allow a connection, and show which rules decide' \
-'explain:Explain which connections policies allow' \
+'allow:Add a rule for an uncovered item, a violation or a suggested port range' \
+'ignore:Set a proposal aside, so that it is only promoted by name' \
+'relearn:Delete a proposal, so that it is learned again from new traffic' \
 'promote:Turn proposals into policies that monitor or protect' \
 'confirm:Keep a policy in protect mode that would return to monitor mode' \
 'demote:Take a policy one step back\: from protect to monitor, or from monitor to a proposal' \
-'ignore:Set a proposal aside, so that it is only promoted by name' \
-'relearn:Delete a proposal, so that it is learned again from new traffic' \
 'violations:List connections that policies deny, or would deny in protect mode' \
 'ack:Acknowledge violations, so that they are no longer reported' \
-'allow:Add a rule for an uncovered item, a violation or a suggested port range' \
-'flows:Show the flows of a cluster or a recording' \
 'export:Export policies as Kubernetes objects to apply' \
 'history:Show the changes of proposals and policies' \
 'rollback:Restore an earlier revision of a proposal or policy' \
+'check:Check whether policies allow a connection, and show which rules decide' \
+'explain:Explain which connections policies allow' \
+'flows:Show the flows of a cluster or a recording' \
 'status:Show how many flows were received, learned, skipped and lost' \
 'install:Install or upgrade the agent in the cluster' \
 'uninstall:Remove the agent from the cluster' \
@@ -1939,20 +1939,20 @@ _kubectl-netenf__subcmd__help_commands() {
 'get:List proposals and policies' \
 'diff:Show what promoting would allow, or what protecting would have denied' \
 'review:Review proposals rule by rule, promote them and follow violations, in a terminal' \
-'check:Check whether policies allow a connection, and show which rules decide' \
-'explain:Explain which connections policies allow' \
+'allow:Add a rule for an uncovered item, a violation or a suggested port range' \
+'ignore:Set a proposal aside, so that it is only promoted by name' \
+'relearn:Delete a proposal, so that it is learned again from new traffic' \
 'promote:Turn proposals into policies that monitor or protect' \
 'confirm:Keep a policy in protect mode that would return to monitor mode' \
 'demote:Take a policy one step back\: from protect to monitor, or from monitor to a proposal' \
-'ignore:Set a proposal aside, so that it is only promoted by name' \
-'relearn:Delete a proposal, so that it is learned again from new traffic' \
 'violations:List connections that policies deny, or would deny in protect mode' \
 'ack:Acknowledge violations, so that they are no longer reported' \
-'allow:Add a rule for an uncovered item, a violation or a suggested port range' \
-'flows:Show the flows of a cluster or a recording' \
 'export:Export policies as Kubernetes objects to apply' \
 'history:Show the changes of proposals and policies' \
 'rollback:Restore an earlier revision of a proposal or policy' \
+'check:Check whether policies allow a connection, and show which rules decide' \
+'explain:Explain which connections policies allow' \
+'flows:Show the flows of a cluster or a recording' \
 'status:Show how many flows were received, learned, skipped and lost' \
 'install:Install or upgrade the agent in the cluster' \
 'uninstall:Remove the agent from the cluster' \

@@ -1,12 +1,13 @@
 //! The whole command line: the global flags and one command.
 
 use std::ffi::OsString;
+use std::fmt::Write as _;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser};
 
 use crate::args::GlobalArgs;
-use crate::commands::{Command, Context};
+use crate::commands::{Command, Context, GROUPS};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, Template};
 use crate::program_name::ProgramName;
@@ -70,7 +71,25 @@ impl Cli {
 /// Describes the command line with the name by which the program was called.
 fn program() -> clap::Command {
     let name = ProgramName::current();
-    rewrite_help(Cli::command(), name).name(name.command()).bin_name(name.command())
+    let program = rewrite_help(Cli::command(), name).name(name.command()).bin_name(name.command());
+    let template = grouped_help(&program);
+    program.help_template(template)
+}
+
+/// The template of the main help. It lists the verbs in groups as kubectl does, which clap cannot.
+fn grouped_help(program: &clap::Command) -> String {
+    let (header, literal) = (program.get_styles().get_header(), program.get_styles().get_literal());
+    let mut template = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
+    for (heading, names) in GROUPS {
+        let _ = writeln!(template, "\n{header}{heading}:{header:#}");
+        let verbs = names.iter().filter_map(|name| program.find_subcommand(name));
+        for verb in verbs.filter(|verb| !verb.is_hide_set()) {
+            let about = verb.get_about().unwrap_or_default();
+            let _ = writeln!(template, "  {literal}{:<12}{literal:#}{about}", verb.get_name());
+        }
+    }
+    let _ = write!(template, "\n{header}Options:{header:#}\n{{options}}{{after-help}}");
+    template
 }
 
 fn rewrite_help(mut command: clap::Command, name: ProgramName) -> clap::Command {

@@ -42,20 +42,23 @@ pub(crate) struct Context<'a> {
     pub(crate) program: fn() -> clap::Command,
 }
 
-/// Declares the variant of `Command` for each verb, and the call of its `run`.
+/// Declares the variant of `Command` for each verb, the call of its `run`, and its group in the help.
 macro_rules! verbs {
-    ($($(#[$attribute:meta])* $variant:ident: $module:ident($($input:ident),*),)*) => {
+    ($([$heading:literal] $($(#[$attribute:meta])* $variant:ident: $module:ident($($input:ident),*),)*)*) => {
+        /// The headings of the help, each with the modules of its verbs.
+        pub(crate) const GROUPS: &[(&str, &[&str])] = &[$(($heading, &[$(stringify!($module)),*])),*];
+
         /// A verb and its arguments.
         #[derive(Debug, clap::Subcommand)]
         pub(crate) enum Command {
-            $($(#[$attribute])* $variant($module::Args),)*
+            $($($(#[$attribute])* $variant($module::Args),)*)*
         }
 
         impl Command {
             /// Runs the verb.
             pub(crate) fn run(&self, context: Context<'_>) -> Result<Exit, CommandError> {
                 match self {
-                    $(Self::$variant(args) => $module::run($(context.$input,)* args),)*
+                    $($(Self::$variant(args) => $module::run($(context.$input,)* args),)*)*
                 }
             }
         }
@@ -63,32 +66,43 @@ macro_rules! verbs {
 }
 
 // To add a verb, write `commands/NAME.rs` with a struct `Args` and a function `run`, declare the module
-// above, and add a line here: `Name: name(INPUTS)`. INPUTS are the fields of `Context` that `run` takes
-// before `&Args`.
+// above, and add a line to its group: `Name: name(INPUTS)`. INPUTS are the fields of `Context` that `run`
+// takes before `&Args`.
 verbs! {
+    ["Proposal Commands"]
     Learn: learn(global),
     Derive: derive(global),
     Apply: apply(global),
+
+    ["Review Commands"]
     Get: get(global),
     Diff: diff(global),
     Review: review(program, global),
-    Check: check(global),
-    Explain: explain(global),
+    Allow: allow(global),
+    Ignore: ignore(global),
+    Relearn: relearn(global),
+
+    ["Enforcement Commands"]
     Promote: promote(global),
     Confirm: confirm(global),
     Demote: demote(global),
-    Ignore: ignore(global),
-    Relearn: relearn(global),
     Violations: violations(global),
     Ack: ack(global),
-    Allow: allow(global),
-    Flows: flows(global),
     Export: export(global),
     History: history(global),
     Rollback: rollback(global),
+
+    ["Troubleshooting Commands"]
+    Check: check(global),
+    Explain: explain(global),
+    Flows: flows(global),
     Status: status(global),
+
+    ["Cluster Management Commands"]
     Install: install(global),
     Uninstall: uninstall(global),
+
+    ["Other Commands"]
     Completion: completion(program),
     Options: options(),
     Version: version(global),

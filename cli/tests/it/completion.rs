@@ -56,20 +56,20 @@ fn completes_for_kubectl() {
     get	List proposals and policies
     diff	Show what promoting would allow, or what protecting would have denied
     review	Review proposals rule by rule, promote them and follow violations, in a terminal
-    check	Check whether policies allow a connection, and show which rules decide
-    explain	Explain which connections policies allow
+    allow	Add a rule for an uncovered item, a violation or a suggested port range
+    ignore	Set a proposal aside, so that it is only promoted by name
+    relearn	Delete a proposal, so that it is learned again from new traffic
     promote	Turn proposals into policies that monitor or protect
     confirm	Keep a policy in protect mode that would return to monitor mode
     demote	Take a policy one step back: from protect to monitor, or from monitor to a proposal
-    ignore	Set a proposal aside, so that it is only promoted by name
-    relearn	Delete a proposal, so that it is learned again from new traffic
     violations	List connections that policies deny, or would deny in protect mode
     ack	Acknowledge violations, so that they are no longer reported
-    allow	Add a rule for an uncovered item, a violation or a suggested port range
-    flows	Show the flows of a cluster or a recording
     export	Export policies as Kubernetes objects to apply
     history	Show the changes of proposals and policies
     rollback	Restore an earlier revision of a proposal or policy
+    check	Check whether policies allow a connection, and show which rules decide
+    explain	Explain which connections policies allow
+    flows	Show the flows of a cluster or a recording
     status	Show how many flows were received, learned, skipped and lost
     install	Install or upgrade the agent in the cluster
     uninstall	Remove the agent from the cluster

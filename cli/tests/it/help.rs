@@ -1,14 +1,20 @@
 use crate::environment::Environment;
 
-/// The names of the commands that `--help` lists.
+/// The names of the commands in all groups of `--help`.
 pub(crate) fn commands() -> Vec<String> {
     let help = Environment::new().run_ok("--help");
-    let list = help.split("Commands:\n").nth(1).unwrap().split("\n\n").next().unwrap();
-    let names = list.lines().filter(|line| !line.starts_with("   "));
-    names
-        .map(|line| line.split_whitespace().next().unwrap().to_owned())
-        .filter(|name| name != "help")
-        .collect()
+    let groups = help.split(" Commands:\n").skip(1).map(|rest| rest.split("\n\n").next().unwrap());
+    let lines = groups.flat_map(str::lines);
+    lines.map(|line| line.split_whitespace().next().unwrap().to_owned()).collect()
+}
+
+#[test]
+fn every_visible_command_is_in_exactly_one_group() {
+    let reference = Environment::new().run_ok("reference");
+    let titles = reference.lines().filter_map(|line| line.strip_prefix("## "));
+    let visible: Vec<&str> = titles.filter(|title| !title.contains(' ')).collect();
+    assert!(visible.len() > 20, "{visible:?}");
+    assert_eq!(commands(), visible);
 }
 
 #[test]
