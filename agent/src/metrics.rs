@@ -1,7 +1,7 @@
 //! All metrics that the agent serves at `/metrics`. They are registered here and nowhere else.
 //!
 //! Each part has a type `Metrics` in its own module, whose `new` registers the part's families.
-//! `docs/metrics.md` describes them; a test compares it with what is registered here.
+//! `docs/reference/metrics.md` describes them; a test compares it with what is registered here.
 
 use netenf_cluster::{event, health, lease, queue, watch, writer};
 use prometheus_client::registry::Registry;

@@ -38,7 +38,7 @@ mod start;
 
 /// Time for the last writes after SIGTERM or SIGINT. What is not written by then is learned again.
 ///
-/// Together with [`RELEASE_TIMEOUT`] it is less than the 10 seconds that docs/agent.md names, and
+/// Together with [`RELEASE_TIMEOUT`] it is less than the 10 seconds that the manual names, and
 /// less than the 30 seconds that Kubernetes gives a pod by default.
 const LAST_WRITES_TIMEOUT: Duration = Duration::from_secs(6);
 

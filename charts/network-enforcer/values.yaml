@@ -1,4 +1,4 @@
-# docs/install.md has the commands for each provider. values.schema.json refuses unknown keys.
+# docs/guides/install.md has the commands for each provider. values.schema.json refuses unknown keys.
 
 nameOverride: ""
 # Prefix of the names of all objects; it is cut at 44 characters.

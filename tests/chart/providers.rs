@@ -1,4 +1,4 @@
-//! The commands of `docs/install.md` lead from an empty cluster to a protected workload.
+//! The commands of `docs/guides/install.md` lead from an empty cluster to a protected workload.
 
 use netenf_testkit::goldmane::Goldmane;
 use netenf_testkit::hubble::{Hubble, Options, Tls};

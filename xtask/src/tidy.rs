@@ -7,6 +7,8 @@ use anyhow::Context as _;
 
 #[cfg(test)]
 mod import_cycle;
+#[cfg(test)]
+mod markdown;
 
 /// The crates of this repository that each of them may depend on, tests aside. ARCHITECTURE.md explains them.
 pub const ALLOWED: [(&str, &[&str]); 24] = [

@@ -25,7 +25,7 @@ fn descriptors<'a>(text: &'a str, keyword: &'a str) -> impl Iterator<Item = (&'a
         .filter_map(move |line| line.strip_prefix("# ")?.strip_prefix(keyword)?.split_once(' '))
 }
 
-/// The registered metrics as rows of the table in docs/metrics.md.
+/// The registered metrics as rows of the table in docs/reference/metrics.md.
 fn registered_rows() -> Vec<String> {
     let text = encoded_metrics();
     let types = descriptors(&text, "TYPE ");
@@ -40,12 +40,12 @@ fn registered_rows() -> Vec<String> {
 
 #[test]
 fn documentation_lists_every_metric() {
-    let page = include_str!("../../../docs/metrics.md");
+    let page = include_str!("../../../docs/reference/metrics.md");
     let documented: Vec<&str> = page.lines().filter(|line| line.starts_with("| `")).collect();
     assert_eq!(
         documented,
         registered_rows(),
-        "docs/metrics.md differs from the registered metrics"
+        "docs/reference/metrics.md differs from the registered metrics"
     );
 }
 

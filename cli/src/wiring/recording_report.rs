@@ -10,7 +10,7 @@ use netenf_objects::Index;
 use super::GET_STATE;
 use crate::output::{self, escaped, report};
 
-/// The number of observations per outcome as JSON, as documented in `docs/output.md`.
+/// The number of observations per outcome as JSON, as documented in `docs/reference/output.md`.
 pub(crate) fn funnel_json(funnel: &Funnel) -> serde_json::Value {
     serde_json::json!({
         "received": funnel.received,

@@ -1,11 +1,57 @@
 //! The pages under docs/ match what the commands print.
 
+use std::fmt::Write as _;
+
+use rstest::rstest;
 use serde_json::Value;
 
 use crate::environment::{Environment, repository};
 
 fn output_page() -> String {
-    std::fs::read_to_string(repository().join("docs/output.md")).unwrap()
+    std::fs::read_to_string(repository().join("docs/reference/output.md")).unwrap()
+}
+
+/// Runs the commands in the console blocks of a page, and returns the page with their real output.
+fn with_real_output(page: &str) -> String {
+    let environment = Environment::new();
+    let mut result = String::new();
+    let mut is_console = false;
+    for line in page.lines() {
+        if line.starts_with("```") {
+            is_console = line == "```console";
+        }
+        if !is_console || line == "```console" {
+            let _ = writeln!(result, "{line}");
+        } else if let Some(command) = line.strip_prefix("$ ") {
+            let _ = write!(result, "{line}\n{}", terminal_output(&environment, command));
+        }
+    }
+    result
+}
+
+/// Standard output and error of a command, in the order in which a terminal shows them.
+fn terminal_output(environment: &Environment, command: &str) -> String {
+    let arguments: Vec<&str> =
+        command.strip_prefix("kubectl netenf ").unwrap().split(' ').collect();
+    let file = std::fs::File::create(environment.path("../terminal")).unwrap();
+    let mut process = environment.command(&arguments);
+    process.env("NETENF_DIR", "policies").stdout(file.try_clone().unwrap()).stderr(file);
+    let code = process.status().unwrap().code();
+    let output = environment.read("../terminal");
+    assert!(matches!(code, Some(0 | 1)), "{command}\n{output}");
+    output
+}
+
+#[rstest]
+fn console_blocks_show_the_real_output(#[values("README.md", "docs/tutorial.md")] name: &str) {
+    let path = repository().join(name);
+    let page = std::fs::read_to_string(&path).unwrap();
+    assert!(page.contains("```console\n$ "), "{name} has no commands");
+    let expected = with_real_output(&page);
+    if std::env::var_os("UPDATE_EXPECTED").is_some() {
+        return std::fs::write(path, expected).unwrap();
+    }
+    assert!(page == expected, "run this test with UPDATE_EXPECTED=1 to write:\n{expected}");
 }
 
 /// The path of the first field that `shown` has and `real` lacks.
@@ -87,7 +133,7 @@ fn first_cells(text: &str) -> Vec<&str> {
 
 #[test]
 fn explains_every_skip_reason() {
-    let text = std::fs::read_to_string(repository().join("docs/learning.md")).unwrap();
+    let text = std::fs::read_to_string(repository().join("docs/reference/reasons.md")).unwrap();
     let explained = first_cells(&text);
     let source =
         std::fs::read_to_string(repository().join("crates/learn/src/classify.rs")).unwrap();
@@ -97,11 +143,8 @@ fn explains_every_skip_reason() {
     assert!(skipped.len() > 20, "{skipped:?}");
     let uncovered: Vec<String> =
         netenf_api::UncoveredReason::ALL.iter().map(ToString::to_string).collect();
-    // `Dns` and `Monitoring` are reserved for declared peers; learning never reports them.
-    let learned =
-        uncovered.iter().map(String::as_str).filter(|name| !["Dns", "Monitoring"].contains(name));
-    for reason in skipped.into_iter().chain(learned) {
-        assert!(explained.contains(&reason), "{reason} is not explained in docs/learning.md");
+    for reason in skipped.into_iter().chain(uncovered.iter().map(String::as_str)) {
+        assert!(explained.contains(&reason), "{reason} is not explained");
     }
 }
 
@@ -111,7 +154,7 @@ fn one_command_gets_the_objects_everywhere() {
         std::fs::read_to_string(repository().join("cli/src/wiring/cluster_state.rs")).unwrap();
     let command =
         source.split("GET_STATE: &str =\n    \"").nth(1).unwrap().split('"').next().unwrap();
-    for place in ["README.md", "docs/demo/state.yaml"] {
+    for place in ["docs/guides/folder.md", "docs/demo/state.yaml"] {
         let text = std::fs::read_to_string(repository().join(place)).unwrap();
         let shown: Vec<&str> =
             text.lines().filter_map(|line| Some(&line[line.find("kubectl get ")?..])).collect();

@@ -1,4 +1,4 @@
-# What operators do for their custom resources with their usual defaults. docs/derive.md explains the fields.
+# What operators do for their custom resources with their usual defaults. docs/reference/derive.md explains the fields.
 kinds:
 - group: monitoring.coreos.com
   kind: Prometheus

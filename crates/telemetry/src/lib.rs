@@ -1,4 +1,4 @@
-//! Reports violations to a collector, as OpenTelemetry log records (docs/telemetry.md).
+//! Reports violations to a collector, as OpenTelemetry log records (docs/reference/telemetry.md).
 //!
 //! ```text
 //! violation, acknowledgement -> record -> bounded queue -> batch -> OTLP request -> collector

@@ -1,4 +1,5 @@
-//! Log records with the attributes that docs/telemetry.md lists. Unknown values have no attribute.
+//! Log records with the attributes that docs/reference/telemetry.md lists. Unknown values have no
+//! attribute.
 
 use std::fmt::Write as _;
 use std::time::{SystemTime, UNIX_EPOCH};

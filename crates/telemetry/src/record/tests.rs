@@ -62,9 +62,9 @@ fn body(record: &LogRecord) -> String {
     text
 }
 
-/// The attributes in the first column of the tables in docs/telemetry.md.
+/// The attributes in the first column of the tables in docs/reference/telemetry.md.
 fn documented_attributes() -> BTreeSet<&'static str> {
-    let lines = include_str!("../../../../docs/telemetry.md").lines();
+    let lines = include_str!("../../../../docs/reference/telemetry.md").lines();
     let cells = lines.filter_map(|line| line.strip_prefix("| `")?.split_once('`'));
     cells.map(|(name, _)| name).filter(|name| name.contains('.') || *name == "action").collect()
 }
