@@ -43,10 +43,7 @@ impl ReviewedChange {
     /// Fails if the changes give other rules than the dry run did, for example because a peer has
     /// other labels by now.
     pub(crate) fn check_changes(&self, changes: &[Change]) -> Result<(), StoreError> {
-        let objects = changes.iter().filter_map(|change| match change {
-            Change::Create(object) | Change::Replace { object, .. } => Some(object),
-            Change::Delete { .. } => None,
-        });
+        let objects = changes.iter().filter_map(Change::object);
         require_same(&self.after, |key| objects.clone().find(|object| object.key() == *key))?;
         self.results().objects = objects.cloned().collect();
         Ok(())

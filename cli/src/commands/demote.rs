@@ -138,11 +138,10 @@ impl Args {
             Demoted::Proposal(proposal) => {
                 let object = Resource::from(proposal);
                 records.push(Session::history_record(Verb::Demote, &object, "policy to proposal"));
-                changes.push(match other {
-                    Some(other) => other.replace(object),
-                    None => Change::Create(object),
-                });
-                changes.push(stored.delete());
+                match other {
+                    Some(other) => changes.extend([other.replace(object), stored.delete()]),
+                    None => changes.push(stored.replace(object)),
+                }
                 Ok("proposal")
             }
         }

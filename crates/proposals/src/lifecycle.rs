@@ -35,6 +35,7 @@ mod rule_evidence;
 #[cfg(test)]
 pub(crate) mod sample;
 mod state;
+mod stored;
 mod suggested_range;
 mod validation;
 
@@ -62,4 +63,5 @@ pub use resource::{Resource, ResourceKey, ResourceKind};
 pub use revert::{has_time_limit, set_time_limit};
 pub use rule_evidence::{MatchedEvidence, RuleWithEvidence, rules_with_evidence};
 pub use state::State;
+pub use stored::{Change, Stored, Version};
 pub use validation::{Findings, InvalidField, validate};

@@ -1,7 +1,8 @@
 //! The interface of a store, independent of where it keeps the objects.
 
 use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
-use netenf_proposals::lifecycle::{NewRevision, Resource, ResourceKey, Revision};
+pub use netenf_proposals::lifecycle::{Change, Stored, Version};
+use netenf_proposals::lifecycle::{NewRevision, ResourceKey, Revision};
 
 use crate::diagnostic::Diagnostic;
 use crate::error::StoreError;
@@ -35,23 +36,6 @@ pub enum Scope<'a> {
     Namespace(&'a str),
 }
 
-/// Identifies the content that was read, so that a later write can detect changes in between.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct Version(String);
-
-/// An object as it was read.
-#[derive(Debug, Clone, PartialEq)]
-pub struct Stored {
-    /// The object.
-    pub object: Resource,
-    /// The version to pass to a change of the object.
-    pub version: Version,
-    /// Where the object is stored, for messages.
-    pub location: String,
-    /// The paths of fields that this version does not know. They are not in `object`.
-    pub unknown_fields: Vec<String>,
-}
-
 /// The listed objects, and the problems of reading them.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Listing {
@@ -70,27 +54,6 @@ pub struct Batch {
     pub records: Vec<NewRevision>,
     /// Changes of state, at most one per name.
     pub states: Vec<StateChange>,
-}
-
-/// A change of one object.
-#[derive(Debug, Clone, PartialEq)]
-pub enum Change {
-    /// Creates an object that must not exist yet.
-    Create(Resource),
-    /// Replaces an object that was read.
-    Replace {
-        /// The new object.
-        object: Resource,
-        /// The version that was read.
-        expected: Version,
-    },
-    /// Deletes an object that was read.
-    Delete {
-        /// The key of the object.
-        key: ResourceKey,
-        /// The version that was read.
-        expected: Version,
-    },
 }
 
 /// The result of a batch.
@@ -135,20 +98,6 @@ pub struct StateChange {
     pub expected: Option<Version>,
 }
 
-// === impl Version ===
-
-impl Version {
-    /// Creates a version from its text.
-    pub fn new(text: impl Into<String>) -> Self {
-        Self(text.into())
-    }
-
-    /// The version as text.
-    pub fn as_str(&self) -> &str {
-        &self.0
-    }
-}
-
 // === impl Scope ===
 
 impl<'a> Scope<'a> {
@@ -184,34 +133,7 @@ impl Listing {
 
     /// The object with this key.
     pub fn find(&self, key: &ResourceKey) -> Option<&Stored> {
-        let index = self.objects.binary_search_by(|stored| stored.object.key().cmp(key)).ok()?;
-        Some(&self.objects[index])
-    }
-}
-
-// === impl Stored ===
-
-impl Stored {
-    /// The change that replaces this object with `object`.
-    pub fn replace(&self, object: impl Into<Resource>) -> Change {
-        Change::Replace { object: object.into(), expected: self.version.clone() }
-    }
-
-    /// The change that deletes this object.
-    pub fn delete(&self) -> Change {
-        Change::Delete { key: self.object.key(), expected: self.version.clone() }
-    }
-}
-
-// === impl Change ===
-
-impl Change {
-    /// The key of the changed object.
-    pub fn key(&self) -> ResourceKey {
-        match self {
-            Self::Create(object) | Self::Replace { object, .. } => object.key(),
-            Self::Delete { key, .. } => key.clone(),
-        }
+        Stored::find(&self.objects, key)
     }
 }
 

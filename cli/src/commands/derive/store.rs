@@ -40,7 +40,9 @@ pub(super) fn write(
         let verb = match &change {
             None => "unchanged",
             Some(Change::Create(_)) => "created",
-            Some(Change::Replace { .. } | Change::Delete { .. }) => "updated",
+            Some(Change::Replace { .. } | Change::Convert { .. } | Change::Delete { .. }) => {
+                "updated"
+            }
         };
         lines.push(format!("{} {verb}", output::object_name(&object.key(), true)));
         if session

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use netenf_api::Mode;
-use netenf_store::{Change, NewRevision, Resource, ResourceKey, Verb};
+use netenf_store::{NewRevision, Resource, ResourceKey, Verb};
 
 use super::{Args, Plan};
 use crate::args::GlobalArgs;
@@ -55,12 +55,7 @@ impl Args {
                 output::object_name(&plan.policy.key(), global.is_all_namespaces()),
                 self.mode()
             ));
-            if plan.stored.object.as_policy().is_some() {
-                changes.push(plan.stored.replace(plan.policy));
-            } else {
-                changes.push(Change::Create(plan.policy));
-                changes.push(plan.stored.delete());
-            }
+            changes.push(plan.stored.replace(plan.policy));
         }
         session.write(changes, records)?;
         if self.output.is_none() {

@@ -1,4 +1,4 @@
-//! Groups the changes of a batch by name, and applies a change to a newer version of its object.
+//! Joins a change with the object that was read, and applies it to a newer version of that object.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,27 +36,23 @@ pub(super) fn plan(
     read: &BTreeMap<ResourceKey, Resource>,
 ) -> Result<Vec<Operation>, StoreError> {
     let before = |key: &ResourceKey| read.get(key).cloned().ok_or_else(|| changed(key));
-    let deleted = changes.iter().filter(|change| matches!(change, Change::Delete { .. }));
-    let mut deleted: BTreeSet<ResourceKey> = deleted.map(Change::key).collect();
-    let mut operations = Vec::new();
-    for change in changes {
-        let (Change::Create(object) | Change::Replace { object, .. }) = change else { continue };
-        let (key, after) = (object.key(), object.clone());
-        operations.push(match change {
-            Change::Replace { .. } => Operation::Update { before: before(&key)?, after },
-            _ if let Some(key) = deleted.take(&key.with_kind(ResourceKind::Proposal)) => {
-                Operation::Promote { before: before(&key)?, after }
+    let operation = |change: &Change| {
+        Ok(match change.clone() {
+            Change::Create(object) => Operation::Create(object),
+            Change::Delete { key, .. } => Operation::Delete(before(&key)?),
+            Change::Replace { object: after, .. } => {
+                Operation::Update { before: before(&after.key())?, after }
             }
-            _ if let Some(key) = deleted.take(&key.with_kind(ResourceKind::Policy)) => {
-                Operation::Demote { before: before(&key)?, after }
+            Change::Convert { object: after, .. } => {
+                let before = before(&after.key().counterpart())?;
+                match after.kind() {
+                    ResourceKind::Policy => Operation::Promote { before, after },
+                    ResourceKind::Proposal => Operation::Demote { before, after },
+                }
             }
-            Change::Create(_) | Change::Delete { .. } => Operation::Create(after),
-        });
-    }
-    for key in deleted {
-        operations.push(Operation::Delete(before(&key)?));
-    }
-    Ok(operations)
+        })
+    };
+    changes.iter().map(operation).collect()
 }
 
 /// Whether the change from `before` to `after` still does to `current` what the user was shown.

@@ -89,6 +89,15 @@ impl ResourceKey {
     pub fn with_kind(&self, kind: ResourceKind) -> Self {
         Self { kind, ..self.clone() }
     }
+
+    /// The policy with the name of a proposal, or the proposal with the name of a policy.
+    #[must_use]
+    pub fn counterpart(&self) -> Self {
+        self.with_kind(match self.kind {
+            ResourceKind::Proposal => ResourceKind::Policy,
+            ResourceKind::Policy => ResourceKind::Proposal,
+        })
+    }
 }
 
 impl fmt::Display for ResourceKey {

@@ -64,18 +64,20 @@ struct Planner<'a> {
 
 impl Planner<'_> {
     fn add(&mut self, change: &Change) -> Result<(), StoreError> {
-        let key = change.key();
-        name::check(&key)?;
+        change.keys().try_for_each(|key| name::check(&key))?;
         match change {
-            Change::Create(object) => self.create(&key, object),
+            Change::Create(object) => self.create(&object.key(), object),
             Change::Replace { object, expected } => {
-                let position = self.expected(&key, expected)?;
+                let position = self.expected(&object.key(), expected)?;
                 self.check_fields(position)?;
                 self.edit(position, Edit::Replace(Box::new(object.clone())))
             }
-            Change::Delete { expected, .. } => {
-                let position = self.expected(&key, expected)?;
-                self.edit(position, Edit::Remove)
+            Change::Convert { object, expected } => {
+                self.create(&object.key(), object)?;
+                self.edit(self.expected(&object.key().counterpart(), expected)?, Edit::Remove)
+            }
+            Change::Delete { key, expected } => {
+                self.edit(self.expected(key, expected)?, Edit::Remove)
             }
         }
     }
@@ -140,7 +142,7 @@ impl Planner<'_> {
     /// Removes the proposals that interrupted promotions left behind. Returns them for the history,
     /// so that nothing is lost.
     fn finish_leftovers(&mut self, batch: &Batch) -> Vec<NewRevision> {
-        let changed: BTreeSet<ResourceKey> = batch.changes.iter().map(Change::key).collect();
+        let changed: BTreeSet<ResourceKey> = batch.changes.iter().flat_map(Change::keys).collect();
         let mut finished = Vec::new();
         for (key, position) in self.collection.leftovers() {
             let policy = key.with_kind(ResourceKind::Policy);
@@ -188,10 +190,7 @@ impl Planner<'_> {
         key: &ResourceKey,
         texts: &'a BTreeMap<usize, String>,
     ) -> Option<&'a str> {
-        let other = match key.kind {
-            ResourceKind::Proposal => key.with_kind(ResourceKind::Policy),
-            ResourceKind::Policy => key.with_kind(ResourceKind::Proposal),
-        };
+        let other = key.counterpart();
         if !self.is_removed(&other) {
             return None;
         }
@@ -222,10 +221,7 @@ impl Planner<'_> {
     /// The files of the objects that the batch writes.
     fn object_files(&self, batch: &Batch) -> Vec<ObjectFile> {
         let files = batch.changes.iter().filter_map(|change| {
-            let key = match change {
-                Change::Create(object) | Change::Replace { object, .. } => object.key(),
-                Change::Delete { .. } => return None,
-            };
+            let key = change.object()?.key();
             let (path, version) = if let Ok(Some(position)) = self.collection.locate(&key) {
                 let source = &self.collection.sources[position.source];
                 (source.path.clone(), Some(source.version.clone()))
@@ -257,9 +253,9 @@ pub(super) fn state_file(
 
 fn check_once(batch: &Batch) -> Result<(), StoreError> {
     let mut keys = BTreeSet::new();
-    for change in &batch.changes {
-        if !keys.insert(change.key()) {
-            return Err(StoreError::ChangedTwice { what: format!("the {}", change.key()) });
+    for key in batch.changes.iter().flat_map(Change::keys) {
+        if let Some(key) = keys.replace(key) {
+            return Err(StoreError::ChangedTwice { what: format!("the {key}") });
         }
     }
     let mut blobs = BTreeSet::new();

@@ -96,7 +96,9 @@ impl Staging<'_> {
     /// Makes all changes, including those of `batch`, or none if one of them fails.
     pub fn apply(self, batch: &Batch) -> Result<Applied, StoreError> {
         let Self { store, collection, numbering, writer, keys, plan: staged, .. } = self;
-        if let Some(key) = batch.changes.iter().map(Change::key).find(|key| keys.contains(key)) {
+        if let Some(key) =
+            batch.changes.iter().flat_map(Change::keys).find(|key| keys.contains(key))
+        {
             return Err(StoreError::ChangedTwice { what: format!("the {key}") });
         }
         let mut plan = plan::plan_with(store, collection, numbering, batch)?;

@@ -140,7 +140,7 @@ pub(super) fn promotion(store: &DirStore, namespace: &str, name: &str) -> Batch 
     let proposal = stored.object.as_proposal().unwrap();
     let policy = promote(proposal, Mode::Monitor, None, DenyAll::Refuse).unwrap();
     Batch {
-        changes: vec![Change::Create(policy.clone().into()), stored.delete()],
+        changes: vec![stored.replace(policy.clone())],
         records: vec![record(policy.into(), "promoted")],
         states: Vec::new(),
     }
