@@ -2,12 +2,13 @@
 
 use std::path::PathBuf;
 
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use netenf_api::{Mode, WorkloadNetworkPolicy};
 
 use netenf_analysis::monitor::DeniedTraffic;
 use netenf_analysis::preflight;
 use netenf_analysis::preflight::{
-    Check, CheckResult, ClusterChecks, PreflightInput, RecordedWorkloads, Requirements,
+    Check, CheckName, CheckResult, ClusterChecks, PreflightInput, RecordedWorkloads, Requirements,
 };
 use netenf_analysis::root_policy::find_reach;
 use netenf_proposals::lifecycle;
@@ -71,8 +72,8 @@ pub(crate) struct Args {
     /// Time without new rules that --protect requires
     #[arg(long, value_name = "TIME", default_value = "1h", value_parser = clock::parse_seconds)]
     quiet_period: i64,
-    #[arg(long, value_name = "ITEM", requires = "protect", value_delimiter = ',', value_parser = clap::builder::PossibleValuesParser::new(preflight::ACCEPTED_BY_NAME), help = accept_help())]
-    accept: Vec<String>,
+    #[arg(long, value_name = "ITEM", requires = "protect", value_delimiter = ',', value_parser = accept_parser(), help = accept_help())]
+    accept: Vec<CheckName>,
     /// Uncovered items that may be denied: their IDs, or all
     #[arg(long, value_name = "ID", value_delimiter = ',')]
     accept_uncovered: Vec<String>,
@@ -155,7 +156,17 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 
 /// The help of `--accept`, with its values.
 fn accept_help() -> String {
-    format!("Preflight checks to accept if they fail: {}", preflight::ACCEPTED_BY_NAME.join(", "))
+    format!(
+        "Preflight checks to accept if they fail: {}",
+        CheckName::ACCEPTED_BY_NAME.map(CheckName::as_str).join(", ")
+    )
+}
+
+fn accept_parser() -> impl TypedValueParser<Value = CheckName> {
+    PossibleValuesParser::new(CheckName::ACCEPTED_BY_NAME.map(CheckName::as_str)).try_map(|name| {
+        let mut checks = CheckName::ACCEPTED_BY_NAME.into_iter();
+        checks.find(|check| check.as_str() == name).ok_or("not a check")
+    })
 }
 
 // === impl Args ===
@@ -254,7 +265,7 @@ impl Args {
 
     fn no_rules(&self) -> Check {
         Check {
-            name: "rules",
+            name: CheckName::Rules,
             result: if self.deny_all { CheckResult::Accepted } else { CheckResult::Fail },
             message: "no rules: everything would be denied".to_owned(),
             hint: Some("learn longer, allow uncovered items, or accept with --deny-all".to_owned()),
@@ -342,7 +353,7 @@ fn unevaluated_violations(object: &Resource) -> Option<Check> {
     let without_port = object.violations().iter().filter(|it| it.dst_port.is_none()).count();
     let count = usize::try_from(truncated).unwrap_or_default() + without_port;
     (count > 0).then(|| Check {
-        name: "traffic",
+        name: CheckName::Traffic,
         result: CheckResult::Fail,
         message: format!("violations without a port, or cut from the full list: {count}"),
         hint: Some(

@@ -11,27 +11,24 @@ use netenf_objects::enforcer::Enforcer;
 use netenf_proposals::lifecycle::{Resource, ResourceKey};
 use netenf_proposals::render;
 
+mod check_name;
 mod cluster;
 mod dns;
 mod recorded_time;
 mod recorded_workloads;
 mod selectors;
 
+pub use check_name::CheckName;
 pub use cluster::ClusterChecks;
 pub use recorded_time::RecordedTime;
 pub use recorded_workloads::RecordedWorkloads;
 pub use selectors::find_missed_pods;
 
-/// The names of the checks that `--accept` accepts if they fail. The others have flags of their own,
-/// or cannot be accepted.
-pub const ACCEPTED_BY_NAME: [&str; 7] =
-    ["window", "quiet", "traffic", "enforcer", "dns", "ambient", "selectors"];
-
 /// The result of one check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Check {
-    /// Its name, such as `window`. [`ACCEPTED_BY_NAME`] has those that can be accepted by it.
-    pub name: &'static str,
+    /// What it is about.
+    pub name: CheckName,
     /// The result.
     pub result: CheckResult,
     /// The finding in one sentence.
@@ -81,14 +78,20 @@ pub struct PreflightInput<'a> {
 }
 
 /// The limits that the user set.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Requirements {
     /// Seconds of flows that must have been recorded.
     pub min_window: i64,
     /// Recorded seconds before the last flow during which no rule may be new.
     pub quiet_period: i64,
-    /// Names of checks that are accepted if they fail.
-    pub accept: Vec<String>,
+    /// The checks that are accepted if they fail, as far as [`CheckName::ACCEPTED_BY_NAME`] has them.
+    pub accept: Vec<CheckName>,
+}
+
+impl Default for Requirements {
+    fn default() -> Self {
+        Self { min_window: 86_400, quiet_period: 3_600, accept: Vec::new() }
+    }
 }
 
 /// Runs all checks.
@@ -103,8 +106,8 @@ pub fn run_checks(input: &PreflightInput<'_>, requirements: &Requirements) -> Ve
     items.extend(dns::check(input));
     items.extend(input.reach.map(namespaces));
     let mut failed = items.iter_mut().filter(|item| item.result == CheckResult::Fail);
-    if let Some(item) = failed.find(|item| item.name == "traffic")
-        && requirements.accept.iter().any(|name| name == item.name)
+    if let Some(item) = failed.find(|item| item.name == CheckName::Traffic)
+        && requirements.accept.contains(&item.name)
     {
         item.details = input.denied.unwrap_or_default().iter().map(connection).collect();
     }
@@ -115,19 +118,15 @@ pub fn run_checks(input: &PreflightInput<'_>, requirements: &Requirements) -> Ve
 /// Marks the failed checks that the user accepts.
 pub fn accept_failures(items: &mut [Check], requirements: &Requirements) {
     for item in items {
-        let is_accepted = requirements.accept.iter().any(|name| name == item.name);
+        let is_accepted = requirements.accept.contains(&item.name)
+            && CheckName::ACCEPTED_BY_NAME.contains(&item.name);
         if item.result == CheckResult::Fail && is_accepted {
             item.result = CheckResult::Accepted;
         }
     }
 }
 
-/// Whether no check failed.
-pub fn passes(items: &[Check]) -> bool {
-    items.iter().all(|item| item.result != CheckResult::Fail)
-}
-
-fn item(name: &'static str, result: CheckResult, message: String) -> Check {
+fn item(name: CheckName, result: CheckResult, message: String) -> Check {
     Check { name, result, message, hint: None, details: Vec::new() }
 }
 
@@ -152,7 +151,7 @@ fn window(input: &PreflightInput<'_>, requirements: &Requirements) -> Check {
         None => Check {
             hint: hint("learn from a recording with times"),
             ..item(
-                "window",
+                CheckName::Window,
                 CheckResult::Fail,
                 with_gaps(format!("window unknown, at least {least} needed"), "and "),
             )
@@ -164,12 +163,12 @@ fn window(input: &PreflightInput<'_>, requirements: &Requirements) -> Check {
             } else {
                 format!("window {} >= {least}", format_duration(window))
             };
-            item("window", result, with_gaps(message, "but "))
+            item(CheckName::Window, result, with_gaps(message, "but "))
         }
         Some(window) => Check {
             hint: hint("record longer"),
             ..item(
-                "window",
+                CheckName::Window,
                 CheckResult::Fail,
                 with_gaps(format!("window {} < {least}", format_duration(window)), "and "),
             )
@@ -204,7 +203,7 @@ fn quiet(input: &PreflightInput<'_>, requirements: &Requirements) -> Check {
         evidence.filter_map(|rule| rule.first_seen.as_ref()).map(|time| time.0.as_second());
     if input.recorded.window().is_none() {
         return item(
-            "quiet",
+            CheckName::Quiet,
             CheckResult::Warn,
             format!("new rules in the last {period}: unknown"),
         );
@@ -214,11 +213,11 @@ fn quiet(input: &PreflightInput<'_>, requirements: &Requirements) -> Check {
         firsts.filter(|first| input.recorded.since(*first) < requirements.quiet_period).count();
     let message = format!("new rules in the last {period}: {new}");
     if new == 0 {
-        return item("quiet", CheckResult::Pass, message);
+        return item(CheckName::Quiet, CheckResult::Pass, message);
     }
     Check {
         hint: Some("wait until no new rules appear, or accept with --accept quiet".to_owned()),
-        ..item("quiet", CheckResult::Fail, message)
+        ..item(CheckName::Quiet, CheckResult::Fail, message)
     }
 }
 
@@ -229,13 +228,13 @@ fn uncovered(input: &PreflightInput<'_>) -> Check {
         items.iter().map(|item| entry(item)).collect()
     };
     match (open.is_empty(), accepted.is_empty()) {
-        (true, true) => item("uncovered", CheckResult::Pass, "uncovered: 0".to_owned()),
+        (true, true) => item(CheckName::Uncovered, CheckResult::Pass, "uncovered: 0".to_owned()),
         (true, false) => {
             let ids: Vec<&str> = accepted.iter().map(|item| item.id.as_str()).collect();
             let message = format!("uncovered: 0, accepted: {} ({})", ids.len(), ids.join(", "));
             Check {
                 details: entries(&accepted),
-                ..item("uncovered", CheckResult::Accepted, message)
+                ..item(CheckName::Uncovered, CheckResult::Accepted, message)
             }
         }
         (false, _) => {
@@ -259,7 +258,7 @@ fn uncovered(input: &PreflightInput<'_>) -> Check {
                     "allow them with kubectl netenf allow ID{any}, or accept that they are denied with --accept-uncovered ID,… or all"
                 )),
                 ..item(
-                    "uncovered",
+                    CheckName::Uncovered,
                     CheckResult::Fail,
                     format!("uncovered: {} ({shown}{rest}){also}", open.len()),
                 )
@@ -282,7 +281,7 @@ fn traffic(input: &PreflightInput<'_>) -> Check {
     let Some(denied) = input.denied else {
         let message =
             "recorded connections that would be denied: unknown, none recorded".to_owned();
-        return item("traffic", CheckResult::Warn, message);
+        return item(CheckName::Traffic, CheckResult::Warn, message);
     };
     if !input.is_recorded && denied.is_empty() && has_observed_rule(input.object) {
         return not_recorded(input.object);
@@ -293,7 +292,7 @@ fn traffic(input: &PreflightInput<'_>) -> Check {
     let count: u64 = denied.iter().map(|(one, _)| one.edge.count).sum();
     let message = format!("recorded connections that would be denied: {count}");
     if denied.is_empty() {
-        return item("traffic", CheckResult::Pass, message);
+        return item(CheckName::Traffic, CheckResult::Pass, message);
     }
     let known = denied.iter().filter(|(_, item)| item.is_some());
     let known: u64 = known.map(|(one, _)| one.edge.count).sum();
@@ -303,7 +302,7 @@ fn traffic(input: &PreflightInput<'_>) -> Check {
     if accepted.iter().all(Option::is_some) {
         let accepted = accepted.iter().flatten();
         let details = accepted.map(|(one, id)| format!("{} [{id}]", connection(one))).collect();
-        return Check { details, ..item("traffic", CheckResult::Accepted, message) };
+        return Check { details, ..item(CheckName::Traffic, CheckResult::Accepted, message) };
     }
     let mut known = denied.iter().zip(&accepted);
     let hint = if known.all(|((_, item), accepted)| item.is_some() || accepted.is_some()) {
@@ -325,7 +324,7 @@ fn traffic(input: &PreflightInput<'_>) -> Check {
             format!("promote {names} together with it, which allows some of them; {hint}")
         }
     };
-    Check { hint: Some(hint), ..item("traffic", CheckResult::Fail, message) }
+    Check { hint: Some(hint), ..item(CheckName::Traffic, CheckResult::Fail, message) }
 }
 
 /// Whether a rule was learned from connections.
@@ -345,7 +344,7 @@ fn not_recorded(object: &Resource) -> Check {
     Check {
         hint: Some("learn flows of this workload, or accept with --accept traffic".to_owned()),
         ..item(
-            "traffic",
+            CheckName::Traffic,
             CheckResult::Fail,
             format!("nothing was recorded for{workload} in the namespace {namespace}"),
         )
@@ -408,26 +407,26 @@ fn connection(denied: &DeniedTraffic) -> String {
 fn enforcer(input: &PreflightInput<'_>) -> Check {
     match input.enforcer {
         Enforcer::Present { name } => {
-            item("enforcer", CheckResult::Pass, format!("enforcer: {name}"))
+            item(CheckName::Enforcer, CheckResult::Pass, format!("enforcer: {name}"))
         }
         Enforcer::Absent { why } => Check {
             hint: Some(
                 "install a network plugin that enforces policies, or accept with --accept enforcer"
                     .to_owned(),
             ),
-            ..item("enforcer", CheckResult::Fail, format!("no enforcer: {why}"))
+            ..item(CheckName::Enforcer, CheckResult::Fail, format!("no enforcer: {why}"))
         },
         Enforcer::Unknown
             if !input.is_live && input.cluster_state.is_empty() && input.index.is_empty() =>
         {
             item(
-                "enforcer",
+                CheckName::Enforcer,
                 CheckResult::Warn,
                 "enforcer: unknown, because --cluster-state is not specified".to_owned(),
             )
         }
         Enforcer::Unknown => item(
-            "enforcer",
+            CheckName::Enforcer,
             CheckResult::Warn,
             "enforcer: the objects contain no network plugin known to enforce policies".to_owned(),
         ),
@@ -438,11 +437,11 @@ fn enforcer(input: &PreflightInput<'_>) -> Check {
 /// accepted: the traffic of the other pods was not evaluated when the policy was learned.
 fn namespaces(reach: &Reach) -> Check {
     if reach.is_contained() {
-        return item("namespaces", CheckResult::Pass, reach.describe());
+        return item(CheckName::Namespaces, CheckResult::Pass, reach.describe());
     }
     Check {
         hint: Some(reach.next_step()),
-        ..item("namespaces", CheckResult::Fail, reach.describe())
+        ..item(CheckName::Namespaces, CheckResult::Fail, reach.describe())
     }
 }
 

@@ -71,7 +71,7 @@ fn print_preflight(
 fn plan_json(plan: &Plan<'_>, mode: Mode) -> Value {
     let item_json = |item: &Check| {
         json!({
-            "item": item.name,
+            "item": item.name.as_str(),
             "result": result_name(item.result),
             "message": item.message,
             "hint": item.hint,

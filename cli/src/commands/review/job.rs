@@ -95,7 +95,7 @@ fn outcome(
     lines.extend(printed.data.lines().map(|line| Tone::Plain.line(line)));
     let checks = results.preflight.iter().flat_map(|(_, checks)| checks);
     let failed = checks.filter(|check| check.result == CheckResult::Fail);
-    let failed_checks = failed.map(|check| check.name.to_owned()).collect();
+    let failed_checks = failed.map(|check| check.name.to_string()).collect();
     Outcome { status, lines, failed_checks, objects: results.objects }
 }
 

@@ -13,7 +13,7 @@ use netenf_policy::{
 use netenf_proposals::lifecycle::Resource;
 
 use super::selectors::{find_missed_pods, target};
-use super::{Check, CheckResult};
+use super::{Check, CheckName, CheckResult};
 
 mod waypoint;
 mod workload;
@@ -76,9 +76,10 @@ impl<'a> ClusterChecks<'a> {
         details.extend(others.iter().map(|name| format!("the policy also applies to {name}")));
         if missed == 0 {
             let message = "other workloads that the selector of the policy matches";
-            return warning("selectors", message, details);
+            return warning(CheckName::Selectors, message, details);
         }
-        let check = warning("selectors", "workloads whose pods the selectors miss", details)?;
+        let check =
+            warning(CheckName::Selectors, "workloads whose pods the selectors miss", details)?;
         let hint = "correct the selectors, learn again with the current pods, or accept with \
                     --accept selectors";
         Some(Check {
@@ -133,7 +134,7 @@ impl<'a> ClusterChecks<'a> {
                 item.id
             )
         }));
-        warning("addresses", "peers that Cilium does not match by address", details)
+        warning(CheckName::Addresses, "peers that Cilium does not match by address", details)
     }
 
     fn count_unmatched(&self, kind: &str, cidr: &IpNet, except: &[IpNet]) -> usize {
@@ -161,7 +162,7 @@ impl<'a> ClusterChecks<'a> {
                 }));
             }
         }
-        warning("host-network", "selected workloads on the host's network", details)
+        warning(CheckName::HostNetwork, "selected workloads on the host's network", details)
     }
 
     /// Rules for clients outside the cluster whose addresses a Service may hide.
@@ -182,7 +183,7 @@ impl<'a> ClusterChecks<'a> {
             )
         });
         let message = "Services that may replace the address of a client by that of a node";
-        warning("clients", message, details.collect())
+        warning(CheckName::Clients, message, details.collect())
     }
 
     /// Directions in which Istio tunnels connections to a port that the policy does not allow.
@@ -209,8 +210,11 @@ impl<'a> ClusterChecks<'a> {
         let details = missing.map(|side| {
             format!("{}: allow TCP {AMBIENT_TUNNEL_PORT} for the same peers", direction_name(side))
         });
-        let check =
-            warning("ambient", "directions without the port of Istio's tunnel", details.collect())?;
+        let check = warning(
+            CheckName::Ambient,
+            "directions without the port of Istio's tunnel",
+            details.collect(),
+        )?;
         let hint = "add the port to the policy, or accept with --accept ambient".to_owned();
         Some(Check { result: CheckResult::Fail, hint: Some(hint), ..check })
     }
@@ -226,7 +230,7 @@ impl<'a> ClusterChecks<'a> {
             let waypoint = waypoint::locked_out(policy, &namespace, [&own.labels, &labels])?;
             Some(format!("calls of {} through {waypoint} would be denied", own.name()))
         });
-        warning("waypoint", "workloads whose waypoint has no rule", details.collect())
+        warning(CheckName::Waypoint, "workloads whose waypoint has no rule", details.collect())
     }
 
     /// Policies of other APIs that apply in the namespace.
@@ -235,7 +239,11 @@ impl<'a> ClusterChecks<'a> {
         let policies =
             policies.filter(|one| one.namespace.as_deref().is_none_or(|own| own == namespace));
         let details = policies.map(ToString::to_string).collect();
-        warning("policies", "other policies that also decide and are not evaluated", details)
+        warning(
+            CheckName::Policies,
+            "other policies that also decide and are not evaluated",
+            details,
+        )
     }
 }
 
@@ -312,7 +320,7 @@ fn direction_name(direction: Direction) -> &'static str {
 }
 
 /// A warning with its details, of which only the first are listed; `None` without any.
-fn warning(name: &'static str, message: &str, mut details: Vec<String>) -> Option<Check> {
+fn warning(name: CheckName, message: &str, mut details: Vec<String>) -> Option<Check> {
     let message = format!("{message}: {}", details.len());
     let more = details.len().saturating_sub(MAX_DETAILS);
     if more > 0 {

@@ -13,7 +13,7 @@ use netenf_objects::{Index, NAMESPACE_NAME, translation};
 use netenf_policy::{Endpoint, NamedPort, PodEndpoint, Policy, Transport};
 use netenf_proposals::lifecycle::Resource;
 
-use super::{Check, CheckResult, PreflightInput, item};
+use super::{Check, CheckName, CheckResult, PreflightInput, item};
 
 const UDP: netenf_policy::Protocol = netenf_policy::Protocol::Udp;
 
@@ -24,7 +24,7 @@ pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
     let spec = input.object.kubernetes().filter(|_| egress)?;
     let servers = input.index.dns();
     if allows_dns(input, spec, servers.as_ref()) {
-        return Some(item("dns", CheckResult::Pass, "DNS is allowed".to_owned()));
+        return Some(item(CheckName::Dns, CheckResult::Pass, "DNS is allowed".to_owned()));
     }
     let next = match &servers {
         Some(servers) => format!(
@@ -40,7 +40,7 @@ pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
     let message = "DNS is not allowed, so name lookups would fail".to_owned();
     Some(Check {
         hint: Some(format!("{next}, or accept with --accept dns")),
-        ..item("dns", CheckResult::Fail, message)
+        ..item(CheckName::Dns, CheckResult::Fail, message)
     })
 }
 

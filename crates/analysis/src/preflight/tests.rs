@@ -47,11 +47,11 @@ fn with_window(object: &Resource, window: Option<i64>) -> Vec<Check> {
         reach: None,
         allowing: &[],
     };
-    let limits = Requirements { min_window: 86_400, quiet_period: 3_600, accept: Vec::new() };
+    let limits = Requirements::default();
     run_checks(&facts, &limits)
 }
 
-fn result(items: &[Check], name: &str) -> CheckResult {
+fn result(items: &[Check], name: CheckName) -> CheckResult {
     items.iter().find(|item| item.name == name).unwrap().result
 }
 
@@ -75,7 +75,7 @@ fn named(labels: &Value) -> Value {
 #[case::other_port(json!([{"ports": [{"port": 5432, "protocol": "UDP"}]}]), CheckResult::Fail)]
 #[case::nothing(json!([]), CheckResult::Fail)]
 fn dns_is_allowed_if_a_query_reaches_a_server(#[case] rules: Value, #[case] expected: CheckResult) {
-    assert_eq!(result(&of(&egress(&rules, &json!([]))), "dns"), expected);
+    assert_eq!(result(&of(&egress(&rules, &json!([]))), CheckName::Dns), expected);
 }
 
 #[rstest]
@@ -95,7 +95,7 @@ fn finds_a_custom_dns_server_in_the_evidence(
         "ports": [{"port": 5353, "protocol": "UDP"}],
     }]);
     let known = evidence("infrastructure", kind, "1970-01-01T00:00:00Z");
-    assert_eq!(result(&of(&egress(&rules, &known)), "dns"), expected);
+    assert_eq!(result(&of(&egress(&rules, &known)), CheckName::Dns), expected);
 }
 
 /// The last flow is at 100,000 s, 1970-01-02T03:46:40Z.
@@ -109,7 +109,7 @@ fn the_quiet_check_passes_without_new_rules(
     #[case] expected: CheckResult,
 ) {
     let object = egress(&json!([{}]), &evidence(provenance, "Deployment", first));
-    assert_eq!(result(&of(&object), "quiet"), expected);
+    assert_eq!(result(&of(&object), CheckName::Quiet), expected);
 }
 
 #[rstest]
@@ -186,10 +186,10 @@ fn with_uncovered(accepted: &[bool]) -> Resource {
 #[case::all_are_listed(&[false, false], &[], CheckResult::Fail, "denied: 4, listed as uncovered: 4", 0)]
 #[case::one_is_accepted(&[true, false], &[], CheckResult::Fail, "denied: 4, listed as uncovered: 4", 0)]
 #[case::all_are_accepted(&[true, true], &[], CheckResult::Accepted, "denied: 4, listed as uncovered: 4", 2)]
-#[case::accepted_as_a_whole(&[], &["traffic"], CheckResult::Accepted, "denied: 4, listed as uncovered: 0", 2)]
+#[case::accepted_as_a_whole(&[], &[CheckName::Traffic], CheckResult::Accepted, "denied: 4, listed as uncovered: 0", 2)]
 fn counts_denied_traffic_that_is_listed_as_uncovered(
     #[case] accepted: &[bool],
-    #[case] accept: &[&str],
+    #[case] accept: &[CheckName],
     #[case] result: CheckResult,
     #[case] message: &str,
     #[case] details: usize,
@@ -207,9 +207,9 @@ fn counts_denied_traffic_that_is_listed_as_uncovered(
         reach: None,
         allowing: &[],
     };
-    let accept = accept.iter().map(|name| (*name).to_owned()).collect();
+    let accept = accept.to_vec();
     let items = run_checks(&facts, &Requirements { min_window: 0, quiet_period: 0, accept });
-    let item = items.iter().find(|item| item.name == "traffic").unwrap();
+    let item = items.iter().find(|item| item.name == CheckName::Traffic).unwrap();
     assert_eq!((item.result, item.details.len()), (result, details), "{item:?}");
     assert!(item.message.ends_with(message), "{item:?}");
 }
@@ -237,7 +237,7 @@ fn lists_accepted_entries(
     #[case] message: &str,
 ) {
     let items = of(&with_uncovered(accepted));
-    let item = items.iter().find(|item| item.name == "uncovered").unwrap();
+    let item = items.iter().find(|item| item.name == CheckName::Uncovered).unwrap();
     assert_eq!((item.result, item.message.as_str()), (result, message));
 }
 
@@ -310,7 +310,7 @@ fn shows_the_window_and_its_gaps(
     Arc::make_mut(&mut proposal).status.as_mut().unwrap().gaps =
         serde_json::from_str(gaps).unwrap();
     let items = with_window(&Resource::Proposal(proposal), window);
-    assert_eq!((items[0].name, items[0].result), ("window", expected));
+    assert_eq!((items[0].name, items[0].result), (CheckName::Window, expected));
     assert_eq!(items[0].message, message);
 }
 
@@ -338,7 +338,8 @@ fn fails_if_a_policy_selects_pods_of_other_namespaces(
         reach: Some(&reach),
         allowing: &[],
     };
-    let items =
-        run_checks(&input, &Requirements { min_window: 0, quiet_period: 0, accept: Vec::new() });
-    assert_eq!(result(&items, "namespaces"), expected);
+    // Accepting this check has no effect.
+    let accept = vec![CheckName::Namespaces];
+    let items = run_checks(&input, &Requirements { min_window: 0, quiet_period: 0, accept });
+    assert_eq!(result(&items, CheckName::Namespaces), expected);
 }

@@ -42,7 +42,7 @@ fn warnings(more: &str, subject: &str, direction: &str, rules: &str) -> Vec<Stri
     let index = cluster(more);
     let checks = ClusterChecks::new(&index).run(&Resource::from(object));
     for check in &checks {
-        let is_failure = check.name == "ambient";
+        let is_failure = check.name == CheckName::Ambient;
         let expected = if is_failure { CheckResult::Fail } else { CheckResult::Warn };
         assert_eq!(check.result, expected, "{}", check.name);
     }

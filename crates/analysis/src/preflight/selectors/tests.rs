@@ -4,7 +4,7 @@ use rstest::rstest;
 use serde_json::json;
 
 use super::*;
-use crate::preflight::{CheckResult, ClusterChecks};
+use crate::preflight::{CheckName, CheckResult, ClusterChecks};
 
 /// A StatefulSet in `shop` whose pods have these labels, one list for each pod.
 fn workload(name: &str, pods: &[&str]) -> String {
@@ -100,7 +100,7 @@ fn pods_of_other_workloads_are_a_warning(
 ) {
     let index = index(&(workload("web", web) + &workload("worker", &[worker])));
     let checks = ClusterChecks::new(&index).run(&proposal(OWN, DB));
-    let check = checks.iter().find(|check| check.name == "selectors");
+    let check = checks.iter().find(|check| check.name == CheckName::Selectors);
     assert_eq!(check.map(|check| check.result), result);
     assert_eq!(check.map_or(&[][..], |check| &check.details), details);
 }
