@@ -8,7 +8,7 @@ export NO_COLOR ?= 1
 
 # One selection of packages for all tests: each other one enables other features, and compiles the libraries again.
 ALL := --workspace
-PURE := netenf-policy netenf-api netenf-learn netenf-objects netenf-proposals netenf-analysis netenf-reconcile netenf-derive
+PURE := netenf-policy netenf-api netenf-learn netenf-objects netenf-proposals netenf-analysis netenf-workflow netenf-reconcile netenf-derive
 LOCAL_CLUSTER := $${CARGO_TARGET_DIR:-target}/debug/local-cluster
 
 RELEASE ?= 42a0bf9a

@@ -1,7 +1,6 @@
 //! Arguments that several commands share. Their doc comments are the help texts.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::Duration;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
@@ -10,12 +9,11 @@ use netenf_client::Connection;
 use netenf_store::Scope;
 
 use crate::error::CommandError;
+use crate::output::{ColorChoice, Reporter};
 
 mod kube;
-mod review;
 
 pub(crate) use kube::KubeArgs;
-pub(crate) use review::ReviewedChange;
 
 /// Heading of the global flags in the help.
 const GLOBAL: &str = "Global options";
@@ -59,9 +57,9 @@ pub(crate) struct GlobalArgs {
     /// The cluster to work on; see [`Self::with_store`].
     #[arg(skip)]
     pub(crate) cluster: Option<Connection>,
-    /// Set if the review runs the command.
+    /// Gets the messages of the store and of the agent.
     #[arg(skip)]
-    pub(crate) review: Option<Arc<ReviewedChange>>,
+    pub(crate) reporter: Reporter,
 }
 
 // === impl GlobalArgs ===
@@ -114,17 +112,6 @@ impl GlobalArgs {
     pub(crate) fn folder(&self) -> Option<&Path> {
         self.dir.as_deref().filter(|dir| !dir.as_os_str().is_empty())
     }
-}
-
-/// Values of `--color`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum ColorChoice {
-    #[value(help = "On a terminal, unless NO_COLOR is set")]
-    Auto,
-    /// Always
-    Always,
-    /// Never
-    Never,
 }
 
 /// Values of `--dry-run`.

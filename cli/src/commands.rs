@@ -77,7 +77,7 @@ verbs! {
     ["Review Commands"]
     Get: get(global),
     Diff: diff(global),
-    Review: review(program, global),
+    Review: review(global),
     Allow: allow(global),
     Ignore: ignore(global),
     Relearn: relearn(global),

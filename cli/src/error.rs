@@ -9,6 +9,7 @@ use netenf_derive::NoEnforcer;
 use netenf_flows::{Content, Format, ReplayError};
 use netenf_proposals::lifecycle::Refusal;
 use netenf_store::StoreError;
+use netenf_workflow::{Level, RequestError, UserMessage};
 
 /// How a command ended, as an exit code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -173,7 +174,21 @@ impl From<ClientError> for CommandError {
 
 impl From<Refusal> for CommandError {
     fn from(refusal: Refusal) -> Self {
-        Self::negative(refusal.to_string()).with_hint(refusal.next_step())
+        RequestError::from(refusal).into()
+    }
+}
+
+impl From<RequestError> for CommandError {
+    fn from(error: RequestError) -> Self {
+        Self::negative(error.message).with_hint(error.hint)
+    }
+}
+
+impl From<&CommandError> for UserMessage {
+    fn from(error: &CommandError) -> Self {
+        let causes: String = error.causes().iter().map(|cause| format!(": {cause}")).collect();
+        let message = Level::Error.message(format!("{}{causes}", error.message()));
+        error.hints().iter().fold(message, Self::with_hint)
     }
 }
 

@@ -1,8 +1,8 @@
 //! Everything that is printed: data on standard output, messages on standard error.
 
-mod capture;
 mod confirm;
 pub(crate) mod connection_log;
+mod message;
 mod name;
 mod print;
 mod rule;
@@ -17,12 +17,11 @@ pub(crate) use netenf_proposals::text::{
     escaped, escaped_json, escaped_line, markdown_cell, peer, peer_with_address, workload,
 };
 
-pub(crate) use capture::{HeldMessages, capture};
 pub(crate) use confirm::{can_ask, confirm};
-pub(crate) use name::{commands_for, object_name, policy_name, violation_name};
+pub(crate) use message::{HeldMessages, Reporter, report, report_error, report_message};
+pub(crate) use name::{object_name, policy_name, violation_name};
 pub(crate) use print::{
-    BufferedPrinter, colored, has_template, is_colored, print, report, report_error, set_color,
-    set_template,
+    BufferedPrinter, ColorChoice, colored, has_template, is_colored, print, set_color, set_template,
 };
 pub(crate) use rule::{peers, ports};
 pub(crate) use serialize::{

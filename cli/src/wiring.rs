@@ -2,9 +2,8 @@
 
 pub(crate) mod agent_status;
 mod cluster_state;
-pub(crate) mod denied_traffic;
 pub(crate) mod derivation;
-pub(crate) mod field_warning;
+pub(crate) mod endpoint_filter;
 mod flow_input;
 pub(crate) mod helm;
 pub(crate) mod interrupt;
@@ -12,14 +11,12 @@ pub(crate) mod learned_state;
 pub(crate) mod learning_window;
 pub(crate) mod live_flows;
 pub(crate) mod manifest;
-pub(crate) mod peer_selector;
 pub(crate) mod policies;
 mod progress;
 pub(crate) mod recording;
 pub(crate) mod recording_report;
 pub(crate) mod selection;
 pub(crate) mod session;
-pub(crate) mod violation;
 pub(crate) mod watch;
 
 pub(crate) use cluster_state::{GET_STATE, read_cluster_state};

@@ -11,7 +11,7 @@ mod import_cycle;
 mod markdown;
 
 /// The crates of this repository that each of them may depend on, tests aside. ARCHITECTURE.md explains them.
-pub const ALLOWED: [(&str, &[&str]); 24] = [
+pub const ALLOWED: [(&str, &[&str]); 25] = [
     ("netenf-policy", &[]),
     ("netenf-learn", &["netenf-policy"]),
     ("netenf-api", &[]),
@@ -20,6 +20,10 @@ pub const ALLOWED: [(&str, &[&str]); 24] = [
     (
         "netenf-analysis",
         &["netenf-api", "netenf-learn", "netenf-objects", "netenf-policy", "netenf-proposals"],
+    ),
+    (
+        "netenf-workflow",
+        &["netenf-analysis", "netenf-api", "netenf-learn", "netenf-objects", "netenf-proposals"],
     ),
     (
         "netenf-reconcile",
@@ -43,7 +47,10 @@ pub const ALLOWED: [(&str, &[&str]); 24] = [
     ("netenf-store", &["netenf-api", "netenf-input", "netenf-proposals"]),
     ("netenf-cluster", &["netenf-api", "netenf-objects"]),
     ("netenf-client", &["netenf-api", "netenf-proposals", "netenf-proto", "netenf-store"]),
-    ("netenf-tui", &["netenf-api", "netenf-policy", "netenf-proposals"]),
+    (
+        "netenf-tui",
+        &["netenf-analysis", "netenf-api", "netenf-policy", "netenf-proposals", "netenf-workflow"],
+    ),
     ("netenf-telemetry", &["netenf-api"]),
     (
         "netenf-agent",
@@ -85,6 +92,7 @@ pub const ALLOWED: [(&str, &[&str]); 24] = [
             "netenf-proto",
             "netenf-store",
             "netenf-tui",
+            "netenf-workflow",
         ],
     ),
     ("xtask", &["netenf-api", "netenf-testkit"]),

@@ -5,6 +5,7 @@ use std::ptr;
 
 use clap::ValueEnum;
 use netenf_store::{DirStore, Listing, StoreError, Stored};
+use netenf_workflow::StoreView as _;
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};

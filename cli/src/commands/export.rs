@@ -14,7 +14,6 @@ use netenf_store::{Resource, Stored};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, pluralize, print, report};
-use crate::wiring::field_warning::report_field_warnings;
 use crate::wiring::manifest::to_manifest;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
@@ -163,7 +162,7 @@ impl Args {
         if native.is_none() && self.form == Form::Native {
             return Ok(None);
         }
-        report_field_warnings(&object);
+        netenf_workflow::field_warnings(&object).for_each(output::report_message);
         if policy.spec.mode == Mode::Protect {
             check_reach(index, &object)?;
         }

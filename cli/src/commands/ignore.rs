@@ -1,11 +1,9 @@
 //! `ignore`: sets proposals aside.
 
-use netenf_api::metadata::IGNORED_ANNOTATION;
-use netenf_store::Verb;
+use netenf_workflow::{ignore, unignore};
 
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
-use crate::output::{self, print};
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 
@@ -39,19 +37,7 @@ pub(crate) struct Args {
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let global = &global.with_store()?;
     let session = Session::open_for_change(global, "ignore", args.dry_run.mode)?;
-    let state = if args.undo { "no longer ignored" } else { "ignored" };
-    let (mut changes, mut records, mut lines) = (Vec::new(), Vec::new(), String::new());
-    for stored in args.selection.find_proposals(&session, global, args.all)? {
-        let name = output::object_name(&stored.object.key(), global.is_all_namespaces());
-        lines.push_str(&format!("{name} {state}{}\n", args.dry_run.suffix()));
-        if stored.object.is_ignored() == args.undo {
-            let mut proposal = stored.object.clone();
-            proposal.set_annotation(IGNORED_ANNOTATION, (!args.undo).then(|| "true".to_owned()));
-            records.push(Session::history_record(Verb::Review, &proposal, state));
-            changes.push(stored.replace(proposal));
-        }
-    }
-    session.write(changes, records)?;
-    print(&lines)?;
-    Ok(Exit::Done)
+    let found = args.selection.find_proposals(&session, global, args.all)?;
+    let plan = if args.undo { unignore(&session, &found) } else { ignore(&session, &found) };
+    session.execute(global, plan)
 }

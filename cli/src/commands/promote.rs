@@ -1,37 +1,23 @@
 //! `promote`: turns proposals into policies, and switches policies to protect mode.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use netenf_api::{Mode, WorkloadNetworkPolicy};
-
-use netenf_analysis::monitor::DeniedTraffic;
-use netenf_analysis::preflight;
-use netenf_analysis::preflight::{
-    Check, CheckName, CheckResult, ClusterChecks, PreflightInput, RecordedWorkloads, Requirements,
-};
-use netenf_analysis::root_policy::find_reach;
-use netenf_proposals::lifecycle;
-use netenf_proposals::lifecycle::{
-    DenyAll, Refusal, RefusalReason, Selection as Accepted, is_id_match,
-};
-use netenf_store::{Resource, ResourceKey, Stored};
+use netenf_analysis::preflight::{CheckName, Requirements};
+use netenf_api::Mode;
+use netenf_proposals::lifecycle::DenyAll;
+use netenf_store::Resource;
+use netenf_workflow::{Level, Plan, PromoteRequest};
 
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, JsonFormat, escaped, report};
-use crate::wiring::agent_status::warn_unseen_denials;
-use crate::wiring::denied_traffic;
-use crate::wiring::field_warning::report_field_warnings;
-use crate::wiring::learned_state::LearnedState;
+use crate::output::{self, JsonFormat, escaped, pluralize, report};
+use crate::wiring::manifest;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 
 mod preflight_table;
-mod write;
-
-use preflight_table::report_preflight;
 
 /// Turn proposals into policies that monitor or protect
 ///
@@ -99,15 +85,6 @@ pub(crate) struct Args {
     output: Option<JsonFormat>,
 }
 
-/// The policy that an object becomes, and its preflight.
-struct Plan<'a> {
-    stored: &'a Stored,
-    /// The stored object, with the uncovered items that the user accepted.
-    object: Resource,
-    policy: Resource,
-    items: Vec<Check>,
-}
-
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let global = &global.with_store()?;
@@ -118,40 +95,22 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let session = Session::open_for_change(global, "promote", args.dry_run.mode)?;
     let found =
         args.selection.find_for_change(&session, global, args.all || global.cluster.is_some())?;
-    args.check_ids(&found)?;
-    if found.is_empty() {
-        report("nothing to promote; kubectl netenf learn creates proposals");
+    let request = args.request();
+    let read_traffic = || session.preflight_traffic(&args.cluster_state, global);
+    let mut plan = netenf_workflow::promote(&session, &found, &request, read_traffic)?;
+    global.reporter.send(std::mem::take(&mut plan.notes));
+    preflight_table::print_preflight(&plan, request.mode, args.output)?;
+    let hint = "each FAIL line shows what to do; without --protect the policy only monitors";
+    plan.warnings.extend(plan.preflight_error().map(|error| error.with_hint(hint)));
+    let is_refused = args.protect && plan.has_errors();
+    if let Some(folder) = args.gitops.as_deref().filter(|_| !is_refused) {
+        return args.write_manifests(global, folder, &plan);
     }
-    let mut plans = Vec::new();
-    let mut refusals = Vec::new();
-    for stored in found {
-        if let Some(note) = args.reason_to_skip(&stored.object) {
-            report(&escaped(&format!("{} {note}", stored.object.key())));
-            continue;
-        }
-        match args.plan(&session, stored) {
-            Ok(plan) => plans.push(plan),
-            Err(error) => refusals.push(error),
-        }
+    args.confirm(&session, &mut plan)?;
+    if args.output.is_some() {
+        plan.results.clear();
     }
-    if args.protect && !plans.is_empty() {
-        if let Some(review) = &global.review {
-            refuse_new_violations(&session, &review.before)?;
-        }
-        let (state, index) = session.recorded_traffic(&args.cluster_state, global)?;
-        warn_unseen_denials(global);
-        args.run_preflight(&session, &state, &ClusterChecks::new(&index), &mut plans);
-    }
-    report_preflight(global, args, &plans)?;
-    refusals.iter().for_each(output::report_error);
-    // One refusal prevents all changes to protect mode; changes to monitor mode are still made.
-    if refusals.is_empty() || !args.protect {
-        match &args.gitops {
-            Some(folder) => args.write_manifests(folder, &plans)?,
-            None => args.write(global, &session, plans)?,
-        }
-    }
-    session.await_agent(global, if refusals.is_empty() { Exit::Done } else { Exit::Negative })
+    session.await_agent(global, session.execute(global, plan)?)
 }
 
 /// The help of `--accept`, with its values.
@@ -169,206 +128,69 @@ fn accept_parser() -> impl TypedValueParser<Value = CheckName> {
     })
 }
 
-// === impl Args ===
-
 impl Args {
     fn mode(&self) -> Mode {
         if self.protect { Mode::Protect } else { Mode::Monitor }
     }
 
-    /// A note if the object is ignored, is in the requested mode already, or protects.
-    fn reason_to_skip(&self, object: &Resource) -> Option<&'static str> {
-        if object.is_ignored() && self.selection.names.is_empty() {
-            return Some("is ignored; name it to promote it");
-        }
-        match (object.as_policy()?.spec.mode, self.mode()) {
-            (Mode::Monitor, Mode::Monitor) => {
-                Some("is already in monitor mode; --protect makes it deny connections")
-            }
-            (Mode::Protect, Mode::Protect) => Some("is already in protect mode"),
-            (Mode::Protect, Mode::Monitor) => {
-                Some("is already in protect mode; kubectl netenf demote returns it to monitor mode")
-            }
-            (Mode::Monitor, Mode::Protect) => None,
+    fn request(&self) -> PromoteRequest {
+        PromoteRequest {
+            mode: self.mode(),
+            is_by_name: !self.selection.names.is_empty(),
+            requirements: Requirements {
+                min_window: self.min_window,
+                quiet_period: self.quiet_period,
+                accept: self.accept.clone(),
+            },
+            accept_uncovered: self.accept_uncovered.clone(),
+            deny_all: if self.deny_all { DenyAll::Accept } else { DenyAll::Refuse },
+            // Manifests change nothing until they are applied.
+            accepts_skipping_monitor: self.skip_monitor || self.gitops.is_some(),
+            revert_after: self.revert_after,
+            cluster_state: self
+                .cluster_state
+                .iter()
+                .map(|path| path.display().to_string())
+                .collect(),
+            reviewed: Vec::new(),
         }
     }
 
-    /// Builds the policy. Its preflight has only the check for rules yet.
-    fn plan<'a>(&self, session: &Session, stored: &'a Stored) -> Result<Plan<'a>, CommandError> {
-        refuse_unknown_fields(stored)?;
-        let object = self.with_accepted(&stored.object)?;
-        let (policy, rules) = match self.promoted(session, &object, DenyAll::Refuse) {
-            Ok(policy) => (policy, None),
-            Err(refusal) if *refusal.reason == RefusalReason::NoRules => {
-                (self.promoted(session, &object, DenyAll::Accept)?, Some(self.no_rules()))
-            }
-            Err(refusal) => return Err(refusal.into()),
-        };
-        report_field_warnings(&object);
-        let mut policy = Resource::from(policy);
-        if self.revert_after.is_some() {
-            lifecycle::set_time_limit(&mut policy, self.revert_after);
+    /// Asks before it promotes objects that the user did not select, and before a cluster enforces
+    /// rules that it never monitored. A script only gets a warning for the latter.
+    fn confirm(&self, session: &Session, plan: &mut Plan) -> Result<(), CommandError> {
+        let is_selected = self.all || self.selection.is_given();
+        let must_ask = !is_selected || (plan.skips_monitor_mode && output::can_ask());
+        if !must_ask || self.yes || self.dry_run.mode.is_some() || plan.operations.is_empty() {
+            return Ok(());
         }
-        Ok(Plan { stored, object, policy, items: rules.into_iter().collect() })
+        plan.warnings
+            .extend(plan.checks.iter().map(|(key, _)| Level::Info.message(key.to_string())));
+        let objects = pluralize(plan.checks.len(), "object");
+        session.confirm(plan, &format!("promote {objects} to {} mode", self.mode()))
     }
 
-    /// Runs the preflight of all policies. They are promoted together or not at all, so they are
-    /// evaluated together.
-    fn run_preflight(
+    fn write_manifests(
         &self,
-        session: &Session,
-        state: &LearnedState,
-        cluster: &ClusterChecks<'_>,
-        plans: &mut [Plan<'_>],
-    ) {
-        let index = cluster.index();
-        let edges = state.edges();
-        let workloads = RecordedWorkloads::new(&edges);
-        // A full folder does not know the connections of all workloads.
-        let is_complete = state.warning().is_none();
-        let policies: Vec<Resource> = plans.iter().map(|plan| plan.policy.clone()).collect();
-        let policies: Vec<&Resource> = policies.iter().collect();
-        let denied = denied_traffic::find_denied(session, &policies, index, &edges);
-        let cluster_state: Vec<String> =
-            self.cluster_state.iter().map(|path| path.display().to_string()).collect();
-        for plan in plans {
-            let key = plan.policy.key();
-            let is_own = |one: &&DeniedTraffic| {
-                (&one.policy.0, &one.policy.1) == (&key.namespace, &key.name)
-            };
-            let denied: Vec<DeniedTraffic> = denied.iter().filter(is_own).cloned().collect();
-            let allowing = if denied.is_empty() {
-                Vec::new()
-            } else {
-                denied_traffic::find_allowing(session, &policies, index, &denied)
-            };
-            let reach = find_reach(index, &plan.policy, &edges);
-            let input = PreflightInput {
-                object: &plan.object,
-                recorded: &state.recorded_for(&plan.object),
-                denied: (!edges.is_empty()).then_some(denied.as_slice()),
-                is_recorded: !is_complete || workloads.contain(&plan.object),
-                index,
-                cluster_state: &cluster_state,
-                is_live: session.is_cluster(),
-                enforcer: index.enforcer(None, plan.object.backend()),
-                reach: reach.as_ref(),
-                allowing: &allowing,
-            };
-            let mut checks = preflight::run_checks(&input, &self.requirements());
-            checks.extend(unevaluated_violations(&plan.object).filter(|_| session.is_cluster()));
-            checks.extend(cluster.run(&plan.object));
-            preflight::accept_failures(&mut checks, &self.requirements());
-            plan.items.splice(0..0, checks);
+        global: &GlobalArgs,
+        folder: &Path,
+        plan: &Plan,
+    ) -> Result<Exit, CommandError> {
+        global.reporter.send(plan.warnings.iter().cloned());
+        manifest::write_manifests(folder, plan.objects().filter_map(Resource::as_policy))?;
+        if !self.accept_uncovered.is_empty() {
+            report(
+                "note: manifests do not record accepted items, so these stay listed as uncovered",
+            );
         }
-    }
-
-    fn no_rules(&self) -> Check {
-        Check {
-            name: CheckName::Rules,
-            result: if self.deny_all { CheckResult::Accepted } else { CheckResult::Fail },
-            message: "no rules: everything would be denied".to_owned(),
-            hint: Some("learn longer, allow uncovered items, or accept with --deny-all".to_owned()),
-            details: Vec::new(),
-        }
-    }
-
-    /// Fails if an id of `--accept-uncovered` is not among the uncovered items.
-    fn check_ids(&self, found: &[&Stored]) -> Result<(), CommandError> {
-        let exists = |id: &str| {
-            let mut items = found.iter().flat_map(|stored| stored.object.uncovered());
-            id == "all" || items.any(|item| is_id_match(&item.id, id))
-        };
-        match self.accept_uncovered.iter().find(|id| !exists(id)) {
-            None => Ok(()),
-            Some(id) => Err(CommandError::negative(format!(
-                "the selected policies have no uncovered item with the id {id:?}"
-            ))
-            .with_hint("kubectl netenf diff shows the ids")),
-        }
-    }
-
-    fn requirements(&self) -> Requirements {
-        Requirements {
-            min_window: self.min_window,
-            quiet_period: self.quiet_period,
-            accept: self.accept.clone(),
-        }
-    }
-
-    /// Marks the uncovered items that the user accepted.
-    fn with_accepted(&self, object: &Resource) -> Result<Resource, CommandError> {
-        if self.accept_uncovered.iter().any(|id| id == "all") {
-            return Ok(lifecycle::accept_uncovered(object, Accepted::All)?);
-        }
-        // If several objects are selected, each has only some of the ids.
-        let belongs_here =
-            |id: &&String| object.uncovered().iter().any(|item| is_id_match(&item.id, id));
-        let ids: Vec<String> = self.accept_uncovered.iter().filter(belongs_here).cloned().collect();
-        if ids.is_empty() {
-            Ok(object.clone())
-        } else {
-            Ok(lifecycle::accept_uncovered(object, Accepted::Ids(&ids))?)
-        }
-    }
-
-    fn promoted(
-        &self,
-        session: &Session,
-        object: &Resource,
-        deny_all: DenyAll,
-    ) -> Result<WorkloadNetworkPolicy, Refusal> {
-        match object {
-            Resource::Proposal(proposal) => {
-                let key = object.key();
-                let existing =
-                    session.listing().find(&ResourceKey::policy(key.namespace, key.name));
-                let existing = existing.and_then(|stored| stored.object.as_policy());
-                lifecycle::promote(proposal, self.mode(), existing, deny_all)
-            }
-            Resource::Policy(policy) => lifecycle::set_mode(policy, self.mode(), deny_all),
-        }
+        let (manifests, folder) = (pluralize(plan.operations.len(), "manifest"), folder.display());
+        report(&escaped(&format!(
+            "wrote {manifests} in {} mode to {folder}; nothing changes until they are applied",
+            self.mode()
+        )));
+        Ok(if plan.has_errors() { Exit::Negative } else { Exit::Done })
     }
 }
 
-/// A check that the user accepted in the review must not cover violations that came later.
-fn refuse_new_violations(session: &Session, reviewed: &[Resource]) -> Result<(), CommandError> {
-    for seen in reviewed {
-        let current = session.listing().find(&seen.key()).map(|stored| stored.object.violations());
-        let mut ids = current.into_iter().flatten().map(|violation| &violation.id);
-        if let Some(id) = ids.find(|id| seen.violations().iter().all(|known| known.id != **id)) {
-            return Err(CommandError::negative(format!(
-                "{} has the new violation {id}",
-                seen.key()
-            ))
-            .with_hint("check it, and promote again"));
-        }
-    }
-    Ok(())
-}
-
-/// Fails for violations whose connections are unknown: a cluster has only those in the status.
-fn unevaluated_violations(object: &Resource) -> Option<Check> {
-    let truncated = object.as_policy()?.status.as_ref()?.violations_truncated.unwrap_or_default();
-    let without_port = object.violations().iter().filter(|it| it.dst_port.is_none()).count();
-    let count = usize::try_from(truncated).unwrap_or_default() + without_port;
-    (count > 0).then(|| Check {
-        name: CheckName::Traffic,
-        result: CheckResult::Fail,
-        message: format!("violations without a port, or cut from the full list: {count}"),
-        hint: Some(
-            "look for them in the exported violations; accept with --accept traffic".to_owned(),
-        ),
-        details: Vec::new(),
-    })
-}
-
-/// Refuses an object with fields that would be lost. A misspelled selector would be missing, and the
-/// rule would allow more.
-fn refuse_unknown_fields(stored: &Stored) -> Result<(), CommandError> {
-    let in_spec = |field: &&String| field.starts_with("spec.");
-    let Some(field) = stored.unknown_fields.iter().find(in_spec) else { return Ok(()) };
-    let key = stored.object.key();
-    Err(CommandError::negative(format!("{key} has the unknown field {field}"))
-        .with_hint(format!("correct or remove it in {}", stored.location)))
-}
+#[cfg(test)]
+mod tests;

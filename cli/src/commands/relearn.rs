@@ -2,7 +2,7 @@
 
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
-use crate::output::{self, pluralize, print};
+use crate::output::pluralize;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 
@@ -38,16 +38,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let global = &global.with_store()?;
     let session = Session::open_for_change(global, "relearn", args.dry_run.mode)?;
     let found = args.selection.find_proposals(&session, global, args.all)?;
-    if !args.yes && args.dry_run.mode.is_none() {
-        output::confirm(&format!(
-            "delete {} with all evidence",
-            pluralize(found.len(), "proposal")
-        ))?;
+    let mut plan = netenf_workflow::relearn(&found);
+    if !args.yes {
+        let proposals = pluralize(found.len(), "proposal");
+        session.confirm(&mut plan, &format!("delete {proposals} with all evidence"))?;
     }
-    session.write(found.iter().map(|stored| stored.delete()).collect(), Vec::new())?;
-    for stored in found {
-        let name = output::object_name(&stored.object.key(), global.is_all_namespaces());
-        print(&format!("{name} deleted{}\n", args.dry_run.suffix()))?;
-    }
-    Ok(Exit::Done)
+    session.execute(global, plan)
 }

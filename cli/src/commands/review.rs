@@ -63,11 +63,7 @@ pub(crate) struct Args {
 }
 
 /// Runs the command.
-pub(crate) fn run(
-    program: fn() -> clap::Command,
-    global: &GlobalArgs,
-    args: &Args,
-) -> Result<Exit, CommandError> {
+pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let has_terminal = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
     if !has_terminal && !args.plain && !args.once {
         return Err(CommandError::usage("review needs a terminal")
@@ -81,7 +77,7 @@ pub(crate) fn run(
     } else if args.once {
         print_once(&global, settings)
     } else {
-        event_loop::run(program, global, settings)
+        event_loop::run(global, settings)
     }
 }
 

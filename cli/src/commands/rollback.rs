@@ -1,14 +1,7 @@
 //! `rollback`: restores an earlier revision.
 
-use std::sync::Arc;
-
-use netenf_api::Mode;
-use netenf_proposals::lifecycle::{self, RuleWithEvidence};
-use netenf_store::{Resource, Verb};
-
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
-use crate::output::{self, print, report};
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 
@@ -57,101 +50,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         ))
         .with_hint("give the name of one of them, or add --direction or -n"));
     };
-    let key = stored.object.key();
-    let mut revisions = session.history(&key.namespace, &key.name)?;
-    revisions.retain(|revision| revision.object.kind() == key.kind);
-    let found = match args.to_revision {
-        Some(number) => revisions.iter().find(|revision| revision.number == number),
-        // The agent and kubectl record no revisions, so the last one may not be the current one.
-        None if session.is_cluster() => {
-            revisions.iter().rfind(|it| !it.object.has_same_spec(&stored.object))
-        }
-        None => revisions.iter().rev().nth(1),
-    };
-    let Some(revision) = found else {
-        let available: Vec<String> =
-            revisions.iter().map(|revision| revision.number.to_string()).collect();
-        let available = if available.is_empty() { "none".to_owned() } else { available.join(", ") };
-        let missing = args
-            .to_revision
-            .map_or("no earlier revision".to_owned(), |number| format!("no revision {number}"));
-        return Err(CommandError::negative(format!(
-            "{key} has {missing}; its revisions as a {}: {available}",
-            key.kind.word()
-        ))
-        .with_hint("kubectl netenf history lists the revisions"));
-    };
-    let mut object = lifecycle::rollback(&stored.object, revision)?;
-    for steps in revisions.windows(2) {
-        let [before, after] = steps else { continue };
-        if before.number >= revision.number && after.verb == Verb::Allow {
-            lifecycle::reopen(&mut object, &before.object, &after.object);
-        }
-    }
-    let keeps_monitoring = keep_monitoring(&stored.object, &mut object);
-    let stops_blocking =
-        stored.object.mode() == Some(Mode::Protect) && object.mode() == Some(Mode::Monitor);
-    let removed = if object.mode() == Some(Mode::Protect) {
-        count_missing_rules(&stored.object, &object)
-    } else {
-        0
-    };
-    if session.is_cluster() {
-        report(&output::spec_difference(&stored.object, &object)?);
-    }
-    let record = Session::history_record(
-        Verb::Rollback,
-        &object,
-        format!("back to revision {}", revision.number),
-    );
-    session.write(vec![stored.replace(object)], vec![record])?;
-    let dry = args.dry_run.suffix();
-    print(&format!(
-        "{} rolled back to revision {}{dry}\n",
-        output::object_name(&key, global.is_all_namespaces()),
-        revision.number
-    ))?;
-    if stops_blocking {
-        let verb = if args.dry_run.mode.is_some() { "would be" } else { "is" };
-        report(&format!("nothing {verb} blocked any more: the revision only monitors"));
-    }
-    if removed > 0 {
-        let verb = if args.dry_run.mode.is_some() { "would deny" } else { "now denies" };
-        let rules = output::pluralize(removed, "rule");
-        report(&format!(
-            "the policy {verb} connections that only {rules} of the replaced revision allowed"
-        ));
-    }
-    if keeps_monitoring {
-        report(
-            "the policy still only monitors; kubectl netenf promote --protect makes it deny connections",
-        );
-    }
-    session.await_agent(global, Exit::Done)
-}
-
-/// Counts the peers and ports that `current` allows in a rule of their own, and `restored` does not.
-fn count_missing_rules(current: &Resource, restored: &Resource) -> usize {
-    let restored = lifecycle::rules_with_evidence(restored);
-    let is_missing = |rule: &RuleWithEvidence<'_>| {
-        !restored.iter().any(|it| {
-            (it.direction, &it.peer, &it.port) == (rule.direction, &rule.peer, &rule.port)
-        })
-    };
-    lifecycle::rules_with_evidence(current).iter().filter(|rule| is_missing(rule)).count()
-}
-
-/// Keeps a policy in monitor mode if the revision protects, as only `promote` runs the preflight.
-///
-/// Returns whether the mode was changed.
-fn keep_monitoring(current: &Resource, restored: &mut Resource) -> bool {
-    match (current.as_policy(), restored) {
-        (Some(current), Resource::Policy(policy))
-            if current.spec.mode == Mode::Monitor && policy.spec.mode == Mode::Protect =>
-        {
-            Arc::make_mut(policy).spec.mode = Mode::Monitor;
-            true
-        }
-        _ => false,
-    }
+    let mut plan = netenf_workflow::rollback(&session, stored, args.to_revision)?;
+    session.add_diffs(&mut plan)?;
+    session.await_agent(global, session.execute(global, plan)?)
 }

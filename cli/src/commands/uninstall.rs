@@ -65,7 +65,7 @@ fn check_policies(cluster: &Connection) -> Result<(), CommandError> {
         return Err(CommandError::negative(format!("the time limit of the {key} needs the agent"))
             .with_hint(format!(
                 "demote it first, or run {}",
-                output::commands_for("confirm", &[key]).concat()
+                netenf_workflow::commands_for("confirm", &[key]).concat()
             )));
     }
     if !protecting.is_empty() {

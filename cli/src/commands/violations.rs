@@ -3,8 +3,10 @@
 use clap::ValueEnum;
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_analysis::violation_list::{self, ListedViolation};
 use netenf_api::{Direction, Mode, Violation, ViolationReason};
 use netenf_store::Stored;
+use netenf_workflow::StoreView as _;
 use serde_json::{Value, json};
 
 use crate::args::GlobalArgs;
@@ -12,11 +14,11 @@ use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, OrTemplate, Table, escaped, pluralize, print, report};
 use crate::wiring::agent_status::warn_unseen_denials;
+use crate::wiring::endpoint_filter::EndpointFilter;
 use crate::wiring::recording::{ReadRecording, Recording};
 use crate::wiring::recording_report;
 use crate::wiring::selection::{self, Selection};
 use crate::wiring::session::Session;
-use crate::wiring::violation::{self, EndpointFilter, Entry};
 use crate::wiring::watch::WatchArgs;
 
 mod watch;
@@ -135,22 +137,25 @@ impl Args {
         &self,
         session: &Session,
         objects: &[&'a Stored],
-    ) -> Result<(Vec<Entry<'a>>, Vec<Violation>), CommandError> {
+    ) -> Result<(Vec<ListedViolation<'a>>, Vec<Violation>), CommandError> {
         if !self.recording.is_given() {
             objects.iter().copied().for_each(warn_truncated);
             let denials = session.denied_by_others()?;
-            return Ok((violation::stored_violations(objects), denials));
+            return Ok((violation_list::stored_violations(objects), denials));
         }
         let index = self.recording.index()?;
         let ReadRecording { mut learner, summary, .. } =
             self.recording.learn(Some(session), &index, Ok)?;
         learner.close_connections();
         let mut outcome = learner.result();
-        let entries = violation::recorded_violations(session, objects, &mut outcome, &index);
+        let entries = violation_list::recorded_violations(
+            objects,
+            session.find_violations(&mut outcome, &index),
+        );
         recording_report::report_funnel(&outcome.funnel, &summary);
         recording_report::warn_missing_owners(&index);
         recording_report::warn_unknown_workloads(&outcome, &index);
-        Ok((entries, violation::denials_by_others(session, &outcome)))
+        Ok((entries, violation_list::denials_by_others(session.objects(), &outcome)))
     }
 
     /// The message if nothing is listed, with the next command if one helps.
@@ -192,7 +197,7 @@ impl Args {
     fn text(
         &self,
         global: &GlobalArgs,
-        entries: &[Entry<'_>],
+        entries: &[ListedViolation<'_>],
         denials: &[Violation],
     ) -> Result<String, CommandError> {
         Ok(match self.output {
@@ -208,7 +213,12 @@ impl Args {
         })
     }
 
-    fn table(&self, global: &GlobalArgs, entries: &[Entry<'_>], denials: &[Violation]) -> Table {
+    fn table(
+        &self,
+        global: &GlobalArgs,
+        entries: &[ListedViolation<'_>],
+        denials: &[Violation],
+    ) -> Table {
         let is_wide = self.output == Format::Wide;
         let mut titles = vec!["ID", "LAST", "COUNT", "FROM", "TO", "PORT", "DIR", "MODE", "REASON"];
         if global.is_all_namespaces() {
@@ -233,7 +243,7 @@ impl Args {
             table.row(row);
         }
         for denial in denials {
-            let policy = violation::deciding_policy(denial);
+            let policy = violation_list::deciding_policy(denial);
             let mut row = row(denial, "not-ours", &format!("denied-by-{policy}"));
             if global.is_all_namespaces() {
                 row.insert(0, subject_namespace(denial));
@@ -249,14 +259,14 @@ impl Args {
 }
 
 /// Removes acknowledged violations, and returns how many there were.
-fn remove_acknowledged(entries: &mut Vec<Entry<'_>>) -> usize {
+fn remove_acknowledged(entries: &mut Vec<ListedViolation<'_>>) -> usize {
     let before = entries.len();
     entries.retain(|entry| entry.acknowledged.is_none());
     before - entries.len()
 }
 
 /// The number of violations, and of the connections that their counts add up to.
-fn total(entries: &[Entry<'_>]) -> String {
+fn total(entries: &[ListedViolation<'_>]) -> String {
     let connections = entries.iter().map(|entry| entry.violation.count).sum::<i64>();
     let connections = usize::try_from(connections).unwrap_or_default();
     let violations = pluralize(entries.len(), "violation");
@@ -310,7 +320,7 @@ fn reason(reason: ViolationReason) -> &'static str {
     }
 }
 
-fn state(entry: &Entry<'_>) -> String {
+fn state(entry: &ListedViolation<'_>) -> String {
     match entry.acknowledged {
         Some(_) => "acknowledged",
         None => "active",
@@ -319,8 +329,8 @@ fn state(entry: &Entry<'_>) -> String {
 }
 
 /// The violations with the names of their policies, and the denials by policies of others.
-fn as_json(entries: &[Entry<'_>], denials: &[Violation]) -> Value {
-    let record = |entry: &Entry<'_>| {
+fn as_json(entries: &[ListedViolation<'_>], denials: &[Violation]) -> Value {
+    let record = |entry: &ListedViolation<'_>| {
         let key = entry.policy.object.key();
         let mut record = json!(entry.violation);
         record["policy"] = json!({"namespace": key.namespace, "name": key.name});

@@ -2,13 +2,12 @@
 
 use std::io::IsTerminal as _;
 
-use super::capture::is_capturing;
 use super::report;
 use crate::error::CommandError;
 
 /// Whether a person can answer a question.
 pub(crate) fn can_ask() -> bool {
-    !is_capturing() && std::io::stdin().is_terminal() && std::io::stderr().is_terminal()
+    std::io::stdin().is_terminal() && std::io::stderr().is_terminal()
 }
 
 /// Asks the user to confirm `action`. Without a terminal this is an error that suggests `--yes`.

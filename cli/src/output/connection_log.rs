@@ -3,8 +3,9 @@
 use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 
 use netenf_client::Notice;
+use netenf_workflow::Level;
 
-use super::{escaped, report};
+use super::report_message;
 
 static VERBOSITY: AtomicU8 = AtomicU8::new(0);
 static HAS_WARNED: AtomicBool = AtomicBool::new(false);
@@ -21,17 +22,17 @@ pub(crate) fn has_warned() -> bool {
 }
 
 fn log(notice: Notice<'_>) {
-    let (level, text) = match notice {
+    let (verbosity, message) = match notice {
         Notice::Connecting { context, route } => {
-            (1, format!("context {context:?}, server {route}"))
+            (1, Level::Info.message(format!("context {context:?}, server {route}")))
         }
-        Notice::Request(line) => (6, line.to_owned()),
+        Notice::Request(line) => (6, Level::Info.message(line)),
         Notice::Warning(text) => {
             HAS_WARNED.store(true, Ordering::Relaxed);
-            (0, format!("warning: {text}"))
+            (0, Level::Warning.message(text))
         }
     };
-    if level <= VERBOSITY.load(Ordering::Relaxed) {
-        report(&escaped(&text));
+    if verbosity <= VERBOSITY.load(Ordering::Relaxed) {
+        report_message(message);
     }
 }

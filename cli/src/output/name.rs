@@ -1,7 +1,5 @@
 //! Names of objects, workloads and peers.
 
-use std::collections::BTreeMap;
-
 use netenf_store::{ResourceKey, ResourceKind};
 
 use super::escaped;
@@ -14,18 +12,6 @@ pub(crate) fn object_name(key: &ResourceKey, namespaced: bool) -> String {
         ResourceKind::Policy => "workloadnetworkpolicy",
     };
     escaped(&format!("{}{kind}.{}/{}", namespace(key, namespaced), netenf_api::GROUP, key.name))
-}
-
-/// The commands that apply `verb` to these objects, one for each namespace.
-pub(crate) fn commands_for(verb: &str, keys: &[ResourceKey]) -> Vec<String> {
-    let mut names: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for key in keys {
-        names.entry(&key.namespace).or_default().push(&key.name);
-    }
-    let command = |(namespace, names): (&str, Vec<&str>)| {
-        escaped(&format!("kubectl netenf {verb} {} -n {namespace}", names.join(" ")))
-    };
-    names.into_iter().map(command).collect()
 }
 
 /// A violation as `violation/ID`.

@@ -1,21 +1,28 @@
-//! Writes data to standard output, and messages to standard error.
+//! Writes data to standard output.
 
 use std::io::{IsTerminal as _, Write as _};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, OnceLock, PoisonError};
 
-use super::capture::{collect_data, collect_message, is_capturing};
-use super::escaped;
 use super::template::Template;
-use crate::args::ColorChoice;
 use crate::error::CommandError;
-use crate::program_name::ProgramName;
 
 /// Whether standard output is coloured.
 static COLOR: AtomicBool = AtomicBool::new(false);
 
 /// The template of `--output`, if there is one.
 static TEMPLATE: OnceLock<Mutex<Template>> = OnceLock::new();
+
+/// Values of `--color`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum ColorChoice {
+    #[value(help = "On a terminal, unless NO_COLOR is set")]
+    Auto,
+    /// Always
+    Always,
+    /// Never
+    Never,
+}
 
 /// Applies `template` to all data of this run, which has to be printed as whole JSON documents.
 pub(crate) fn set_template(template: Template) {
@@ -41,9 +48,9 @@ pub(crate) fn set_color(choice: ColorChoice) {
     COLOR.store(is_colored, Ordering::Relaxed);
 }
 
-/// Whether the output of this thread is coloured.
+/// Whether standard output is coloured.
 pub(crate) fn is_colored() -> bool {
-    COLOR.load(Ordering::Relaxed) && !is_capturing()
+    COLOR.load(Ordering::Relaxed)
 }
 
 /// `text` in the ANSI colour `code`, or as it is if output is not coloured.
@@ -53,9 +60,6 @@ pub(crate) fn colored(code: u8, text: &str) -> String {
 
 /// Prints data. Ends the program without an error if the reader closed the pipe, as `head` does.
 pub(crate) fn print(text: &str) -> Result<(), CommandError> {
-    if collect_data(text) {
-        return Ok(());
-    }
     let Some(template) = TEMPLATE.get() else { return write(text) };
     write(&template.lock().unwrap_or_else(PoisonError::into_inner).render(text)?)
 }
@@ -91,28 +95,4 @@ impl BufferedPrinter {
     pub(crate) fn finish(self) -> Result<(), CommandError> {
         print(&self.0)
     }
-}
-
-/// Prints a message on standard error.
-pub(crate) fn report(text: &str) {
-    if collect_message(text) {
-        return;
-    }
-    let mut out = std::io::stderr().lock();
-    // There is no other place to report that standard error is closed.
-    let _ = writeln!(out, "{}", ProgramName::current().rewrite(text.trim_end()));
-}
-
-/// Prints an error, its causes and its hints on standard error.
-pub(crate) fn report_error(error: &CommandError) {
-    let mut text = format!("error: {}", escaped(error.message()));
-    for cause in error.causes() {
-        text.push_str(": ");
-        text.push_str(&escaped(cause));
-    }
-    for hint in error.hints() {
-        text.push_str("\nhint: ");
-        text.push_str(&escaped(hint));
-    }
-    report(&text);
 }

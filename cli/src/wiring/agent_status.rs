@@ -6,6 +6,7 @@ use jiff::Timestamp;
 use netenf_api::FlowSourceStatus;
 use netenf_client::{ClientError, Connection, Leader};
 use netenf_proto::netenf::v1;
+use netenf_workflow::Level;
 use serde::Serialize;
 
 use super::live_flows;
@@ -68,9 +69,9 @@ pub(crate) struct Outcomes {
 pub(crate) fn warn_unseen_denials(global: &GlobalArgs) {
     let source = global.cluster.as_ref().and_then(|cluster| cluster.flow_source(None));
     if source.is_some_and(|source| source.provider == "node") {
-        report(
-            "warning: node agents do not see what protect mode blocks; only monitor mode reports violations",
-        );
+        global.reporter.send([Level::Warning.message(
+            "node agents do not see what protect mode blocks; only monitor mode reports violations",
+        )]);
     }
 }
 

@@ -9,9 +9,10 @@ use netenf_input::Input;
 use netenf_objects::object::{Detail, Entry, read_objects};
 use netenf_objects::translation::{PolicyKind, Scope};
 use netenf_objects::{Diagnostic, Index, Object};
+use netenf_workflow::UserMessage;
 
 use crate::error::CommandError;
-use crate::output::{escaped, pluralize, report};
+use crate::output::Reporter;
 
 /// The command that prints all cluster objects that learning uses.
 pub(crate) const GET_STATE: &str =
@@ -19,9 +20,6 @@ pub(crate) const GET_STATE: &str =
 
 /// How much of a file is read at once.
 const BUFFER_SIZE: usize = 256 << 10;
-
-/// The most diagnostics that are printed; the others are counted.
-const MAX_DIAGNOSTICS: usize = 10;
 
 /// The objects of files, folders and standard input.
 #[derive(Debug, Default)]
@@ -44,17 +42,18 @@ pub(crate) fn read_cluster_state(
 ) -> Result<Index, CommandError> {
     let mut objects = ClusterObjects::default();
     objects.read(paths, "--cluster-state", namespace)?;
-    Ok(objects.into_index())
+    Ok(objects.into_index(&Reporter::default()))
 }
 
 /// Reads the objects of a cluster, and reports those that are missing or not valid.
 pub(super) fn fetch_cluster_state(
     cluster: &Connection,
     namespace: Option<&str>,
+    reporter: &Reporter,
 ) -> Result<Index, CommandError> {
     let mut objects = ClusterObjects::default();
     objects.fetch(cluster, namespace)?;
-    Ok(objects.into_index())
+    Ok(objects.into_index(reporter))
 }
 
 // === impl ClusterObjects ===
@@ -119,8 +118,9 @@ impl ClusterObjects {
     }
 
     /// Reports the problems, and returns the index.
-    fn into_index(self) -> Index {
-        report_diagnostics(self.diagnostics.iter().chain(self.index.diagnostics()));
+    fn into_index(self, reporter: &Reporter) -> Index {
+        let diagnostics = self.diagnostics.iter().chain(self.index.diagnostics());
+        reporter.send(UserMessage::of_diagnostics(diagnostics));
         self.index
     }
 
@@ -181,14 +181,8 @@ pub(super) fn read_files(
 }
 
 /// Prints the first diagnostics as warnings, and the number of the others.
-pub(super) fn report_diagnostics<'a>(mut diagnostics: impl Iterator<Item = &'a Diagnostic>) {
-    for one in diagnostics.by_ref().take(MAX_DIAGNOSTICS) {
-        report(&escaped(&format!("warning: {}: {}", one.location, one.message)));
-    }
-    let more = diagnostics.count();
-    if more > 0 {
-        report(&format!("warning: {} not shown", pluralize(more, "problem")));
-    }
+pub(super) fn report_diagnostics<'a>(diagnostics: impl Iterator<Item = &'a Diagnostic>) {
+    Reporter::default().send(UserMessage::of_diagnostics(diagnostics));
 }
 
 /// Says where objects were searched in a file or folder that has none and no problems.

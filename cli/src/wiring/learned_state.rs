@@ -6,17 +6,16 @@ use std::mem;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::monitor::merge_violations;
 use netenf_analysis::preflight::RecordedTime;
+use netenf_analysis::recorded_traffic::{Coverage, RecordedTraffic};
 use netenf_api::{Direction, PeerRef, Violation};
 use netenf_learn::proposal::{Funnel, LearningResult, ObservedEdge};
 use netenf_objects::Index;
 use netenf_objects::index::Enforcement;
 use netenf_objects::time::{api_time, earlier, later};
 use netenf_proposals::render;
-use netenf_store::{Listing, Resource};
 use serde::{Deserialize, Serialize};
 
 mod edge;
-mod evidence;
 
 use edge::Edge;
 
@@ -65,9 +64,6 @@ pub(crate) struct LearnedState {
     /// What the last `--cluster-state` with a network plugin showed about it.
     #[serde(skip_serializing_if = "Option::is_none")]
     enforcement: Option<Enforcement>,
-    /// In a cluster, the last second in which the agent is known to have received flows.
-    #[serde(skip)]
-    observed_until: Option<i64>,
 }
 
 /// The number of entries over the limits. An entry that is learned again is counted again.
@@ -98,23 +94,6 @@ pub(crate) struct Unassigned {
 // === impl LearnedState ===
 
 impl LearnedState {
-    /// What the objects of a cluster show about its traffic.
-    pub(super) fn of_cluster(
-        listing: &Listing,
-        index: &Index,
-        last_flow: Option<jiff::Timestamp>,
-    ) -> Self {
-        let counted = listing.objects.iter().filter_map(|stored| stored.object.learned_period().1);
-        let observed_until =
-            counted.map(|time| time.0).chain(last_flow).max().map(jiff::Timestamp::as_second);
-        Self { edges: evidence::edges(listing, index), observed_until, ..Self::default() }
-    }
-
-    /// The time in which flows were recorded for an object.
-    pub(crate) fn recorded_for(&self, object: &Resource) -> RecordedTime {
-        self.observed_until.map_or_else(|| self.recorded(), |end| evidence::recorded(object, end))
-    }
-
     /// Adds the result of another recording, which covers the time `recorded`.
     pub(crate) fn add(&mut self, learned: &LearningResult, recorded: &RecordedTime) {
         let mut all = self.recorded();
@@ -148,12 +127,19 @@ impl LearnedState {
         self.enforcement = earlier.enforcement;
     }
 
-    /// Adds what is known about the enforcement of policies, if the objects do not show it.
-    pub(crate) fn complete(&self, mut index: Index) -> Index {
+    /// The recorded traffic. If `index` does not show how policies are enforced, it gets what is
+    /// known about that.
+    pub(crate) fn traffic(&self, mut index: Index) -> RecordedTraffic {
         if let Some(known) = &self.enforcement {
             index.restore_enforcement(known);
         }
-        index
+        let coverage = Coverage::Recordings(self.recorded());
+        RecordedTraffic {
+            edges: self.edges(),
+            index,
+            coverage,
+            is_complete: self.dropped.edges == 0,
+        }
     }
 
     fn add_within(&mut self, learned: &LearningResult, limits: Limits) {
@@ -245,9 +231,8 @@ impl LearnedState {
     /// A warning if connections were dropped, because policies cannot be evaluated for them.
     pub(crate) fn warning(&self) -> Option<String> {
         let edges = self.dropped.edges;
-        (edges > 0).then(|| {
-            format!("warning: the folder is full; {edges} more connections are not evaluated")
-        })
+        (edges > 0)
+            .then(|| format!("the folder is full; {edges} more connections are not evaluated"))
     }
 
     /// All recorded connections.

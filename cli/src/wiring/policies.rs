@@ -12,6 +12,7 @@ use netenf_analysis::query::{
     written_authorization_policy,
 };
 use netenf_analysis::reachability::Reachability;
+use netenf_analysis::recorded_traffic::peer_selector;
 use netenf_api::PeerRef;
 use netenf_learn::Workload;
 use netenf_learn::proposal::ObservedEdge;
@@ -20,7 +21,6 @@ use netenf_policy::{Labels, Layer, PodEndpoint, Policies, Policy};
 use netenf_store::{Resource, ResourceKey};
 
 use super::cluster_state::{ClusterObjects, GET_STATE, report_diagnostics};
-use super::peer_selector;
 use super::session::Session;
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
@@ -317,7 +317,7 @@ impl RecordedSelectors for LoadedPolicies {
             name: Some(workload.name.to_string()),
             ..PeerRef::default()
         };
-        peer_selector::from_edges(self.edges(), &peer)
+        peer_selector(self.edges(), &peer)
     }
 
     fn service_account(&self, pod: &PodEndpoint) -> Option<String> {
@@ -332,8 +332,8 @@ impl LoadedPolicies {
     /// The recorded connections of the folder.
     fn edges(&self) -> &[ObservedEdge] {
         self.edges.get_or_init(|| {
-            let state = self.session.as_deref().map(Session::state);
-            state.and_then(Result::ok).map(|state| state.edges()).unwrap_or_default()
+            let traffic = self.session.as_deref().map(netenf_workflow::StoreView::traffic);
+            traffic.and_then(Result::ok).map(|traffic| traffic.edges).unwrap_or_default()
         })
     }
 

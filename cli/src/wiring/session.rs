@@ -2,11 +2,9 @@
 
 use std::cell::{OnceCell, RefCell};
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_api::Backend;
 use netenf_client::ClusterStore;
 use netenf_learn::proposal::ObservedEdge;
@@ -14,15 +12,17 @@ use netenf_store::{
     Batch, Change, Diagnostic, DirStore, Listing, MissingFolder, NewRevision, Resource,
     ResourceKey, Revision, SavedState, Scope, Severity, Store, StoreError, Verb, Writer,
 };
+use netenf_workflow::{Level, StoreView as _, UserMessage};
 
 use super::learned_state::LearnedState;
-use crate::args::{DryRun, GlobalArgs, ReviewedChange};
+use crate::args::{DryRun, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
-use crate::output::{escaped, pluralize, report};
+use crate::output::{Reporter, pluralize};
 
 mod agent_answer;
 mod learn;
+mod plan;
 mod traffic;
 
 pub(crate) use learn::{LearnOptions, LearnResult, LearnTotals, ObjectChange};
@@ -38,7 +38,7 @@ pub(crate) struct Session {
     has_all_namespaces: bool,
     edges: OnceCell<Vec<ObservedEdge>>,
     dry_run: Option<DryRun>,
-    review: Option<Arc<ReviewedChange>>,
+    reporter: Reporter,
     /// The objects for which the agent's answer is awaited.
     written: RefCell<Vec<ResourceKey>>,
 }
@@ -57,9 +57,10 @@ impl Session {
     pub(crate) fn open(global: &GlobalArgs) -> Result<Self, CommandError> {
         let Some(cluster) = &global.cluster else {
             let store = OpenStore::Folder(DirStore::open(global.required_folder()?)?);
-            return Ok(Self::list(store, Scope::All)?);
+            return Ok(Self::list(store, Scope::All, &global.reporter)?);
         };
-        match Self::list(OpenStore::Cluster(ClusterStore::new(cluster.clone())), Scope::All) {
+        let store = OpenStore::Cluster(ClusterStore::new(cluster.clone()));
+        match Self::list(store, Scope::All, &global.reporter) {
             Err(StoreError::Cluster { code: Some(403), .. }) => Self::open_namespace(global),
             other => Ok(other?),
         }
@@ -68,7 +69,8 @@ impl Session {
     /// Opens the store for reading, and lists only the selected namespace of a cluster.
     pub(crate) fn open_namespace(global: &GlobalArgs) -> Result<Self, CommandError> {
         let Some(cluster) = &global.cluster else { return Self::open(global) };
-        Ok(Self::list(OpenStore::Cluster(ClusterStore::new(cluster.clone())), global.scope())?)
+        let store = OpenStore::Cluster(ClusterStore::new(cluster.clone()));
+        Ok(Self::list(store, global.scope(), &global.reporter)?)
     }
 
     /// Opens the store for a change, and locks it if it is a folder. A dry run only reads it.
@@ -77,19 +79,12 @@ impl Session {
         command: &str,
         dry_run: Option<DryRun>,
     ) -> Result<Self, CommandError> {
-        let session = match &global.cluster {
-            Some(cluster) => {
-                if let Some(warning) = cluster.version_warning() {
-                    report(&escaped(&format!("warning: {warning}")));
-                }
-                Self { dry_run, ..Self::open(global)? }
-            }
-            None => Self::lock(global.required_folder()?, command, MissingFolder::Refuse, dry_run)?,
+        let Some(cluster) = &global.cluster else {
+            let folder = global.required_folder()?;
+            return Self::lock(folder, command, MissingFolder::Refuse, dry_run, &global.reporter);
         };
-        if let Some(review) = &global.review {
-            review.check_listing(&session.listing)?;
-        }
-        Ok(Self { review: global.review.clone(), ..session })
+        global.reporter.send(cluster.version_warning().map(|text| Level::Warning.message(text)));
+        Ok(Self { dry_run, ..Self::open(global)? })
     }
 
     /// Opens and locks the folder for learning, and creates it if it is missing. A dry run only
@@ -102,7 +97,8 @@ impl Session {
         if dry_run && !dir.exists() {
             return Ok(Self::new(None, Listing::default(), Scope::All));
         }
-        Self::lock(dir, command, MissingFolder::Create, dry_run.then_some(DryRun::Client))
+        let dry_run = dry_run.then_some(DryRun::Client);
+        Self::lock(dir, command, MissingFolder::Create, dry_run, &Reporter::default())
     }
 
     fn lock(
@@ -110,6 +106,7 @@ impl Session {
         command: &str,
         missing: MissingFolder,
         dry_run: Option<DryRun>,
+        reporter: &Reporter,
     ) -> Result<Self, CommandError> {
         let store = match dry_run {
             None => {
@@ -122,15 +119,16 @@ impl Session {
                     .with_hint("use --dry-run=client with --dir"));
             }
         };
-        let session = Self { dry_run, ..Self::list(OpenStore::Folder(store), Scope::All)? };
+        let session =
+            Self { dry_run, ..Self::list(OpenStore::Folder(store), Scope::All, reporter)? };
         session.require_readable()?;
         Ok(session)
     }
 
-    fn list(store: OpenStore, scope: Scope<'_>) -> Result<Self, StoreError> {
+    fn list(store: OpenStore, scope: Scope<'_>, reporter: &Reporter) -> Result<Self, StoreError> {
         let listing = store.as_store().list(scope)?;
-        report_problems(&listing.diagnostics);
-        Ok(Self::new(Some(store), listing, scope))
+        reporter.send(listing.diagnostics.iter().map(problem_message));
+        Ok(Self { reporter: reporter.clone(), ..Self::new(Some(store), listing, scope) })
     }
 
     fn new(store: Option<OpenStore>, listing: Listing, scope: Scope<'_>) -> Self {
@@ -140,7 +138,7 @@ impl Session {
             listing,
             has_all_namespaces,
             dry_run,
-            review: None,
+            reporter: Reporter::default(),
             edges: OnceCell::new(),
             written: RefCell::default(),
         }
@@ -154,11 +152,6 @@ impl Session {
     /// Whether the listing has the objects of all namespaces.
     pub(crate) fn has_all_namespaces(&self) -> bool {
         self.has_all_namespaces
-    }
-
-    /// Whether the store is a cluster.
-    pub(crate) fn is_cluster(&self) -> bool {
-        self.cluster().is_some()
     }
 
     fn cluster(&self) -> Option<&ClusterStore> {
@@ -177,7 +170,7 @@ impl Session {
     ) -> Result<Vec<Revision>, CommandError> {
         let Some(store) = &self.store else { return Ok(Vec::new()) };
         let history = store.as_store().history(namespace, name)?;
-        report_problems(&history.diagnostics);
+        self.reporter.send(history.diagnostics.iter().map(problem_message));
         Ok(history.revisions)
     }
 
@@ -187,9 +180,6 @@ impl Session {
         changes: Vec<Change>,
         records: Vec<NewRevision>,
     ) -> Result<(), CommandError> {
-        if let Some(review) = &self.review {
-            review.check_changes(&changes)?;
-        }
         let author = self.author();
         let records =
             records.into_iter().map(|record| NewRevision { author: author.clone(), ..record });
@@ -200,10 +190,7 @@ impl Session {
         match (&self.store, self.dry_run) {
             (Some(store), None) => {
                 let applied = store.as_store().apply(batch)?;
-                if let Some(review) = &self.review {
-                    review.results().is_stored = !applied.written.is_empty();
-                }
-                report_problems(&applied.diagnostics);
+                self.reporter.send(applied.diagnostics.iter().map(problem_message));
                 self.written.borrow_mut().extend(applied.written.into_iter().map(|(key, _)| key));
             }
             (Some(OpenStore::Cluster(store)), Some(DryRun::Server)) => store.dry_run(batch)?,
@@ -212,15 +199,15 @@ impl Session {
         Ok(())
     }
 
+    /// Whether an object was written, and the agent's answer was not awaited yet.
+    pub(crate) fn has_written(&self) -> bool {
+        !self.written.borrow().is_empty()
+    }
+
     /// The folder, unless this is a dry run.
     fn writable_store(&self) -> Option<&DirStore> {
         let Some(OpenStore::Folder(store)) = &self.store else { return None };
         self.dry_run.is_none().then_some(store)
-    }
-
-    /// The user as the API server knows them, or the local user for a folder.
-    pub(crate) fn author(&self) -> Option<String> {
-        self.cluster().map_or_else(local_user, |store| store.connection().user())
     }
 
     /// A history record with the current time and user.
@@ -236,20 +223,6 @@ impl Session {
             summary: summary.into(),
             object: object.clone(),
         }
-    }
-
-    /// The policies whose keys `is_wanted` accepts, ready to be evaluated.
-    pub(crate) fn monitored_policies(
-        &self,
-        is_wanted: impl Fn(&ResourceKey) -> bool,
-    ) -> Vec<MonitoredPolicy> {
-        let monitored = |object: &Resource| {
-            let key = object.key();
-            let spec = &object.as_policy().filter(|_| is_wanted(&key))?.spec;
-            MonitoredPolicy::new("WorkloadNetworkPolicy", &key.namespace, &key.name, spec)
-                .map(|policy| policy.with_evidence(object.evidence()))
-        };
-        self.listing.objects.iter().filter_map(|stored| monitored(&stored.object)).collect()
     }
 
     /// The exit code of a command that only reads: `exit`, or `Failed` if a file could not be read.
@@ -311,14 +284,16 @@ pub(crate) fn list_objects(store: &DirStore) -> Result<Listing, CommandError> {
 
 /// Prints the problems of a store.
 pub(crate) fn report_problems(diagnostics: &[Diagnostic]) {
-    for one in diagnostics {
-        let severity = match one.severity {
-            Severity::Error => "error",
-            Severity::Warning => "warning",
-            Severity::Note => "note",
-        };
-        report(&escaped(&format!("{severity}: {one}; {}", one.next_step)));
-    }
+    Reporter::default().send(diagnostics.iter().map(problem_message));
+}
+
+fn problem_message(problem: &Diagnostic) -> UserMessage {
+    let level = match problem.severity {
+        Severity::Error => Level::Error,
+        Severity::Warning => Level::Warning,
+        Severity::Note => Level::Note,
+    };
+    level.message(format!("{problem}; {}", problem.next_step))
 }
 
 /// Parses the learned state; it is empty before the first recording.

@@ -3,6 +3,7 @@
 //! Everything here is pure: the cluster's index, the policies and the observed traffic are
 //! arguments.
 
+pub mod denied_traffic;
 pub mod endpoint;
 pub mod error;
 pub mod flow;
@@ -10,6 +11,8 @@ pub mod monitor;
 pub mod preflight;
 pub mod query;
 pub mod reachability;
+pub mod recorded_traffic;
 pub mod root_policy;
 pub mod suggestion;
 pub mod test_case;
+pub mod violation_list;

@@ -83,3 +83,28 @@ pub fn protocol(protocol: netenf_policy::Protocol) -> Protocol {
         netenf_policy::Protocol::Sctp => Protocol::Sctp,
     }
 }
+
+/// Converts a peer of the API to the type of `netenf_learn`, without addresses that are not valid.
+pub fn learned_peer(peer: &PeerRef) -> model::Peer {
+    let text = |value: &Option<String>| value.as_deref().map(Arc::from);
+    model::Peer {
+        kind: text(&peer.kind),
+        namespace: text(&peer.namespace),
+        name: text(&peer.name),
+        identity: text(&peer.identity),
+        address: peer.address.as_ref().and_then(|address| address.parse().ok()),
+        addresses: peer.addresses.iter().filter_map(|address| address.parse().ok()).collect(),
+        names: peer.names.iter().map(|name| name.as_str().into()).collect(),
+        service: text(&peer.service),
+    }
+}
+
+/// Converts a protocol of the API to the type of `netenf_policy`; `None` if it has no ports.
+pub fn port_protocol(protocol: Protocol) -> Option<netenf_policy::Protocol> {
+    match protocol {
+        Protocol::Tcp => Some(netenf_policy::Protocol::Tcp),
+        Protocol::Udp => Some(netenf_policy::Protocol::Udp),
+        Protocol::Sctp => Some(netenf_policy::Protocol::Sctp),
+        Protocol::Icmp | Protocol::Other => None,
+    }
+}

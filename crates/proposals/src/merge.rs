@@ -37,7 +37,6 @@ mod status;
 
 pub use after_promotion::merge_leftover_proposal;
 use capacity::Capacity;
-pub use rule_match::protocol;
 
 /// Merges newly learned traffic into the stored proposal; `last` is the time of the newest
 /// observation.

@@ -18,7 +18,9 @@ use netenf_learn::proposal::{self as model, RulePeer};
 pub use crate::backend::network_policy::pod_peer;
 use crate::backend::{authorization_policy, network_policy};
 use crate::condition;
-pub use crate::convert::{backend, direction, learned_direction, peer, protocol, selector};
+pub use crate::convert::{
+    backend, direction, learned_direction, learned_peer, peer, port_protocol, protocol, selector,
+};
 use crate::gap;
 use netenf_objects::time::api_time;
 

@@ -11,9 +11,8 @@ use crate::event::Event;
 use netenf_objects::index::Index;
 use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::lifecycle::{Resource, ResourceKind};
-use netenf_proposals::merge::protocol;
 use netenf_proposals::policy_body;
-use netenf_proposals::render::learned_direction;
+use netenf_proposals::render::{learned_direction, port_protocol};
 
 /// Removes violations from the status that the policy now allows, acknowledged or not.
 ///
@@ -77,7 +76,8 @@ impl<'a> Allowed<'a> {
             return false;
         }
         let peer = violation_peer(violation);
-        let (Some(policy), Some(protocol)) = (&self.model, protocol(violation.protocol)) else {
+        let (Some(policy), Some(protocol)) = (&self.model, port_protocol(violation.protocol))
+        else {
             return false;
         };
         let endpoints = match policy.tier.layer {

@@ -1,6 +1,7 @@
 //! What takes the keys away from the panes: prompts, the help and dialogs.
 
 use jiff::Timestamp;
+use netenf_analysis::preflight::CheckName;
 use netenf_proposals::lifecycle::{ResourceKey, RuleKey};
 
 use crate::command::{Command, Job};
@@ -82,7 +83,7 @@ pub(crate) enum Question {
     Networks(ResourceKey, String),
     Reason(Command),
     /// Which of these failed checks to accept.
-    Checks(Command, Vec<String>),
+    Checks(Command, Vec<CheckName>),
     Confirmation(Command),
 }
 
@@ -136,7 +137,10 @@ impl Question {
             Self::Note(..) => "Type the note".to_owned(),
             Self::Networks(..) => "Type the CIDRs, separated by commas".to_owned(),
             Self::Reason(_) => "Type the reason".to_owned(),
-            Self::Checks(_, failed) => format!("Type the checks to accept: {}", failed.join(" ")),
+            Self::Checks(_, failed) => {
+                let names: Vec<&str> = failed.iter().map(|check| check.as_str()).collect();
+                format!("Type the checks to accept: {}", names.join(" "))
+            }
             Self::Confirmation(command) => {
                 format!("Type \"{}\" to confirm", command.confirmation())
             }
@@ -153,7 +157,10 @@ impl Question {
             Self::Edit(key, rule) => Step::Decide(key, vec![Decision::Edit(rule, text)]),
             Self::Note(key, rule) => Step::Decide(key, vec![Decision::Note(rule, text)]),
             Self::Networks(key, id) => Step::Decide(key, vec![Decision::AllowNetworks(id, text)]),
-            Self::Reason(command) => Step::Check(command.with_flag(format!("--reason={text}"))),
+            Self::Reason(mut command) => {
+                command.reason = text;
+                Step::Check(command)
+            }
             Self::Checks(command, failed) => Step::Check(accept_checks(command, &failed, &text)?),
             Self::Confirmation(command) if text == command.confirmation() => {
                 Step::Start(Job::Run(command))
@@ -163,10 +170,10 @@ impl Question {
     }
 }
 
-fn accept_checks(command: Command, failed: &[String], names: &str) -> Result<Command, String> {
+fn accept_checks(command: Command, failed: &[CheckName], names: &str) -> Result<Command, String> {
     let mut names = names.split([' ', ',']).filter(|name| !name.is_empty());
     names.try_fold(command, |command, name| {
-        let check = failed.iter().find(|check| *check == name);
-        Ok(command.accepting(check.ok_or_else(|| format!("{name:?} is not a failed check"))?))
+        let check = failed.iter().find(|check| check.as_str() == name);
+        command.accepting(*check.ok_or_else(|| format!("{name:?} is not a failed check"))?)
     })
 }

@@ -9,7 +9,7 @@
 //! This crate has no clock, file, socket or thread, so drawing cannot wait for anything.
 //!
 //! A [`Decision`] on a rule is kept apart from its object, and applied again to each newer version,
-//! until the user writes it. Every other change is a [`Command`] of the command line.
+//! until the user writes it. Every other change is a [`Command`], which `netenf_workflow` plans.
 
 mod action;
 mod command;

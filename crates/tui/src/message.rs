@@ -111,7 +111,7 @@ pub enum Effect {
     SwitchContext(String),
     /// Keep these decisions for the next run.
     Save(Pending),
-    /// Run a command with `--dry-run`.
+    /// Plan a command without changing the store.
     DryRun(Command),
     /// Change the store.
     Start(Job),

@@ -2,21 +2,21 @@
 
 use std::collections::BTreeMap;
 
-use netenf_analysis::monitor;
 use netenf_analysis::monitor::DeniedTraffic;
 use netenf_analysis::preflight;
+use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_analysis::{denied_traffic, monitor};
 use netenf_api::{Mode, UncoveredPeer};
 use netenf_learn::proposal::ObservedEdge;
-use netenf_objects::Index;
 use netenf_proposals::render;
-use netenf_store::Resource;
+use netenf_store::{Resource, ResourceKind};
+use netenf_workflow::{StoreView as _, UserMessage};
 use serde_json::json;
 
 use super::{Args, Format, no_graph};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, markdown_cell, print, report};
-use crate::wiring::denied_traffic;
+use crate::output::{self, escaped, markdown_cell, print, report};
 use crate::wiring::session::Session;
 
 /// The denied connections.
@@ -45,17 +45,16 @@ impl Args {
         session: &Session,
     ) -> Result<Exit, CommandError> {
         let found = self.selection.find(session, global)?;
-        let (state, index) = session.recorded_traffic(&self.evaluation.cluster_state, global)?;
-        let edges = state.edges();
-        if edges.is_empty() && global.cluster.is_some() {
+        let traffic = session.recorded_traffic(&self.evaluation.cluster_state, global)?;
+        if traffic.edges.is_empty() && global.cluster.is_some() {
             report("the agent has recorded no connections; kubectl netenf status shows why");
-        } else if edges.is_empty() {
+        } else if traffic.edges.is_empty() {
             report(
                 "the folder has no recorded connections; add some with kubectl netenf learn --dir",
             );
         }
         let objects: Vec<&Resource> = found.iter().map(|stored| &stored.object).collect();
-        let denied = TrafficReport::new(session, &objects, &index, &edges);
+        let denied = TrafficReport::new(session, &objects, &traffic);
         print(&match self.output {
             Format::Json => denied.json()?,
             Format::Text => denied.text(),
@@ -73,18 +72,14 @@ impl Args {
 // === impl TrafficReport ===
 
 impl<'a> TrafficReport<'a> {
-    fn new(
-        session: &Session,
-        objects: &[&'a Resource],
-        index: &Index,
-        edges: &[ObservedEdge],
-    ) -> Self {
-        let objects = denied_traffic::without_superseded(session, objects);
+    fn new(session: &Session, objects: &[&'a Resource], traffic: &RecordedTraffic) -> Self {
+        let objects = without_superseded(session, objects);
         let by_name: BTreeMap<(String, String), &Resource> = objects
             .iter()
             .map(|object| ((object.key().namespace, object.key().name), *object))
             .collect();
-        let denied = denied_traffic::find_denied(session, &objects, index, edges);
+        let (denied, conflicts) = denied_traffic::find_denied(session.objects(), &objects, traffic);
+        UserMessage::of_diagnostics(conflicts.iter()).into_iter().for_each(output::report_message);
         let denied = denied.into_iter().map(|traffic| {
             let object = by_name.get(&traffic.policy);
             let item =
@@ -92,7 +87,10 @@ impl<'a> TrafficReport<'a> {
             let accepted = object.and_then(|object| preflight::find_accepted(object, &traffic));
             Denied { traffic, item, accepted }
         });
-        Self { recorded: edges.iter().map(|edge| edge.count).sum(), denied: denied.collect() }
+        Self {
+            recorded: traffic.edges.iter().map(|edge| edge.count).sum(),
+            denied: denied.collect(),
+        }
     }
 
     fn is_empty(&self) -> bool {
@@ -167,6 +165,22 @@ impl<'a> TrafficReport<'a> {
             ]
         })
     }
+}
+
+/// Removes and reports the proposals that have a policy of the same name, which replaces them.
+fn without_superseded<'a>(session: &Session, objects: &[&'a Resource]) -> Vec<&'a Resource> {
+    let (superseded, others): (Vec<&Resource>, _) = objects.iter().partition(|object| {
+        object.kind() == ResourceKind::Proposal
+            && session.find(&object.key().counterpart()).is_some()
+    });
+    for object in superseded {
+        report(&escaped(&format!(
+            "ignored the {}: a policy of the same name replaces it; \
+             compare them with kubectl netenf diff",
+            object.key()
+        )));
+    }
+    others
 }
 
 /// Why a connection would be denied: by the named rule of a cluster-wide policy, or because no rule

@@ -2,73 +2,42 @@
 
 use netenf_analysis::preflight::{Check, CheckResult};
 use netenf_api::Mode;
+use netenf_store::ResourceKey;
+use netenf_workflow::Plan;
 use serde_json::{Value, json};
 
-use super::{Args, Plan};
-use crate::args::GlobalArgs;
 use crate::error::CommandError;
 use crate::output::{self, JsonFormat, colored, escaped, print, wrapped};
 
-/// Shows the checks, or hands them to the review. Fails if one of them failed.
-pub(super) fn report_preflight(
-    global: &GlobalArgs,
-    args: &Args,
-    plans: &[Plan<'_>],
-) -> Result<(), CommandError> {
-    if let Some(review) = &global.review {
-        let checked = plans.iter().filter(|plan| !plan.items.is_empty());
-        review.results().preflight =
-            checked.map(|plan| (plan.object.key(), plan.items.clone())).collect();
-        return require_passed(plans);
-    }
-    print_preflight(plans, args.mode(), args.output)?;
-    require_passed(plans).map_err(|error| {
-        error.with_hint(
-            "each FAIL line shows what to do; without --protect the policy only monitors",
-        )
-    })
-}
-
-fn require_passed(plans: &[Plan<'_>]) -> Result<(), CommandError> {
-    let failed =
-        |plan: &Plan<'_>| plan.items.iter().filter(|item| item.result == CheckResult::Fail).count();
-    let names: Vec<String> =
-        plans.iter().filter(|plan| failed(plan) > 0).map(|plan| plan.object.key().name).collect();
-    if names.is_empty() {
-        return Ok(());
-    }
-    let checks = output::pluralize(plans.iter().map(failed).sum(), "check");
-    Err(CommandError::negative(format!("not promoted: {checks} failed ({})", names.join(", "))))
-}
-
 /// Prints the checks of all policies, as a table or as JSON.
-fn print_preflight(
-    plans: &[Plan<'_>],
+pub(super) fn print_preflight(
+    plan: &Plan,
     mode: Mode,
     format: Option<JsonFormat>,
 ) -> Result<(), CommandError> {
     if format == Some(JsonFormat::Json) {
-        let items: Vec<Value> = plans.iter().map(|plan| plan_json(plan, mode)).collect();
+        let items: Vec<Value> =
+            plan.checks.iter().map(|(key, checks)| object_json(key, checks, mode)).collect();
         return print(&output::json(&json!({ "items": items }))?);
     }
-    let names = || plans.iter().map(|plan| escaped(&plan.stored.object.key().name));
-    let messages =
-        plans.iter().flat_map(|plan| &plan.items).map(|item| item.message.chars().count());
+    let names = || plan.checks.iter().map(|(key, _)| escaped(&key.name));
+    let all = plan.checks.iter().flat_map(|(_, checks)| checks);
+    let messages = all.map(|item| item.message.chars().count());
     let name_width = names().map(|name| name.chars().count()).max().unwrap_or(0);
     // Longer messages do not count, so that one of them does not widen the column for all.
     let width = messages.filter(|length| *length <= 60).max().unwrap_or(0);
     let mut text = String::new();
-    for (plan, name) in plans.iter().zip(names()) {
-        for item in &plan.items {
+    for ((_, checks), name) in plan.checks.iter().zip(names()) {
+        for item in checks {
             text.push_str(&line(&format!("{name:<name_width$}"), item, width));
             text.push('\n');
-            text.extend(item.details.iter().map(|one| format!("  - {}\n", escaped(one))));
+            text.extend(item.details.iter().map(|detail| format!("  - {}\n", escaped(detail))));
         }
     }
     print(&text)
 }
 
-fn plan_json(plan: &Plan<'_>, mode: Mode) -> Value {
+fn object_json(key: &ResourceKey, checks: &[Check], mode: Mode) -> Value {
     let item_json = |item: &Check| {
         json!({
             "item": item.name.as_str(),
@@ -78,12 +47,11 @@ fn plan_json(plan: &Plan<'_>, mode: Mode) -> Value {
             "details": item.details,
         })
     };
-    let key = plan.stored.object.key();
     json!({
         "namespace": key.namespace,
         "name": key.name,
         "mode": mode,
-        "preflight": plan.items.iter().map(item_json).collect::<Vec<_>>(),
+        "preflight": checks.iter().map(item_json).collect::<Vec<_>>(),
     })
 }
 

@@ -15,7 +15,6 @@ use super::terminal::{self, Screen, Signals};
 use super::{external, job, store};
 use crate::args::GlobalArgs;
 use crate::clock;
-use crate::commands::Context;
 use crate::error::{CommandError, Exit};
 use crate::output::{HeldMessages, pluralize, report};
 
@@ -30,7 +29,6 @@ const BUDGET: Duration = Duration::from_millis(10);
 
 /// The review of one store.
 struct Review<'a> {
-    program: fn() -> clap::Command,
     global: GlobalArgs,
     model: Model,
     /// `None` while another program has the terminal.
@@ -50,18 +48,14 @@ enum Ending {
 }
 
 /// Runs reviews until the user quits. A switch of the context starts the next one.
-pub(super) fn run(
-    program: fn() -> clap::Command,
-    mut global: GlobalArgs,
-    mut settings: Settings,
-) -> Result<Exit, CommandError> {
+pub(super) fn run(mut global: GlobalArgs, mut settings: Settings) -> Result<Exit, CommandError> {
     terminal::install_panic_hook();
     // The view has already applied NO_COLOR and --color.
     crossterm::style::force_color_output(true);
     let signals = Signals::catch()?;
     loop {
         let held = HeldMessages::start();
-        let mut review = Review::start(program, global, settings.clone(), &signals)?;
+        let mut review = Review::start(global, settings.clone(), &signals)?;
         let ending = review.run();
         review.screen = None;
         drop(held);
@@ -82,14 +76,12 @@ pub(super) fn run(
 
 impl<'a> Review<'a> {
     fn start(
-        program: fn() -> clap::Command,
         global: GlobalArgs,
         settings: Settings,
         signals: &'a Signals,
     ) -> Result<Self, CommandError> {
         let saved = SavedDecisions::open(&global)?;
         Ok(Self {
-            program,
             model: Model::new(settings, saved.known.clone(), Size::ZERO, now()),
             screen: None,
             signals,
@@ -155,8 +147,8 @@ impl<'a> Review<'a> {
 
     /// Returns whether more messages may be waiting.
     fn read_workers(&mut self) -> bool {
-        for text in HeldMessages::take() {
-            self.handle(Message::Notice(job::message_line(&text)));
+        for message in HeldMessages::take() {
+            self.handle(Message::Notice(job::tone(&message).line(message.to_string())));
         }
         let start = Instant::now();
         while start.elapsed() < BUDGET {
@@ -184,12 +176,12 @@ impl<'a> Review<'a> {
             Effect::FollowFlows => self.subscription.follow_flows(),
             Effect::SwitchContext(name) => self.switch_context(name),
             Effect::Save(pending) => self.saver.save(pending),
-            Effect::DryRun(command) => self.spawn(move |context| {
-                let outcome = job::dry_run(context, &command);
+            Effect::DryRun(command) => self.spawn(move |global| {
+                let outcome = job::dry_run(global, &command);
                 Message::Checked(command, outcome)
             }),
             Effect::Start(job) => {
-                self.spawn(move |context| Message::Finished(job::run(context, &job)));
+                self.spawn(move |global| Message::Finished(job::run(global, &job)));
             }
             Effect::Copy(text) => self.handle(Message::Notice(external::copy(&text))),
             Effect::Show(viewer, yaml) => {
@@ -209,10 +201,9 @@ impl<'a> Review<'a> {
         }
     }
 
-    fn spawn(&self, work: impl FnOnce(Context<'_>) -> Message + Send + 'static) {
-        let (program, global, results) =
-            (self.program, self.global.clone(), self.results.0.clone());
-        thread::spawn(move || drop(results.send(work(Context { global: &global, program }))));
+    fn spawn(&self, work: impl FnOnce(&GlobalArgs) -> Message + Send + 'static) {
+        let (global, results) = (self.global.clone(), self.results.0.clone());
+        thread::spawn(move || drop(results.send(work(&global))));
     }
 
     /// The login plugin of the context gets the terminal.

@@ -1,102 +1,127 @@
-//! Changes the store. A command runs the code of the command line, with its output captured.
+//! Changes the store for the review, and turns plans into lines of its dialogs.
 
-use std::sync::Arc;
+use std::sync::mpsc;
 
-use clap::FromArgMatches as _;
 use netenf_analysis::preflight::{Check, CheckResult};
-use netenf_store::{StoreError, Verb};
+use netenf_store::{Resource, ResourceKey, StoreError};
 use netenf_tui::{Command, Job, Line, Outcome, Status, Tone, WritePlan};
+use netenf_workflow::{Level, Plan, StoreView as _, UserMessage};
 
 use super::store;
-use crate::args::{GlobalArgs, ReviewedChange};
-use crate::commands::{self, Context};
+use crate::args::{DryRun, GlobalArgs};
 use crate::error::{CommandError, Exit};
-use crate::output::{self, print};
+use crate::output::Reporter;
 use crate::wiring::session::Session;
 
-pub(super) fn run(context: Context<'_>, job: &Job) -> Outcome {
+pub(super) fn run(global: &GlobalArgs, job: &Job) -> Outcome {
     match job {
-        Job::Write(plan) => outcome(context.global, ReviewedChange::default(), |global| {
-            write(global, plan)?.await_agent(global, Exit::Done)
-        }),
-        Job::Run(command) => run_command(context, command, None),
+        Job::Write(decisions) => {
+            execute(global, None, |session, _| plan_decisions(session, decisions))
+        }
+        Job::Run(command) => run_command(global, command, None),
     }
 }
 
 /// On a cluster, the dry run also shows whether the API server permits the change.
-pub(super) fn dry_run(context: Context<'_>, command: &Command) -> Outcome {
-    let flag = if context.global.cluster.is_some() { "--dry-run=server" } else { "--dry-run" };
-    run_command(context, command, Some(flag))
+pub(super) fn dry_run(global: &GlobalArgs, command: &Command) -> Outcome {
+    let mode = if global.cluster.is_some() { DryRun::Server } else { DryRun::Client };
+    run_command(global, command, Some(mode))
 }
 
-/// Writes decisions, unless the result would differ from the diff that the user confirmed.
-pub(super) fn write(global: &GlobalArgs, plan: &WritePlan) -> Result<Session, CommandError> {
-    let session = Session::open_for_change(global, "review", None)?;
-    let (mut changes, mut records, mut lines) = (Vec::new(), Vec::new(), String::new());
-    for write in &plan.writes {
+/// Plans the decisions, unless the result would differ from the diff that the user confirmed.
+pub(super) fn plan_decisions(
+    session: &Session,
+    decisions: &WritePlan,
+) -> Result<Plan, CommandError> {
+    let mut reviewed = Vec::new();
+    for write in &decisions.writes {
         let key = write.before.key();
-        let conflict = || StoreError::Changed { location: format!("the {key}") };
-        let stored = session.listing().find(&key).ok_or_else(conflict)?;
-        let object = write.apply_to(&stored.object).ok_or_else(conflict)?;
-        if object != stored.object {
-            records.extend(commands::allow::unrecorded(&session, &stored.object, &object)?);
-            records.push(Session::history_record(Verb::Review, &object, write.summary()));
-            changes.push(stored.replace(object));
+        let stored = session.find(&key).ok_or_else(|| changed(&key))?;
+        let object = write.apply_to(&stored.object).ok_or_else(|| changed(&key))?;
+        reviewed.push((stored, object, write.summary()));
+    }
+    netenf_workflow::decide(session, reviewed)
+}
+
+pub(super) fn tone(message: &UserMessage) -> Tone {
+    match message.level {
+        Level::Error => Tone::Bad,
+        Level::Warning => Tone::Warning,
+        Level::Info | Level::Note => Tone::Plain,
+    }
+}
+
+/// Limits a command to the change that the user saw.
+fn run_command(global: &GlobalArgs, command: &Command, dry_run: Option<DryRun>) -> Outcome {
+    execute(&store::in_namespace(global, command.namespace()), dry_run, |session, global| {
+        require_same(&command.objects, |key| Some(&session.find(key)?.object))?;
+        let plan = command.plan(session, || session.preflight_traffic(&[], global))?;
+        // The rules differ from those of the dry run if, for example, a peer has other labels by now.
+        if !plan.has_errors() || !plan.operations.is_empty() {
+            require_same(&command.results, |key| {
+                plan.objects().find(|object| object.key() == *key)
+            })?;
         }
-        lines += &format!("{} reviewed\n", output::object_name(&key, global.is_all_namespaces()));
-    }
-    session.write(changes, records)?;
-    print(&lines)?;
-    Ok(session)
-}
-
-/// A message of the command line, in the tone of its first word.
-pub(super) fn message_line(text: &str) -> Line {
-    match text.split_once(": ") {
-        Some(("error", _)) => Tone::Bad.line(text),
-        Some(("warning", _)) => Tone::Warning.line(text),
-        _ => Tone::Plain.line(text),
-    }
-}
-
-fn run_command(context: Context<'_>, command: &Command, flag: Option<&str>) -> Outcome {
-    let arguments = command.arguments().into_iter().chain(flag.map(str::to_owned));
-    let change = ReviewedChange::new(command.objects.clone(), command.results.clone());
-    outcome(&store::in_namespace(context.global, command.namespace()), change, |global| {
-        let verb = (context.program)()
-            .no_binary_name(true)
-            .try_get_matches_from(arguments)
-            .and_then(|matches| commands::Command::from_arg_matches(&matches))
-            .map_err(|error| CommandError::usage("the command is not valid").with_cause(error))?;
-        verb.run(Context { global, ..context })
+        Ok(plan)
     })
 }
 
-fn outcome(
+/// Fails if the rules or the mode of an object are not those that the user saw.
+fn require_same<'a>(
+    shown: &[Resource],
+    find: impl Fn(&ResourceKey) -> Option<&'a Resource>,
+) -> Result<(), StoreError> {
+    let differs =
+        |shown: &&Resource| find(&shown.key()).is_none_or(|found| !found.has_same_spec(shown));
+    shown.iter().find(differs).map_or(Ok(()), |object| Err(changed(&object.key())))
+}
+
+fn changed(key: &ResourceKey) -> StoreError {
+    StoreError::Changed { location: format!("the {key}") }
+}
+
+/// Makes a plan and writes it. The outcome has the messages, then the preflight, then the results.
+fn execute(
     global: &GlobalArgs,
-    change: ReviewedChange,
-    run: impl FnOnce(&GlobalArgs) -> Result<Exit, CommandError>,
+    dry_run: Option<DryRun>,
+    make_plan: impl FnOnce(&Session, &GlobalArgs) -> Result<Plan, CommandError>,
 ) -> Outcome {
-    let change = Arc::new(change);
-    let global = GlobalArgs { review: Some(Arc::clone(&change)), ..global.clone() };
-    let (exit, printed) = output::capture(|| run(&global).inspect_err(output::report_error));
-    let results = std::mem::take(&mut *change.results());
-    let status = match exit {
-        Ok(Exit::Done) => Status::Done,
-        Ok(_) | Err(_) if results.is_stored => Status::Stored,
-        Ok(_) | Err(_) => Status::Failed,
-    };
-    let mut lines: Vec<Line> =
-        printed.messages.iter().flat_map(|text| text.lines()).map(message_line).collect();
-    for (key, checks) in &results.preflight {
-        lines.push(Tone::Strong.line(format!("Preflight of {}/{}", key.namespace, key.name)));
-        lines.extend(checks.iter().flat_map(check_lines));
+    let (sender, messages) = mpsc::channel();
+    let global = &GlobalArgs { reporter: Reporter(Some(sender)), ..global.clone() };
+    let mut outcome = Outcome::default();
+    let exit = Session::open_for_change(global, "review", dry_run).and_then(|session| {
+        let mut plan = make_plan(&session, global)?;
+        plan.warnings.extend(plan.preflight_error());
+        outcome.failed_checks.extend(plan.failed_checks().map(|(_, check)| check.name));
+        outcome.objects.extend(plan.objects().cloned());
+        for (key, checks) in plan.checks.iter().filter(|(_, checks)| !checks.is_empty()) {
+            outcome
+                .lines
+                .push(Tone::Strong.line(format!("Preflight of {}/{}", key.namespace, key.name)));
+            outcome.lines.extend(checks.iter().flat_map(check_lines));
+        }
+        let exit = session.write_plan(&mut plan)?;
+        if session.has_written() {
+            outcome.status = Status::Stored;
+        }
+        let results = plan.results.iter().map(|result| session.result_line(global, result));
+        outcome.lines.extend(results.map(|line| Tone::Plain.line(line)));
+        global.reporter.send(plan.follow_ups);
+        session.await_agent(global, exit)
+    });
+    match exit {
+        Ok(Exit::Done) => outcome.status = Status::Done,
+        Ok(Exit::Negative | Exit::Usage | Exit::Failed) => {}
+        Err(error) => global.reporter.send([UserMessage::from(&error)]),
     }
-    lines.extend(printed.data.lines().map(|line| Tone::Plain.line(line)));
-    let checks = results.preflight.iter().flat_map(|(_, checks)| checks);
-    let failed = checks.filter(|check| check.result == CheckResult::Fail);
-    let failed_checks = failed.map(|check| check.name.to_string()).collect();
-    Outcome { status, lines, failed_checks, objects: results.objects }
+    outcome.lines.splice(0..0, messages.try_iter().flat_map(|message| message_lines(&message)));
+    outcome
+}
+
+/// The first line has the tone of the message, and its hints are plain.
+fn message_lines(message: &UserMessage) -> Vec<Line> {
+    let tones = [tone(message)].into_iter().chain(std::iter::repeat(Tone::Plain));
+    tones.zip(message.to_string().lines()).map(|(tone, text)| tone.line(text)).collect()
 }
 
 fn check_lines(check: &Check) -> impl Iterator<Item = Line> {

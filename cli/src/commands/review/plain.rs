@@ -83,7 +83,11 @@ fn confirm_and_write(
     }
     report(&plan.preview().iter().map(|line| format!("\n{}", line.text())).collect::<String>());
     let session = match ask("Write these changes? yes, no, discard")?.as_deref() {
-        Some("y" | "yes") => Some(job::write(global, plan)?),
+        Some("y" | "yes") => {
+            let session = Session::open_for_change(global, "review", None)?;
+            session.execute(global, job::plan_decisions(&session, plan)?)?;
+            Some(session)
+        }
         Some("discard") => {
             report("the decisions are discarded");
             None

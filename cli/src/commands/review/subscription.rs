@@ -8,10 +8,11 @@ use std::thread;
 use netenf_client::WatchEvent;
 use netenf_store::Listing;
 use netenf_tui::{FlowEvent, Message, StoreEvent};
+use netenf_workflow::Level;
 
 use super::{cache, flow, store};
 use crate::args::GlobalArgs;
-use crate::output::report;
+use crate::output::report_message;
 use crate::wiring::session::report_problems;
 use crate::wiring::{live_flows, watch};
 
@@ -82,7 +83,7 @@ impl Worker {
         report_problems(&listing.diagnostics);
         self.spawn(|worker| worker.send_store(store::access(&worker.global)));
         if let Err(error) = cache::save(&self.global, &objects) {
-            report(&format!("note: cannot cache the list: {error}"));
+            report_message(Level::Note.message(format!("cannot cache the list: {error}")));
         }
     }
 
@@ -109,7 +110,9 @@ impl Worker {
                 return flow.is_some_and(|flow| !self.offer(FlowEvent::Flow(flow.into()))).into();
             }
             Event::Lost(loss) if loss.count > 0 => return loss.count,
-            Event::Lost(loss) => report(&format!("warning: flows were lost: {}", loss.reason)),
+            Event::Lost(loss) => {
+                report_message(Level::Warning.message(format!("flows were lost: {}", loss.reason)));
+            }
             Event::Connected => self.send(Message::Flows(FlowEvent::Connected)),
             Event::Interrupted { error, retry_in } => {
                 self.send(Message::Flows(FlowEvent::Failed(error.to_string(), Some(retry_in))));

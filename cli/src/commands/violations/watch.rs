@@ -1,5 +1,6 @@
 //! `violations --watch`: prints violations when they are new, and when they happen again.
 
+use netenf_analysis::violation_list::{ListedViolation, stored_violations};
 use netenf_api::GROUP;
 use netenf_store::Stored;
 
@@ -7,7 +8,6 @@ use super::{Args, Format, as_json};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, print, report};
-use crate::wiring::violation::{Entry, stored_violations};
 use crate::wiring::watch::Update;
 
 // === impl Args ===
@@ -17,7 +17,7 @@ impl Args {
         &self,
         global: &GlobalArgs,
         scope: &GlobalArgs,
-        is_selected: impl Fn(&Entry<'_>) -> bool,
+        is_selected: impl Fn(&ListedViolation<'_>) -> bool,
     ) -> Result<Exit, CommandError> {
         if self.recording.is_given() {
             return Err(CommandError::usage("--watch cannot follow a recording")
@@ -61,8 +61,8 @@ fn may_watch_all(global: &GlobalArgs) -> Result<bool, CommandError> {
 }
 
 /// The violations that differ from those of the earlier policies, the latest last.
-fn changed(update: &Update) -> Vec<Entry<'_>> {
-    let is_known = |entry: &Entry<'_>| {
+fn changed(update: &Update) -> Vec<ListedViolation<'_>> {
+    let is_known = |entry: &ListedViolation<'_>| {
         update.before.get(&entry.policy.object.key()).is_some_and(|before| {
             match entry.acknowledged {
                 Some(acknowledged) => before.object.acknowledged().contains(acknowledged),

@@ -5,9 +5,8 @@ use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{PeerRef, Protocol};
-use netenf_learn::Timestamp;
-use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
-use netenf_objects::time::{api_time, earlier, later};
+use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
+use netenf_objects::time::{api_time, earlier, later, observation_time};
 use netenf_proposals::render;
 use serde::{Deserialize, Serialize};
 
@@ -78,28 +77,18 @@ impl Edge {
 
     /// Converts the edge back; `None` for a protocol without ports.
     pub(super) fn to_observed(&self) -> Option<ObservedEdge> {
-        let protocol = match self.protocol {
-            Protocol::Tcp => netenf_policy::Protocol::Tcp,
-            Protocol::Udp => netenf_policy::Protocol::Udp,
-            Protocol::Sctp => netenf_policy::Protocol::Sctp,
-            Protocol::Icmp | Protocol::Other => return None,
-        };
-        let timestamp = |time: &Option<Time>| {
-            let nanos = time.as_ref().map(|time| time.0.as_nanosecond());
-            nanos.and_then(|nanos| i64::try_from(nanos).ok()).map(Timestamp)
-        };
         Some(ObservedEdge {
             source: self.source.to_observed().into(),
             destination: self.destination.to_observed().into(),
-            protocol,
+            protocol: render::port_protocol(self.protocol)?,
             port: self.port,
             port_names: self.port_names.iter().map(|name| name.as_str().into()).collect(),
             count: self.count,
             observations: self.observations,
             is_learned: true,
             skipped: None,
-            first: timestamp(&self.first),
-            last: timestamp(&self.last),
+            first: self.first.as_ref().and_then(observation_time),
+            last: self.last.as_ref().and_then(observation_time),
         })
     }
 }
@@ -117,23 +106,8 @@ impl Endpoint {
     }
 
     fn to_observed(&self) -> ObservedEndpoint {
-        let text = |value: &Option<String>| value.as_deref().map(Arc::from);
-        let peer = &self.peer;
         ObservedEndpoint {
-            peer: Peer {
-                kind: text(&peer.kind),
-                namespace: text(&peer.namespace),
-                name: text(&peer.name),
-                identity: text(&peer.identity),
-                address: peer.address.as_ref().and_then(|address| address.parse().ok()),
-                addresses: peer
-                    .addresses
-                    .iter()
-                    .filter_map(|address| address.parse().ok())
-                    .collect(),
-                names: peer.names.iter().map(|name| name.as_str().into()).collect(),
-                service: text(&peer.service),
-            },
+            peer: render::learned_peer(&self.peer),
             labels: self.labels.as_ref().map(|labels| {
                 labels.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect()
             }),

@@ -7,11 +7,12 @@ use netenf_api::{ConditionReason, ConditionType, Mode};
 use netenf_client::{Answer, ClusterStore};
 use netenf_proposals::native_policy::NativePolicyKind;
 use netenf_store::{Resource, ResourceKey, Store as _};
+use netenf_workflow::{Level, UserMessage, commands_for};
 
 use super::Session;
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, escaped, report};
+use crate::output::Reporter;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -34,9 +35,10 @@ impl Session {
         let Some(store) = self.cluster().filter(|_| !timeout.is_zero()) else { return Ok(exit) };
         let mut exit = exit;
         for key in self.written.take() {
-            match await_answer(store, &key, timeout).and_then(|object| report_answer(&object)) {
+            let answer = await_answer(store, &key, timeout, &self.reporter);
+            match answer.and_then(|object| report_answer(&object, &self.reporter)) {
                 Err(error) if error.exit() == Exit::Negative => {
-                    output::report_error(&error);
+                    self.reporter.send([UserMessage::from(&error)]);
                     exit = Exit::Negative;
                 }
                 other => other?,
@@ -50,6 +52,7 @@ fn await_answer(
     store: &ClusterStore,
     key: &ResourceKey,
     timeout: Duration,
+    reporter: &Reporter,
 ) -> Result<Resource, CommandError> {
     let (started, mut is_reported) = (Instant::now(), false);
     loop {
@@ -77,7 +80,8 @@ fn await_answer(
         if started.elapsed() >= QUIET_TIME && !std::mem::replace(&mut is_reported, true) {
             let problem = store.connection().agent_problem().map(|problem| format!(": {problem}"));
             let (seconds, problem) = (timeout.as_secs(), problem.unwrap_or_default());
-            report(&escaped(&format!("waiting up to {seconds}s for the agent{problem}")));
+            let text = format!("waiting up to {seconds}s for the agent{problem}");
+            reporter.send([Level::Info.message(text)]);
         }
         std::thread::sleep(POLL_INTERVAL);
     }
@@ -107,7 +111,7 @@ fn is_still_enforced(object: &Resource) -> bool {
     object.mode() == Some(Mode::Monitor) && enforced.is_some_and(|it| it.status != "False")
 }
 
-fn report_answer(object: &Resource) -> Result<(), CommandError> {
+fn report_answer(object: &Resource, reporter: &Reporter) -> Result<(), CommandError> {
     let key = object.key();
     if let Some(ready) =
         object.condition(ConditionType::Ready.as_str()).filter(|it| it.status == "False")
@@ -118,12 +122,13 @@ fn report_answer(object: &Resource) -> Result<(), CommandError> {
     let enforced = object.condition(ConditionType::Enforced.as_str());
     if let Some(enforced) = enforced.filter(|it| it.reason != ConditionReason::Monitoring.as_str())
     {
-        let severity = if enforced.status == "True" { "" } else { "warning: " };
-        report(&escaped(&format!("{severity}{key}: {}", enforced.message)));
+        let level = if enforced.status == "True" { Level::Info } else { Level::Warning };
+        reporter.send([level.message(format!("{key}: {}", enforced.message))]);
     }
     if let Some(time) = object.annotation(REVERT_AT_ANNOTATION) {
-        let command = output::commands_for("confirm", &[object.key()]).concat();
-        report(&escaped(&format!("it returns to monitor mode at {time} unless you run {command}")));
+        let command = commands_for("confirm", &[object.key()]).concat();
+        let text = format!("it returns to monitor mode at {time} unless you run {command}");
+        reporter.send([Level::Info.message(text)]);
     }
     Ok(())
 }

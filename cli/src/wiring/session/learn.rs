@@ -6,6 +6,7 @@ use std::sync::Arc;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::monitor;
 use netenf_analysis::preflight::RecordedTime;
+use netenf_analysis::violation_list::denials_by_others;
 use netenf_api::Violation;
 use netenf_learn::name::policy_name;
 use netenf_learn::proposal::{LearningResult, Proposal};
@@ -18,7 +19,6 @@ use netenf_store::{Batch, Change, NewRevision, ResourceKey, Staging, StateChange
 use super::{STATE, Session, parse_state};
 use crate::error::CommandError;
 use crate::wiring::learned_state::LearnedState;
-use crate::wiring::violation;
 
 /// How a recording is merged into the folder.
 #[derive(Debug, Clone, Copy)]
@@ -107,7 +107,7 @@ impl Session {
             }
         }
         let mut learned = proposals.finish();
-        let violations = violation::evaluate(self, &mut learned, index);
+        let violations = self.find_violations(&mut learned, index);
         let flows = PromotedFlows { proposals: promoted, violations, last };
         self.update_policies(flows, options, &mut changes.batch, &mut result);
         let stored = self.blob()?;
@@ -123,7 +123,7 @@ impl Session {
         result.earlier_window = state.first.clone().zip(state.last.clone());
         result.is_first = state.is_empty();
         state.add(&learned, recorded);
-        state.add_denials(violation::denials_by_others(self, &learned));
+        state.add_denials(denials_by_others(&self.listing.objects, &learned));
         self.apply_changes(changes, &state, expected)?;
         Ok((learned, result))
     }

@@ -1,47 +1,46 @@
 //! The recorded traffic of a store, and the objects that it is evaluated with.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_analysis::violation_list;
 use netenf_api::Violation;
-use netenf_learn::proposal::ObservedEdge;
+use netenf_learn::proposal::{LearningResult, ObservedEdge};
 use netenf_objects::Index;
+use netenf_store::ResourceKey;
+use netenf_workflow::{Level, UserMessage};
 
 use super::{Session, parse_state};
 use crate::args::GlobalArgs;
 use crate::error::CommandError;
-use crate::output::report;
+use crate::wiring::agent_status::warn_unseen_denials;
 use crate::wiring::cluster_state::{fetch_cluster_state, read_cluster_state};
 use crate::wiring::learned_state::LearnedState;
 
-// === impl Session ===
-
 impl Session {
-    /// What was learned. In a cluster, workloads have only the labels of their selectors here.
+    /// What the folder keeps of its recordings. It is empty for a cluster.
     pub(crate) fn state(&self) -> Result<LearnedState, CommandError> {
-        match self.cluster() {
-            Some(_) => Ok(LearnedState::of_cluster(&self.listing, &Index::default(), None)),
-            None => parse_state(self.blob()?.as_ref()),
-        }
+        parse_state(self.blob()?.as_ref())
     }
 
-    /// The recorded connections, with all labels of their workloads.
-    pub(crate) fn edges(&self) -> Result<&[ObservedEdge], CommandError> {
-        match self.edges.get() {
-            Some(edges) => Ok(edges),
-            None => self.read_edges().map(|edges| &**self.edges.get_or_init(|| edges)),
-        }
-    }
-
-    fn read_edges(&self) -> Result<Vec<ObservedEdge>, CommandError> {
+    pub(super) fn read_edges(&self) -> Result<Vec<ObservedEdge>, CommandError> {
         let Some(store) = self.cluster() else { return Ok(self.state()?.edges()) };
         let listed = self.listing.objects.first().map(|stored| stored.object.key().namespace);
-        let index = fetch_cluster_state(store.connection(), listed.as_deref())?;
-        Ok(LearnedState::of_cluster(&self.listing, &index, None).edges())
+        let index = fetch_cluster_state(store.connection(), listed.as_deref(), &self.reporter)?;
+        Ok(RecordedTraffic::of_cluster(&self.listing.objects, index, None).edges)
     }
 
-    /// The connections that policies of others denied. Only a folder keeps them.
-    pub(crate) fn denied_by_others(&self) -> Result<Vec<Violation>, CommandError> {
-        Ok(parse_state(self.blob()?.as_ref())?.denied_by_others)
+    /// The violations of each policy in a recording, which are counted in the funnel of `learned`.
+    pub(crate) fn find_violations(
+        &self,
+        learned: &mut LearningResult,
+        index: &Index,
+    ) -> BTreeMap<ResourceKey, Vec<Violation>> {
+        let (violations, conflicts) =
+            violation_list::evaluate(&self.listing.objects, learned, index);
+        self.reporter.send(UserMessage::of_diagnostics(conflicts.iter()));
+        violations
     }
 
     /// The objects of `--cluster-state`, or without it those of the cluster.
@@ -51,7 +50,9 @@ impl Session {
         global: &GlobalArgs,
     ) -> Result<Index, CommandError> {
         match self.cluster().filter(|_| cluster_state.is_empty()) {
-            Some(store) => fetch_cluster_state(store.connection(), global.selected_namespace()),
+            Some(store) => {
+                fetch_cluster_state(store.connection(), global.selected_namespace(), &self.reporter)
+            }
             None => read_cluster_state(cluster_state, global.selected_namespace()),
         }
     }
@@ -61,18 +62,23 @@ impl Session {
         &self,
         cluster_state: &[PathBuf],
         global: &GlobalArgs,
-    ) -> Result<(LearnedState, Index), CommandError> {
+    ) -> Result<RecordedTraffic, CommandError> {
         let index = self.index(cluster_state, global)?;
-        let state = match self.cluster() {
-            Some(store) => {
-                LearnedState::of_cluster(&self.listing, &index, store.connection().last_flow())
-            }
-            None => self.state()?,
-        };
-        if let Some(warning) = state.warning() {
-            report(&warning);
+        if let Some(store) = self.cluster() {
+            let last_flow = store.connection().last_flow();
+            return Ok(RecordedTraffic::of_cluster(&self.listing.objects, index, last_flow));
         }
-        let index = state.complete(index);
-        Ok((state, index))
+        let state = self.state()?;
+        self.reporter.send(state.warning().map(|text| Level::Warning.message(text)));
+        Ok(state.traffic(index))
+    }
+
+    /// The recorded traffic for a preflight, with a warning if its source hides denials.
+    pub(crate) fn preflight_traffic(
+        &self,
+        cluster_state: &[PathBuf],
+        global: &GlobalArgs,
+    ) -> Result<RecordedTraffic, CommandError> {
+        self.recorded_traffic(cluster_state, global).inspect(|_| warn_unseen_denials(global))
     }
 }

@@ -40,11 +40,6 @@ impl<'a> ClusterChecks<'a> {
         Self { index, workloads: Workloads::new(index), unmatched: unmatched_addresses(index) }
     }
 
-    /// The objects.
-    pub fn index(&self) -> &'a Index {
-        self.index
-    }
-
     /// The warnings about `object`.
     pub fn run(&self, object: &Resource) -> Vec<Check> {
         let key = object.key();

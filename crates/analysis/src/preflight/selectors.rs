@@ -3,12 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use netenf_api::{Direction, Protocol, RuleEvidence};
+use netenf_api::{Direction, RuleEvidence};
 use netenf_learn as learn;
 use netenf_learn::Workload;
 use netenf_objects::{Index, translation};
 use netenf_policy::{Endpoint, PodEndpoint, Policy, Transport};
 use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::render::port_protocol;
 
 use crate::query::qualified_name;
 
@@ -65,12 +66,7 @@ fn peer_pods(
     let (kind, name) = (peer.kind.as_deref()?, peer.name.as_deref()?);
     let workload = Workload::new(peer.namespace.as_deref()?, kind, name);
     let learned = translation::selector(rule.selector.as_ref()?).0;
-    let protocol = match rule.protocol {
-        Protocol::Tcp => netenf_policy::Protocol::Tcp,
-        Protocol::Udp => netenf_policy::Protocol::Udp,
-        Protocol::Sctp => netenf_policy::Protocol::Sctp,
-        Protocol::Icmp | Protocol::Other => return None,
-    };
+    let protocol = port_protocol(rule.protocol)?;
     let (side, word) = match direction {
         Direction::Ingress => (learn::Direction::Ingress, "ingress"),
         Direction::Egress => (learn::Direction::Egress, "egress"),

@@ -6,9 +6,10 @@
 use std::sync::Arc;
 
 use ipnet::IpNet;
-use netenf_api::{Protocol, RuleEvidence};
+use netenf_api::RuleEvidence;
 use netenf_learn::proposal::{self as learned, RulePeer};
 
+use crate::convert::port_protocol;
 use crate::lifecycle::peer::address_blocks;
 use crate::policy_body::{self, PolicyBody};
 use netenf_objects::translation;
@@ -30,7 +31,7 @@ impl RuleMatch {
             (Some(first), last) => (first, last.unwrap_or(first)),
             (None, _) => (1, u16::MAX),
         };
-        let protocol = protocol(rule.protocol)?;
+        let protocol = port_protocol(rule.protocol)?;
         (!peers.is_empty()).then_some(Self { peers, protocol, ports })
     }
 
@@ -94,14 +95,4 @@ fn peers(rule: &RuleEvidence) -> Vec<RulePeer> {
         return vec![RulePeer::Account(identity.as_str().into())];
     }
     address_blocks(peer).into_iter().map(|block: IpNet| RulePeer::Block(block)).collect()
-}
-
-/// Converts the protocol of an entry to that of a rule; `None` if no rule can have it.
-pub fn protocol(protocol: Protocol) -> Option<netenf_policy::Protocol> {
-    match protocol {
-        Protocol::Tcp => Some(netenf_policy::Protocol::Tcp),
-        Protocol::Udp => Some(netenf_policy::Protocol::Udp),
-        Protocol::Sctp => Some(netenf_policy::Protocol::Sctp),
-        Protocol::Icmp | Protocol::Other => None,
-    }
 }

@@ -15,7 +15,8 @@ use netenf_objects::translation;
 use super::capacity::{self, Capacity};
 use super::declared::is_declared;
 use super::rule::{RuleDecision, contains_port};
-use super::rule_match::{RuleMatch, protocol};
+use super::rule_match::RuleMatch;
+use crate::convert::port_protocol;
 use crate::lifecycle::peer::{is_added_for_network, is_same_or_wider, is_same_peer};
 use crate::policy_body::{self, PolicyBody};
 use crate::render::{self, MAX_SERVICES_AND_NOTES, evidence_key, has_same_peer_key};
@@ -206,7 +207,8 @@ fn is_allowed(body: &PolicyBody, item: &UncoveredPeer) -> bool {
             item.reason,
             UncoveredReason::Ambiguous | UncoveredReason::Truncated | UncoveredReason::Protocol
         );
-    let (Some(protocol), Some(port), true) = (protocol(item.protocol), item.port, has_one_rule)
+    let (Some(protocol), Some(port), true) =
+        (port_protocol(item.protocol), item.port, has_one_rule)
     else {
         return false;
     };

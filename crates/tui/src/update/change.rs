@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use netenf_api::Mode;
-use netenf_proposals::lifecycle::{Resource, ResourceKind};
+use netenf_proposals::lifecycle::{DemotionTarget, Resource, ResourceKind};
 use netenf_proposals::text::pluralize;
 
 use super::{decide, navigate};
@@ -56,7 +56,7 @@ pub(super) fn promote(model: &mut Model) {
 }
 
 pub(super) fn demote(model: &mut Model) {
-    if let Some(command) = for_selection(model, Verb::Demote) {
+    if let Some(command) = for_selection(model, Verb::Demote(None)) {
         check(model, command);
     }
 }
@@ -83,8 +83,9 @@ pub(super) fn undo_promotion(model: &mut Model) {
     let Some(policies) = promotion.objects.iter().map(policy).collect() else {
         return model.notify(Tone::Warning, "cannot undo: the promoted policies are not listed");
     };
-    let flag = if are_proposals(&promotion.objects) { "--to=proposal" } else { "--to=monitor" };
-    check(model, Command::new(Verb::Demote, policies, Vec::new()).with_flag(flag));
+    let were_proposals = are_proposals(&promotion.objects);
+    let target = if were_proposals { DemotionTarget::Proposal } else { DemotionTarget::Monitor };
+    check(model, Command::new(Verb::Demote(Some(target)), policies, Vec::new()));
 }
 
 /// Starts the dry run of a command.

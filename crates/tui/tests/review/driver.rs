@@ -1,6 +1,7 @@
 //! A review of the fixtures without a terminal.
 
 use jiff::{SignedDuration, Timestamp};
+use netenf_analysis::preflight::CheckName;
 use netenf_api::{Direction, Protocol, WorkloadNetworkPolicyProposal};
 use netenf_proposals::fixture;
 use netenf_proposals::lifecycle::Resource;
@@ -140,8 +141,8 @@ impl Driver {
     }
 
     /// Ends the last dry run, with these failed checks.
-    pub(crate) fn checked(&mut self, failed: &[&str]) -> &mut Self {
-        let failed_checks = failed.iter().map(|name| (*name).to_owned()).collect();
+    pub(crate) fn checked(&mut self, failed: &[CheckName]) -> &mut Self {
+        let failed_checks = failed.iter().copied().collect();
         let outcome =
             Outcome { failed_checks, ..outcome(failed.is_empty(), "output of the dry run") };
         self.send(Message::Checked(self.last_dry_run().unwrap(), outcome))

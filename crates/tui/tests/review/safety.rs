@@ -1,3 +1,4 @@
+use netenf_analysis::preflight::CheckName;
 use netenf_proposals::fixture;
 use netenf_tui::{Action, Message, Outcome, Status, StoreEvent, screenshot};
 use ratatui::crossterm::event::{Event, KeyCode};
@@ -53,7 +54,7 @@ fn protecting_needs_the_failed_checks_and_the_name() {
     let mut review = Driver::new();
     review
         .press("p p")
-        .checked(&["uncovered", "window"])
+        .checked(&[CheckName::Uncovered, CheckName::Window])
         .press("all enter")
         .shows("not a failed check");
     review.press("ctrl-u window,uncovered enter").checked(&[]);
@@ -61,6 +62,15 @@ fn protecting_needs_the_failed_checks_and_the_name() {
     let flags = "--accept=window --accept-uncovered=u3f9k,u3f9x -n shop";
     let expected = format!("promote --protect wnpp/deployment-api-egress {flags}");
     assert_eq!(review.press("backspace api enter").started(), [expected]);
+}
+
+#[test]
+fn a_check_without_a_flag_cannot_be_accepted() {
+    let mut review = Driver::new();
+    review.press("p p").checked(&[CheckName::Namespaces]);
+    let checked = review.last_dry_run();
+    review.press("namespaces enter").shows("the check namespaces cannot be accepted");
+    assert_eq!(review.last_dry_run(), checked);
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use netenf_analysis::preflight::CheckName;
 use netenf_tui::{Pending, Settings, StoreEvent, Verdict, screenshot, view};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
@@ -42,7 +43,7 @@ const SCREENS: &[(&str, Steps)] = &[
     ("failed", |it| it.list().press("++ enter j space q w y").finished(false)),
     ("promote", |it| it.list().press("++ p")),
     ("checking", |it| it.list().press("++ p p").wait(2)),
-    ("preflight", |it| it.list().press("++ p p").checked(&["window"])),
+    ("preflight", |it| it.list().press("++ p p").checked(&[CheckName::Window])),
     ("protect", |it| it.list().press("++ p p").checked(&[]).press("ap")),
     ("demote", |it| it.list().press("++ 2 x").checked(&[])),
     ("acknowledge", |it| it.list().press("3 A")),

@@ -8,21 +8,21 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, Time};
-use netenf_analysis::preflight::RecordedTime;
 use netenf_api::{Direction, PeerRef, Protocol, UncoveredReason, Violation};
 use netenf_learn::Workload;
+use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_objects::Index;
-use netenf_policy::PodEndpoint;
+use netenf_objects::time::observation_time;
+use netenf_policy::{Endpoint, Labels, PodEndpoint};
 use netenf_proposals::gap::outage;
 use netenf_proposals::lifecycle::peer::violation_peer;
-use netenf_store::{Listing, Resource};
+use netenf_proposals::lifecycle::{Resource, Stored};
+use netenf_proposals::render;
 
-use super::edge::{Edge, Endpoint};
-
-type Labels = BTreeMap<String, String>;
+use crate::preflight::RecordedTime;
 
 /// Connections between the workload of an object and one peer.
-struct Entry<'a> {
+struct StatusEntry<'a> {
     peer: &'a PeerRef,
     selector: Option<&'a LabelSelector>,
     protocol: Protocol,
@@ -41,16 +41,17 @@ struct Workloads<'a> {
 }
 
 /// The connections that the objects list, each once.
-pub(super) fn edges(listing: &Listing, index: &Index) -> Vec<Edge> {
-    let objects = || listing.objects.iter().map(|stored| &stored.object);
+pub(super) fn edges(stored: &[Stored], index: &Index) -> Vec<ObservedEdge> {
+    let objects = || stored.iter().map(|stored| &stored.object);
     let selectors = objects().flat_map(selectors).collect();
     let mut workloads = Workloads { index, pods: HashMap::new(), selectors };
-    let mut all: Vec<(bool, Edge)> = Vec::new();
+    let mut all: Vec<(bool, ObservedEdge)> = Vec::new();
     for object in objects() {
-        let entries = entries(object).filter(|entry| entry.count > 0);
-        all.extend(
-            entries.filter_map(|it| Some((it.violation.is_none(), workloads.edge(object, &it)?))),
-        );
+        for entry in entries(object).filter(|entry| entry.count > 0) {
+            all.extend(
+                workloads.edge(object, &entry).map(|edge| (entry.violation.is_none(), edge)),
+            );
+        }
     }
     // Of several records, that of a violation is kept: its ID depends on how it names the peers.
     all.sort_by_key(|(is_other, _)| *is_other);
@@ -83,63 +84,69 @@ pub(super) fn recorded(object: &Resource, end: i64) -> RecordedTime {
     recorded
 }
 
-// === impl Workloads ===
-
 impl Workloads<'_> {
-    fn edge(&mut self, object: &Resource, entry: &Entry<'_>) -> Option<Edge> {
-        let port = entry.port?;
+    fn edge(&mut self, object: &Resource, entry: &StatusEntry<'_>) -> Option<ObservedEdge> {
+        let (port, protocol) = (entry.port?, render::port_protocol(entry.protocol)?);
         let (direction, subject) = match entry.violation {
-            Some(it) if it.direction == Direction::Egress => (it.direction, it.source.clone()),
-            Some(it) => (it.direction, it.dest.clone()),
+            Some(Violation { direction: Direction::Egress, source, .. }) => {
+                (Direction::Egress, source.clone())
+            }
+            Some(Violation { direction, dest, .. }) => (*direction, dest.clone()),
             None => (object.direction()?, subject(object)),
         };
-        let subject = self.endpoint(subject, object.selector());
-        let peer = self.endpoint(entry.peer.clone(), entry.selector);
+        let (subject, peer) = ((&subject, object.selector()), (entry.peer, entry.selector));
         let (source, destination) = match direction {
             Direction::Egress => (subject, peer),
             Direction::Ingress => (peer, subject),
         };
-        let ports = self.pods(&destination.peer).iter().take(1).flat_map(|pod| &pod.ports);
-        let names = ports.filter(|named| named.number == port).map(|named| named.name.to_string());
-        Some(Edge {
+        let ports = self.pods(destination.0).iter().take(1).flat_map(|pod| &pod.ports);
+        let names = ports.filter(|named| named.number == port).map(|named| named.name.clone());
+        Some(ObservedEdge {
             port_names: names.collect(),
-            source,
-            destination,
-            protocol: entry.protocol,
+            source: self.endpoint(source.0, source.1),
+            destination: self.endpoint(destination.0, destination.1),
+            protocol,
             port,
             count: entry.count.unsigned_abs(),
             observations: entry.count.unsigned_abs(),
-            first: entry.seen.0.cloned(),
-            last: entry.seen.1.cloned(),
+            is_learned: true,
+            skipped: None,
+            first: entry.seen.0.and_then(observation_time),
+            last: entry.seen.1.and_then(observation_time),
         })
     }
 
-    fn endpoint(&mut self, mut peer: PeerRef, selector: Option<&LabelSelector>) -> Arc<Endpoint> {
-        let pods = self.pods(&peer).iter().map(|pod| pod.labels.clone());
-        let common = pods.reduce(|one, other| one.intersection(&other));
-        let labels =
-            common.map(|all| all.iter().map(|(key, value)| (key.into(), value.into())).collect());
-        let selector = selector.or_else(|| self.selectors.get(&workload(&peer)?).copied());
+    fn endpoint(
+        &mut self,
+        listed: &PeerRef,
+        selector: Option<&LabelSelector>,
+    ) -> Arc<ObservedEndpoint> {
+        let pods = self.pods(listed).iter().map(|pod| pod.labels.clone());
+        let common = pods.reduce(|common, labels| common.intersection(&labels));
+        let selector = selector.or_else(|| self.selectors.get(&workload(listed)?).copied());
+        let mut peer = render::learned_peer(listed);
         // The rule for a CIDR no longer lists its addresses, so the first one stands for them.
-        if let Some(Ok(network)) = peer.address.as_deref().map(str::parse::<IpNet>) {
-            peer.address = Some(network.network().to_string());
+        if let Some(Ok(network)) = listed.address.as_deref().map(str::parse::<IpNet>) {
+            peer.address = Some(network.network());
         }
-        Arc::new(Endpoint { peer, labels: labels.or_else(|| selector.map(matching_labels)) })
+        Arc::new(ObservedEndpoint {
+            peer,
+            labels: common.or_else(|| selector.map(matching_labels)),
+        })
     }
 
     fn pods(&mut self, peer: &PeerRef) -> &[PodEndpoint] {
         let Some(workload) = workload(peer) else { return &[] };
         self.pods.entry(workload).or_insert_with_key(|workload| {
             let endpoints = self.index.endpoints_of(workload).into_iter().flatten();
-            let pod =
-                |it| if let netenf_policy::Endpoint::Pod(pod) = it { Some(pod) } else { None };
+            let pod = |endpoint| if let Endpoint::Pod(pod) = endpoint { Some(pod) } else { None };
             endpoints.filter_map(pod).collect()
         })
     }
 }
 
-fn entries(object: &Resource) -> impl Iterator<Item = Entry<'_>> {
-    let rules = object.evidence().iter().map(|rule| Entry {
+fn entries(object: &Resource) -> impl Iterator<Item = StatusEntry<'_>> {
+    let rules = object.evidence().iter().map(|rule| StatusEntry {
         peer: &rule.peer,
         selector: rule.selector.as_ref(),
         protocol: rule.protocol,
@@ -149,8 +156,9 @@ fn entries(object: &Resource) -> impl Iterator<Item = Entry<'_>> {
         violation: None,
     });
     // An attempt without an answer is no connection. The preflight checks it as an uncovered item.
-    let uncovered = object.uncovered().iter().filter(|it| it.reason != UncoveredReason::Unanswered);
-    let uncovered = uncovered.map(|item| Entry {
+    let uncovered =
+        object.uncovered().iter().filter(|item| item.reason != UncoveredReason::Unanswered);
+    let uncovered = uncovered.map(|item| StatusEntry {
         peer: &item.peer,
         selector: item.selector.as_ref(),
         protocol: item.protocol,
@@ -160,7 +168,7 @@ fn entries(object: &Resource) -> impl Iterator<Item = Entry<'_>> {
         violation: None,
     });
     let acknowledged = object.acknowledged().iter().map(|entry| &entry.violation);
-    let violations = object.violations().iter().chain(acknowledged).map(|violation| Entry {
+    let violations = object.violations().iter().chain(acknowledged).map(|violation| StatusEntry {
         peer: violation_peer(violation),
         selector: None,
         protocol: violation.protocol,
@@ -193,20 +201,20 @@ fn workload(peer: &PeerRef) -> Option<Workload> {
 }
 
 /// An endpoint without what only one side knows about it.
-fn identity(endpoint: &Endpoint) -> Endpoint {
-    Endpoint {
-        peer: PeerRef { service: None, ..endpoint.peer.clone() },
-        labels: endpoint.labels.clone(),
-    }
+fn identity(endpoint: &ObservedEndpoint) -> (PeerRef, Option<Labels>) {
+    (PeerRef { service: None, ..render::peer(&endpoint.peer) }, endpoint.labels.clone())
 }
 
 /// The fewest labels that a selector matches.
 fn matching_labels(selector: &LabelSelector) -> Labels {
     let expressions = selector.match_expressions.iter().flatten();
-    let required = expressions
-        .filter(|it| ["In", "Exists"].contains(&&*it.operator))
-        .map(|it| (it.key.clone(), it.values.iter().flatten().next().cloned().unwrap_or_default()));
-    required.chain(selector.match_labels.clone().unwrap_or_default()).collect()
+    let required =
+        expressions.filter(|expression| ["In", "Exists"].contains(&&*expression.operator));
+    let required = required.map(|expression| {
+        (&*expression.key, expression.values.iter().flatten().next().map_or("", String::as_str))
+    });
+    let listed = selector.match_labels.iter().flatten().map(|(key, value)| (&**key, &**value));
+    required.chain(listed).collect::<BTreeMap<_, _>>().into_iter().collect()
 }
 
 #[cfg(test)]

@@ -1,0 +1,98 @@
+//! Where messages for the user go: to standard error, or to the review while it has the terminal.
+
+use std::io::Write as _;
+use std::sync::mpsc::Sender;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use netenf_workflow::{Level, UserMessage};
+
+use crate::error::CommandError;
+use crate::program_name::ProgramName;
+
+/// The most messages that are held at once; more are only counted.
+const MAX_HELD: usize = 100;
+
+/// The messages of all threads, and how many were dropped; `None` if they are printed.
+static HELD: Mutex<Option<(Vec<UserMessage>, usize)>> = Mutex::new(None);
+
+/// Reports the messages of one command, or sends them to a job of the review.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Reporter(pub(crate) Option<Sender<UserMessage>>);
+
+/// While it exists, reported messages are collected instead of printed.
+#[derive(Debug)]
+pub(crate) struct HeldMessages(());
+
+/// Prints a text on standard error, as it is.
+pub(crate) fn report(text: &str) {
+    if !hold(|| Level::Info.message(text)) {
+        write(text);
+    }
+}
+
+/// Prints a message on standard error.
+pub(crate) fn report_message(message: UserMessage) {
+    let text = message.to_string();
+    if !hold(|| message) {
+        write(&text);
+    }
+}
+
+/// Prints an error, its causes and its hints on standard error.
+pub(crate) fn report_error(error: &CommandError) {
+    report_message(error.into());
+}
+
+impl Reporter {
+    pub(crate) fn send(&self, messages: impl IntoIterator<Item = UserMessage>) {
+        for message in messages {
+            match &self.0 {
+                // This only fails after the job has ended.
+                Some(job) => drop(job.send(message)),
+                None => report_message(message),
+            }
+        }
+    }
+}
+
+impl HeldMessages {
+    pub(crate) fn start() -> Self {
+        *held() = Some((Vec::new(), 0));
+        Self(())
+    }
+
+    /// The messages since the last call.
+    pub(crate) fn take() -> Vec<UserMessage> {
+        let (mut messages, dropped) = held().as_mut().map(std::mem::take).unwrap_or_default();
+        if dropped > 0 {
+            messages.push(Level::Warning.message(format!("{dropped} more messages")));
+        }
+        messages
+    }
+}
+
+impl Drop for HeldMessages {
+    fn drop(&mut self) {
+        *held() = None;
+    }
+}
+
+/// Returns whether the message is held, and must not be printed.
+fn hold(message: impl FnOnce() -> UserMessage) -> bool {
+    match &mut *held() {
+        Some((messages, _)) if messages.len() < MAX_HELD => messages.push(message()),
+        Some((_, dropped)) => *dropped += 1,
+        None => return false,
+    }
+    true
+}
+
+fn held() -> MutexGuard<'static, Option<(Vec<UserMessage>, usize)>> {
+    HELD.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn write(text: &str) {
+    // There is no other place to report that standard error is closed.
+    let _ =
+        writeln!(std::io::stderr().lock(), "{}", ProgramName::current().rewrite(text.trim_end()));
+}

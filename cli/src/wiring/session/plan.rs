@@ -1,0 +1,121 @@
+//! Lets verbs read the store, and shows and writes their plans.
+
+use std::mem;
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_api::Violation;
+use netenf_learn::proposal::ObservedEdge;
+use netenf_objects::Index;
+use netenf_store::{ResourceKey, Revision, Stored};
+use netenf_workflow::{Level, ObjectResult, Plan, StoreView};
+
+use super::{Session, local_user};
+use crate::args::{DryRunArgs, GlobalArgs};
+use crate::clock;
+use crate::error::{CommandError, Exit};
+use crate::output::{self, print};
+
+impl Session {
+    /// Shows and writes a plan on the command line.
+    pub(crate) fn execute(
+        &self,
+        global: &GlobalArgs,
+        mut plan: Plan,
+    ) -> Result<Exit, CommandError> {
+        let exit = self.write_plan(&mut plan)?;
+        let lines = plan.results.iter().map(|result| self.result_line(global, result) + "\n");
+        print(&lines.collect::<String>())?;
+        self.reporter.send(plan.follow_ups);
+        Ok(exit)
+    }
+
+    /// Reports the warnings of a plan, and asks the user to confirm `action` unless this is a dry run.
+    pub(crate) fn confirm(&self, plan: &mut Plan, action: &str) -> Result<(), CommandError> {
+        self.reporter.send(mem::take(&mut plan.warnings));
+        if self.is_dry_run() { Ok(()) } else { output::confirm(action) }
+    }
+
+    /// Adds a diff of each spec to the warnings on a cluster. Git shows the change of a folder.
+    pub(crate) fn add_diffs(&self, plan: &mut Plan) -> Result<(), CommandError> {
+        let mut diffs = Vec::new();
+        for after in plan.objects().filter(|_| self.is_cluster()) {
+            let Some(before) = self.find(&after.key()) else { continue };
+            diffs.push(Level::Info.message(output::spec_difference(&before.object, after)?));
+        }
+        plan.warnings.extend(diffs);
+        Ok(())
+    }
+
+    /// Reports the warnings of a plan and writes it. Its results and follow-ups remain to be shown.
+    pub(crate) fn write_plan(&self, plan: &mut Plan) -> Result<Exit, CommandError> {
+        let exit = if plan.has_errors() { Exit::Negative } else { Exit::Done };
+        self.reporter.send(plan.notes.iter().chain(&plan.warnings).cloned());
+        // An empty write still tidies the folder, which a refused request must not do.
+        if exit == Exit::Done || !plan.operations.is_empty() {
+            self.write(mem::take(&mut plan.operations), mem::take(&mut plan.revisions))?;
+        }
+        Ok(exit)
+    }
+
+    /// A result as kubectl reports a change.
+    pub(crate) fn result_line(&self, global: &GlobalArgs, result: &ObjectResult) -> String {
+        let ObjectResult { object, violation, text } = result;
+        let (namespaced, dry) =
+            (global.is_all_namespaces(), DryRunArgs { mode: self.dry_run }.suffix());
+        let Some(id) = violation else {
+            return format!("{} {text}{dry}", output::object_name(object, namespaced));
+        };
+        let policy = output::policy_name(object, namespaced);
+        format!("{} {text} ({policy}){dry}", output::violation_name(id))
+    }
+}
+
+impl StoreView for Session {
+    type Error = CommandError;
+
+    fn objects(&self) -> &[Stored] {
+        &self.listing.objects
+    }
+
+    fn is_cluster(&self) -> bool {
+        self.cluster().is_some()
+    }
+
+    fn is_dry_run(&self) -> bool {
+        self.dry_run.is_some()
+    }
+
+    fn now(&self) -> Time {
+        Time(clock::now())
+    }
+
+    /// The user as the API server knows them, or the local user for a folder.
+    fn author(&self) -> Option<String> {
+        self.cluster().map_or_else(local_user, |store| store.connection().user())
+    }
+
+    fn revisions(&self, key: &ResourceKey) -> Result<Vec<Revision>, CommandError> {
+        let mut revisions = self.history(&key.namespace, &key.name)?;
+        revisions.retain(|revision| revision.object.kind() == key.kind);
+        Ok(revisions)
+    }
+
+    fn traffic(&self) -> Result<RecordedTraffic, CommandError> {
+        match self.cluster() {
+            Some(_) => Ok(RecordedTraffic::of_cluster(self.objects(), Index::default(), None)),
+            None => Ok(self.state()?.traffic(Index::default())),
+        }
+    }
+
+    fn edges(&self) -> Result<&[ObservedEdge], CommandError> {
+        match self.edges.get() {
+            Some(edges) => Ok(edges),
+            None => self.read_edges().map(|edges| &**self.edges.get_or_init(|| edges)),
+        }
+    }
+
+    fn denied_by_others(&self) -> Result<Vec<Violation>, CommandError> {
+        Ok(self.state()?.denied_by_others)
+    }
+}

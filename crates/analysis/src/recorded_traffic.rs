@@ -1,0 +1,85 @@
+//! The connections that a folder or a cluster has recorded.
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use netenf_api::PeerRef;
+use netenf_learn::label;
+use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
+use netenf_objects::Index;
+use netenf_policy::Selector;
+use netenf_proposals::lifecycle::{Resource, Stored};
+use netenf_proposals::render;
+
+use crate::preflight::RecordedTime;
+
+mod evidence;
+
+/// Recorded connections, and the objects that they are evaluated with.
+#[derive(Debug)]
+pub struct RecordedTraffic {
+    /// The connections.
+    pub edges: Vec<ObservedEdge>,
+    /// The cluster's objects.
+    pub index: Index,
+    /// When flows were recorded.
+    pub coverage: Coverage,
+    /// Whether no connection was dropped at a limit.
+    pub is_complete: bool,
+}
+
+/// When flows were recorded.
+#[derive(Debug)]
+pub enum Coverage {
+    /// In the time of a folder's recordings, which is the same for all objects.
+    Recordings(RecordedTime),
+    /// Since each object began to learn, and until this second.
+    AgentUntil(i64),
+}
+
+impl RecordedTraffic {
+    /// What the objects of a cluster show about its traffic. The agent last received a flow at
+    /// `last_flow`.
+    pub fn of_cluster(
+        objects: &[Stored],
+        index: Index,
+        last_flow: Option<jiff::Timestamp>,
+    ) -> Self {
+        let counted = objects.iter().filter_map(|stored| stored.object.learned_period().1);
+        let coverage = match counted.map(|time| time.0).chain(last_flow).max() {
+            Some(end) => Coverage::AgentUntil(end.as_second()),
+            None => Coverage::Recordings(RecordedTime::default()),
+        };
+        Self { edges: evidence::edges(objects, &index), index, coverage, is_complete: true }
+    }
+
+    /// The time in which flows were recorded for an object.
+    pub fn time_of(&self, object: &Resource) -> RecordedTime {
+        match &self.coverage {
+            Coverage::Recordings(time) => time.clone(),
+            Coverage::AgentUntil(end) => evidence::recorded(object, *end),
+        }
+    }
+}
+
+/// The labels that all pods of the peer had, without those that change with each rollout. `None` if
+/// another workload also has them.
+pub fn peer_selector(edges: &[ObservedEdge], peer: &PeerRef) -> Option<LabelSelector> {
+    let endpoints = || edges.iter().flat_map(|edge| [&edge.source, &edge.destination]);
+    let is_own = |endpoint: &ObservedEndpoint| {
+        (
+            endpoint.peer.kind.as_deref(),
+            endpoint.peer.namespace.as_deref(),
+            endpoint.peer.name.as_deref(),
+        ) == (peer.kind.as_deref(), peer.namespace.as_deref(), peer.name.as_deref())
+    };
+    let own = endpoints()
+        .filter(|endpoint| is_own(endpoint))
+        .filter_map(|endpoint| endpoint.labels.clone());
+    let common = label::stable(&own.reduce(|common, labels| common.intersection(&labels))?);
+    let is_shared = endpoints().any(|endpoint| {
+        endpoint.peer.namespace.as_deref() == peer.namespace.as_deref()
+            && !is_own(endpoint)
+            && endpoint.labels.as_ref().is_some_and(|labels| labels.contains_all(&common))
+    });
+    let is_usable = !common.is_empty() && !is_shared;
+    is_usable.then(|| render::selector(&Selector::of_labels(common)))
+}

@@ -1,0 +1,144 @@
+//! Violations of stored policies: those in their status, and those that a recording shows.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, HashMap};
+
+use netenf_api::{AcknowledgedViolation, Mode, PeerRef, Violation};
+use netenf_learn::proposal::LearningResult;
+use netenf_objects::{Diagnostic, Index};
+use netenf_proposals::lifecycle::{ResourceKey, Stored};
+
+use crate::denied_traffic::monitored_policies;
+use crate::endpoint::EndpointPattern;
+use crate::monitor;
+
+/// A violation and its policy.
+#[derive(Debug, Clone)]
+pub struct ListedViolation<'a> {
+    /// The policy.
+    pub policy: &'a Stored,
+    /// The violation.
+    pub violation: Cow<'a, Violation>,
+    /// Who acknowledged the violation, and when.
+    pub acknowledged: Option<&'a AcknowledgedViolation>,
+}
+
+/// Selects violations. An empty field selects all.
+#[derive(Debug, Default)]
+pub struct ViolationFilter<'a> {
+    /// The namespace that the policy or an endpoint must be in.
+    pub within: Option<&'a str>,
+    /// The source must match one of these.
+    pub from: Vec<EndpointPattern>,
+    /// The destination must match one of these.
+    pub to: Vec<EndpointPattern>,
+}
+
+impl ViolationFilter<'_> {
+    /// Whether the filter selects `entry`.
+    pub fn matches(&self, entry: &ListedViolation<'_>) -> bool {
+        self.matches_violation(&entry.violation, Some(&entry.policy.object.key().namespace))
+    }
+
+    /// Whether the filter selects a violation of a policy in the namespace `policy`.
+    pub fn matches_violation(&self, violation: &Violation, policy: Option<&str>) -> bool {
+        let matches = |patterns: &[EndpointPattern], peer: &PeerRef| {
+            patterns.is_empty() || patterns.iter().any(|pattern| pattern.matches_peer(peer))
+        };
+        let Violation { source, dest, .. } = violation;
+        let namespaces = [policy, source.namespace.as_deref(), dest.namespace.as_deref()];
+        self.within.is_none_or(|namespace| namespaces.contains(&Some(namespace)))
+            && matches(&self.from, source)
+            && matches(&self.to, dest)
+    }
+}
+
+/// The violations that are stored in the policies among `objects`, the latest first.
+pub fn stored_violations<'a>(objects: &[&'a Stored]) -> Vec<ListedViolation<'a>> {
+    let mut entries = Vec::new();
+    for &policy in objects {
+        let active = policy.object.violations().iter().map(|violation| (violation, None));
+        let acknowledged =
+            policy.object.acknowledged().iter().map(|entry| (&entry.violation, Some(entry)));
+        entries.extend(active.chain(acknowledged).map(|(violation, acknowledged)| {
+            ListedViolation { policy, violation: Cow::Borrowed(violation), acknowledged }
+        }));
+    }
+    sort(&mut entries);
+    entries
+}
+
+/// The violations of the policies among `objects` in a result of [`evaluate`], the latest first.
+/// Stored violations are not counted.
+pub fn recorded_violations<'a>(
+    objects: &[&'a Stored],
+    mut by_policy: BTreeMap<ResourceKey, Vec<Violation>>,
+) -> Vec<ListedViolation<'a>> {
+    let mut entries = Vec::new();
+    for &policy in objects {
+        let Some(violations) = by_policy.remove(&policy.object.key()) else { continue };
+        let acknowledged: HashMap<&str, &AcknowledgedViolation> = policy
+            .object
+            .acknowledged()
+            .iter()
+            .map(|entry| (&*entry.violation.id, entry))
+            .collect();
+        entries.extend(monitor::merge_violations(violations).into_iter().map(|violation| {
+            ListedViolation {
+                policy,
+                acknowledged: acknowledged.get(violation.id.as_str()).copied(),
+                violation: Cow::Owned(violation),
+            }
+        }));
+    }
+    sort(&mut entries);
+    entries
+}
+
+/// Finds the connections that the `stored` policies deny together, or that the source reports as
+/// denied by them, and counts them as violations in the funnel of `learned`. Also returns a warning
+/// for each policy of the cluster with the same name.
+pub fn evaluate(
+    stored: &[Stored],
+    learned: &mut LearningResult,
+    index: &Index,
+) -> (BTreeMap<ResourceKey, Vec<Violation>>, Vec<Diagnostic>) {
+    let policies = monitored_policies(stored);
+    let modes: BTreeMap<ResourceKey, Mode> = policies
+        .iter()
+        .map(|policy| (ResourceKey::policy(&*policy.namespace, &*policy.name), policy.mode))
+        .collect();
+    let mut violations: BTreeMap<ResourceKey, Vec<Violation>> = BTreeMap::new();
+    for denied in &monitor::find_violations(index, &policies, learned) {
+        let key = ResourceKey::policy(&*denied.policy.0, &*denied.policy.1);
+        if let Some(&mode) = modes.get(&key) {
+            violations.entry(key).or_default().extend(monitor::to_violation(denied, mode));
+        }
+    }
+    (violations, monitor::name_conflicts(index, &policies).collect())
+}
+
+/// The connections that the source of a recording reports as denied by other policies than the
+/// `stored` ones, the latest first.
+pub fn denials_by_others(stored: &[Stored], learned: &LearningResult) -> Vec<Violation> {
+    monitor::merge_violations(monitor::denials_by_others(
+        &monitored_policies(stored),
+        &learned.denials,
+    ))
+}
+
+/// The policy that denied the connections, as `KIND/NAMESPACE/NAME`.
+pub fn deciding_policy(violation: &Violation) -> String {
+    let by = violation.decided_by.as_ref();
+    let parts = by.map(|by| [by.kind.as_deref(), by.namespace.as_deref(), by.name.as_deref()]);
+    parts.into_iter().flatten().flatten().collect::<Vec<_>>().join("/")
+}
+
+/// Sorts by time, the latest first, then by id and policy.
+fn sort(entries: &mut [ListedViolation<'_>]) {
+    entries.sort_by(|left, right| {
+        (right.violation.last_seen.0, &left.violation.id)
+            .cmp(&(left.violation.last_seen.0, &right.violation.id))
+            .then_with(|| left.policy.object.key().cmp(&right.policy.object.key()))
+    });
+}

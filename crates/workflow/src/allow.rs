@@ -1,0 +1,171 @@
+//! Adds rules for uncovered items, violations and suggested port ranges.
+
+use ipnet::IpNet;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use netenf_analysis::recorded_traffic;
+use netenf_api::PeerRef;
+use netenf_proposals::lifecycle::peer::violation_peer;
+use netenf_proposals::lifecycle::{self, AllowScope, Resource, Stored, Verb, is_id_match};
+
+use crate::decide::record_cleared_entries;
+use crate::identifier;
+use crate::message::{Level, RequestError};
+use crate::plan::Plan;
+use crate::store_view::StoreView;
+
+/// Private, shared, loopback and link-local ranges, which [`AllowBy::Any`] leaves out.
+const NOT_EXTERNAL: [&str; 9] = [
+    "10.0.0.0/8",
+    "100.64.0.0/10",
+    "169.254.0.0/16",
+    "172.16.0.0/12",
+    "192.168.0.0/16",
+    "fc00::/7",
+    "fe80::/10",
+    "127.0.0.0/8",
+    "::1/128",
+];
+
+/// How a new rule names its peer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum AllowBy<'a> {
+    /// An external peer by its addresses, and pods by their labels or their mesh identity.
+    Narrowest,
+    /// By each address that was seen.
+    Addresses,
+    /// By its pods, or its mesh identity.
+    Peer,
+    /// By networks that contain the addresses that were seen.
+    Networks(&'a [IpNet]),
+    /// By all external addresses outside these networks; for Istio, by every caller.
+    Any(&'a [IpNet]),
+}
+
+/// Adds a rule for each ID, which is searched in `namespace` or in all. Fails if one is refused.
+pub fn allow<S: StoreView>(
+    store: &S,
+    ids: &[String],
+    namespace: Option<&str>,
+    by: AllowBy<'_>,
+) -> Result<Plan, S::Error> {
+    let mut plan = Plan::default();
+    let mut changed: Vec<(&Stored, Resource, Vec<String>)> = Vec::new();
+    // What the rules for earlier IDs also cover.
+    let mut covered: Vec<String> = Vec::new();
+    for id in ids.iter().map(|id| identifier::parse(id)) {
+        let stored = find_object(store, id, namespace)?;
+        let position = changed.iter().position(|(other, ..)| std::ptr::eq(*other, stored));
+        let position = position.unwrap_or_else(|| {
+            changed.push((stored, stored.object.clone(), Vec::new()));
+            changed.len() - 1
+        });
+        let (_, object, ids) = &mut changed[position];
+        if !identifier::is_listed(object, id)
+            && let Some(known) = covered.iter().find(|known| is_id_match(known, id))
+        {
+            plan.add_result(object.key(), format!("allows {known}"));
+            continue;
+        }
+        let allowed = lifecycle::allow(object, id, &scope(store, object, id, by)?)?;
+        for warning in &allowed.warnings {
+            plan.warnings.push(Level::Warning.message(format!("{}: {warning}", allowed.id)));
+        }
+        if !allowed.cleared.is_empty() {
+            let text = format!("{} also covers {}", allowed.id, allowed.cleared.join(", "));
+            plan.warnings.push(Level::Info.message(text));
+        }
+        plan.add_result(object.key(), format!("allows {}", allowed.id));
+        covered.push(allowed.id.clone());
+        covered.extend(allowed.cleared);
+        ids.push(allowed.id);
+        *object = allowed.object;
+    }
+    for (stored, object, ids) in changed {
+        record_cleared_entries(store, &stored.object, &object, &mut plan)?;
+        plan.replace(store, stored, object, Verb::Allow, format!("allowed {}", ids.join(", ")));
+    }
+    Ok(plan)
+}
+
+/// Finds the object that contains this ID, which may be a unique prefix.
+fn find_object<'a>(
+    store: &'a impl StoreView,
+    id: &str,
+    namespace: Option<&str>,
+) -> Result<&'a Stored, RequestError> {
+    let is_wanted = |stored: &&Stored| {
+        namespace.is_none_or(|namespace| stored.object.key().namespace == namespace)
+            && identifier::is_listed(&stored.object, id)
+    };
+    let found: Vec<&Stored> = store.objects().iter().filter(is_wanted).collect();
+    match found.as_slice() {
+        [stored] => Ok(stored),
+        [] => Err(identifier::explain_missing(store, id).unwrap_or_else(|| {
+            RequestError::new(
+                format!("no uncovered item or violation has the id {id:?}"),
+                "kubectl netenf diff and kubectl netenf violations show the ids",
+            )
+        })),
+        several => {
+            let names: Vec<String> =
+                several.iter().map(|stored| stored.object.key().to_string()).collect();
+            Err(identifier::ambiguous(id, &format!("{} have it", names.join(" and "))))
+        }
+    }
+}
+
+/// How wide the rule for an ID is.
+fn scope<S: StoreView>(
+    store: &S,
+    object: &Resource,
+    id: &str,
+    by: AllowBy<'_>,
+) -> Result<AllowScope, S::Error> {
+    Ok(match (by, AllowScope::narrowest(object, id)) {
+        (AllowBy::Networks(networks), _) => AllowScope::Networks(networks.to_vec()),
+        (AllowBy::Any(except), _) if object.istio().is_some() => {
+            AllowScope::Any { except: except.to_vec() }
+        }
+        (AllowBy::Any(except), _) => {
+            let not_external = NOT_EXTERNAL.iter().filter_map(|range| range.parse().ok());
+            AllowScope::Any { except: not_external.chain(except.iter().copied()).collect() }
+        }
+        (_, AllowScope::Range) => AllowScope::Range,
+        (AllowBy::Addresses, _) | (AllowBy::Narrowest, AllowScope::Addresses) => {
+            AllowScope::Addresses
+        }
+        (AllowBy::Peer | AllowBy::Narrowest, _) => {
+            let selector = peer(object, id).map_or(Ok(None), |peer| peer_selector(store, peer))?;
+            AllowScope::Peer { selector }
+        }
+    })
+}
+
+/// The peer of the uncovered item or violation with this ID.
+fn peer<'a>(object: &'a Resource, id: &str) -> Option<&'a PeerRef> {
+    let uncovered = object.uncovered().iter().find(|item| is_id_match(&item.id, id));
+    let acknowledged = object.acknowledged().iter().map(|entry| &entry.violation);
+    let mut violations = object.violations().iter().chain(acknowledged);
+    let violation = violations.find(|violation| is_id_match(&violation.id, id));
+    uncovered.map(|item| &item.peer).or(violation.map(violation_peer))
+}
+
+/// The selector of the peer's own proposal or policy, else one from the labels of recorded
+/// connections.
+fn peer_selector<S: StoreView>(
+    store: &S,
+    peer: &PeerRef,
+) -> Result<Option<LabelSelector>, S::Error> {
+    let is_own = |stored: &&Stored| {
+        peer.namespace.as_ref() == Some(&stored.object.key().namespace)
+            && stored.object.target_ref().is_some_and(|target| {
+                Some(target.kind.to_string()) == peer.kind
+                    && Some(&target.name) == peer.name.as_ref()
+            })
+    };
+    let mut objects = store.objects().iter().filter(is_own);
+    match objects.find_map(|stored| stored.object.kubernetes()?.pod_selector.clone()) {
+        Some(selector) => Ok(Some(selector)),
+        None => Ok(recorded_traffic::peer_selector(store.edges()?, peer)),
+    }
+}

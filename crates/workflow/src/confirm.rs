@@ -1,0 +1,37 @@
+//! Keeps protect mode that has a time limit.
+
+use netenf_api::Mode;
+use netenf_proposals::lifecycle::{self, Stored, Verb};
+
+use crate::message::{Level, RequestError};
+use crate::plan::Plan;
+use crate::store_view::StoreView;
+
+/// Removes the time limits of the `selected` policies. Fails if none of them protects.
+pub fn confirm(store: &impl StoreView, selected: &[&Stored]) -> Result<Plan, RequestError> {
+    if selected.iter().all(|stored| stored.object.mode() != Some(Mode::Protect)) {
+        return Err(RequestError::new(
+            "no selected policy is in protect mode; its time limit may have passed",
+            "check kubectl netenf violations, then run kubectl netenf promote --protect",
+        ));
+    }
+    let mut plan = Plan::default();
+    for stored in selected {
+        let key = stored.object.key();
+        let note = |state| Level::Info.message(format!("{key} {state}"));
+        match stored.object.mode() {
+            Some(Mode::Protect) if lifecycle::has_time_limit(&stored.object) => {
+                let mut policy = stored.object.clone();
+                lifecycle::set_time_limit(&mut policy, None);
+                plan.replace(store, stored, policy, Verb::Promote, "confirmed protect");
+                plan.add_result(key, "confirmed (protect)");
+            }
+            Some(Mode::Protect) => plan.follow_ups.push(note("protects without a time limit")),
+            Some(Mode::Monitor) => {
+                plan.follow_ups.push(note("is not confirmed: it is in monitor mode"));
+            }
+            None => {}
+        }
+    }
+    Ok(plan)
+}

@@ -1,0 +1,110 @@
+//! Returns policies to monitor mode, or turns them into proposals again.
+
+use std::collections::BTreeSet;
+
+use netenf_analysis::denied_traffic::{count_newly_denied, monitored_policies};
+use netenf_api::Mode;
+use netenf_proposals::lifecycle::{
+    self, Demoted, DemotionTarget, Refusal, Resource, ResourceKey, Stored, Verb,
+};
+use netenf_proposals::merge::merge_leftover_proposal;
+use netenf_proposals::text::pluralize;
+
+use crate::message::{Level, RequestError};
+use crate::plan::{Plan, UndoCommands};
+use crate::store_view::StoreView;
+
+/// Demotes the `selected` policies to `target`, or by one step. Fails if one is refused.
+pub fn demote<S: StoreView>(
+    store: &S,
+    selected: &[&Stored],
+    target: Option<DemotionTarget>,
+) -> Result<Plan, S::Error> {
+    let (mut plan, mut undo) = (Plan::default(), UndoCommands::new());
+    for stored in selected {
+        demote_policy(store, stored, target, &mut plan, &mut undo)?;
+    }
+    if plan.operations.is_empty() {
+        let hint = "kubectl netenf get lists proposals and policies";
+        return Err(
+            RequestError::new("no policy is selected; proposals cannot be demoted", hint).into()
+        );
+    }
+    warn_newly_denied(store, &undo.values().flatten().collect(), &mut plan)?;
+    plan.add_undo(store, &undo);
+    Ok(plan)
+}
+
+fn demote_policy(
+    store: &impl StoreView,
+    stored: &Stored,
+    target: Option<DemotionTarget>,
+    plan: &mut Plan,
+    undo: &mut UndoCommands,
+) -> Result<(), Refusal> {
+    let Some(policy) = stored.object.as_policy() else { return Ok(()) };
+    let key = stored.object.key();
+    let other = store.find(&key.counterpart());
+    let proposal = other.and_then(|stored| stored.object.as_proposal());
+    // Until the agent has finished a promotion, the evidence is in the proposal.
+    let leftover = proposal.filter(|proposal| lifecycle::is_leftover(proposal, policy));
+    let merged = leftover.map(|proposal| merge_leftover_proposal(policy, proposal));
+    let policy = merged.as_ref().unwrap_or(policy);
+    let demoted = match target {
+        None => lifecycle::demote(policy, proposal)?,
+        Some(target) => lifecycle::demote_to(policy, target, proposal)?,
+    };
+    let state = match demoted {
+        Demoted::Policy(policy) => {
+            let mut object = Resource::from(policy);
+            lifecycle::set_time_limit(&mut object, None);
+            plan.replace(store, stored, object, Verb::Demote, "protect to monitor");
+            "monitor"
+        }
+        Demoted::Proposal(proposal) => {
+            // A leftover proposal is replaced first, so its policy is only deleted after that.
+            let replaced = other.unwrap_or(stored);
+            plan.replace(store, replaced, proposal.into(), Verb::Demote, "policy to proposal");
+            if other.is_some() {
+                plan.operations.push(stored.delete());
+            }
+            "proposal"
+        }
+    };
+    plan.add_result(key.clone(), format!("demoted ({state})"));
+    undo.entry(promotion(&stored.object)).or_default().push(key);
+    Ok(())
+}
+
+/// The command that leads back to the mode of `policy`.
+fn promotion(policy: &Resource) -> &'static str {
+    match policy.mode() {
+        Some(Mode::Protect) if !lifecycle::has_rules(policy) => "promote --protect --deny-all",
+        Some(Mode::Protect) => "promote --protect",
+        Some(Mode::Monitor) | None => "promote",
+    }
+}
+
+/// Warns about policies in protect mode that deny connections which only the `demoted` ones allowed.
+fn warn_newly_denied<S: StoreView>(
+    store: &S,
+    demoted: &BTreeSet<&ResourceKey>,
+    plan: &mut Plan,
+) -> Result<(), S::Error> {
+    let mut before = monitored_policies(store.objects());
+    before.retain(|policy| policy.mode == Mode::Protect);
+    let mut after = before.clone();
+    after.retain(|policy| {
+        !demoted.contains(&ResourceKey::policy(&*policy.namespace, &*policy.name))
+    });
+    if after.is_empty() || after.len() == before.len() {
+        return Ok(());
+    }
+    for (policy, count) in count_newly_denied(&before, &after, &store.traffic()?) {
+        let connections = pluralize(usize::try_from(count).unwrap_or(usize::MAX), "connection");
+        plan.warnings.push(Level::Warning.message(format!(
+            "{policy} still protects, and now denies {connections} that only the demoted policies allow; demote it too"
+        )));
+    }
+    Ok(())
+}

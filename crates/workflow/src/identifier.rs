@@ -1,0 +1,48 @@
+//! IDs of uncovered items, suggestions and violations, as users give them.
+
+use netenf_analysis::violation_list::deciding_policy;
+use netenf_proposals::lifecycle::{MIN_ID_PREFIX, Resource, is_id_match};
+
+use crate::message::RequestError;
+use crate::store_view::StoreView;
+
+/// The ID in `text`, which is `ID` or `violation/ID`.
+pub(crate) fn parse(text: &str) -> &str {
+    text.strip_prefix("violation/").unwrap_or(text)
+}
+
+/// The IDs of the uncovered items, suggestions and violations of an object.
+pub(crate) fn listed(object: &Resource) -> impl Iterator<Item = &str> {
+    let uncovered = object.uncovered().iter().map(|item| &*item.id);
+    let suggestions = object.suggestions().iter().map(|suggestion| &*suggestion.id);
+    let violations = object.violations().iter().map(|violation| &*violation.id);
+    let acknowledged = object.acknowledged().iter().map(|entry| &*entry.violation.id);
+    uncovered.chain(suggestions).chain(violations).chain(acknowledged)
+}
+
+/// Whether the object lists an entry with this ID, which may be shortened.
+pub(crate) fn is_listed(object: &Resource, id: &str) -> bool {
+    listed(object).any(|other| is_id_match(other, id))
+}
+
+/// Why no object lists `id`, if there is a better reason than that it is unknown.
+pub(crate) fn explain_missing(store: &impl StoreView, id: &str) -> Option<RequestError> {
+    if id.len() < MIN_ID_PREFIX {
+        let hint = format!("give at least {MIN_ID_PREFIX} characters");
+        return Some(RequestError::new(format!("the id {id:?} is too short"), hint));
+    }
+    let denials = store.denied_by_others().ok()?;
+    let denial = denials.iter().find(|denial| is_id_match(&denial.id, id))?;
+    Some(RequestError::new(
+        format!("{} is denied by {}, which is not ours", denial.id, deciding_policy(denial)),
+        "change that policy, or ask its owner",
+    ))
+}
+
+/// The error for an ID with several `matches`.
+pub(crate) fn ambiguous(id: &str, matches: &str) -> RequestError {
+    RequestError::new(
+        format!("the id {id:?} is ambiguous: {matches}"),
+        "give more characters of the id, or the namespace with -n",
+    )
+}

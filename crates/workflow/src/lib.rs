@@ -1,0 +1,40 @@
+//! What each verb changes in a folder or a cluster.
+//!
+//! ```text
+//! request + StoreView ─ promote, demote, allow, … ─► Plan ─► the command line or the review
+//! ```
+//!
+//! A verb is a function that reads a [`StoreView`] and returns a [`Plan`]. It writes and prints
+//! nothing, so a dry run, the command line and the review cannot decide differently.
+//! `netenf_proposals::lifecycle` changes single objects; a verb selects them, checks the change
+//! against the other objects and the recorded traffic, and says what the user needs to know.
+
+mod acknowledge;
+mod allow;
+mod confirm;
+mod decide;
+mod demote;
+mod identifier;
+mod ignore;
+mod message;
+mod plan;
+mod promote;
+mod relearn;
+mod rollback;
+mod store_view;
+
+pub use acknowledge::{AcknowledgeRequest, acknowledge};
+pub use allow::{AllowBy, allow};
+pub use confirm::confirm;
+pub use decide::decide;
+pub use demote::demote;
+pub use ignore::{ignore, unignore};
+pub use message::{Level, RequestError, UserMessage, commands_for, field_warnings};
+pub use plan::{ObjectResult, Plan};
+pub use promote::{PromoteRequest, promote};
+pub use relearn::relearn;
+pub use rollback::rollback;
+pub use store_view::StoreView;
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,116 @@
+//! The result of a verb.
+
+use std::collections::BTreeMap;
+
+use netenf_analysis::preflight::{Check, CheckResult};
+use netenf_proposals::lifecycle::{Change, NewRevision, Resource, ResourceKey, Stored, Verb};
+use netenf_proposals::text::pluralize;
+
+use crate::message::{Level, UserMessage, commands_for};
+use crate::store_view::StoreView;
+
+/// What a verb changes, and what it reports. The fields are in the order in which the command
+/// line handles them.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Plan {
+    /// What was noticed about the objects before their preflight.
+    pub notes: Vec<UserMessage>,
+    /// The preflight of each object. If a check fails, the plan has no operations.
+    pub checks: Vec<(ResourceKey, Vec<Check>)>,
+    /// What the user should know before the change, including the objects that are refused.
+    pub warnings: Vec<UserMessage>,
+    /// Whether a cluster would enforce rules that it never monitored, and the user has not accepted that.
+    pub skips_monitor_mode: bool,
+    /// The changes, which are made together.
+    pub operations: Vec<Change>,
+    /// The new revisions for the history. Their author is set when they are written.
+    pub revisions: Vec<NewRevision>,
+    /// What has happened to each object after the change.
+    pub results: Vec<ObjectResult>,
+    /// What the user should know after the change, such as how to undo it.
+    pub follow_ups: Vec<UserMessage>,
+}
+
+/// What has happened to an object.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ObjectResult {
+    /// The object.
+    pub object: ResourceKey,
+    /// The ID of its violation, if the result is about one.
+    pub violation: Option<String>,
+    /// The words after the name, such as `promoted (monitor)`.
+    pub text: String,
+}
+
+/// For each verb that undoes a part of a plan, the objects to run it on.
+pub(crate) type UndoCommands = BTreeMap<&'static str, Vec<ResourceKey>>;
+
+impl Plan {
+    /// The objects that are written.
+    pub fn objects(&self) -> impl Iterator<Item = &Resource> {
+        self.operations.iter().filter_map(Change::object)
+    }
+
+    /// The checks that failed, each with its object.
+    pub fn failed_checks(&self) -> impl Iterator<Item = (&ResourceKey, &Check)> {
+        let all = self
+            .checks
+            .iter()
+            .flat_map(|(key, checks)| checks.iter().map(move |check| (key, check)));
+        all.filter(|(_, check)| check.result == CheckResult::Fail)
+    }
+
+    /// An error that sums up the failed checks, if there are any.
+    pub fn preflight_error(&self) -> Option<UserMessage> {
+        let mut keys: Vec<&ResourceKey> = self.failed_checks().map(|(key, _)| key).collect();
+        let checks = pluralize(keys.len(), "check");
+        keys.dedup();
+        let names: Vec<&str> = keys.iter().map(|key| key.name.as_str()).collect();
+        let text = format!("not promoted: {checks} failed ({})", names.join(", "));
+        (!keys.is_empty()).then(|| Level::Error.message(text))
+    }
+
+    /// Whether some or all of the request is refused.
+    pub fn has_errors(&self) -> bool {
+        let mut messages = self.warnings.iter().chain(&self.follow_ups);
+        messages.any(|message| message.level == Level::Error)
+            || self.failed_checks().next().is_some()
+    }
+
+    /// Replaces `stored` with `object`, and records that in the history.
+    pub(crate) fn replace(
+        &mut self,
+        store: &impl StoreView,
+        stored: &Stored,
+        object: Resource,
+        verb: Verb,
+        summary: impl Into<String>,
+    ) {
+        self.record(store, object.clone(), verb, summary);
+        self.operations.push(stored.replace(object));
+    }
+
+    pub(crate) fn record(
+        &mut self,
+        store: &impl StoreView,
+        object: Resource,
+        verb: Verb,
+        summary: impl Into<String>,
+    ) {
+        let (time, summary) = (store.now(), summary.into());
+        self.revisions.push(NewRevision { time, verb, author: None, summary, object });
+    }
+
+    pub(crate) fn add_result(&mut self, object: ResourceKey, text: impl Into<String>) {
+        self.results.push(ObjectResult { object, violation: None, text: text.into() });
+    }
+
+    pub(crate) fn add_undo(&mut self, store: &impl StoreView, undo: &UndoCommands) {
+        if !store.is_dry_run() {
+            let commands = undo.iter().flat_map(|(verb, keys)| commands_for(verb, keys));
+            self.follow_ups.extend(
+                commands.map(|command| Level::Info.message(format!("undo with {command}"))),
+            );
+        }
+    }
+}

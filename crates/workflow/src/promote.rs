@@ -1,0 +1,293 @@
+//! Turns proposals into policies, and switches policies to protect mode.
+
+use netenf_analysis::denied_traffic::{find_allowing, find_denied};
+use netenf_analysis::preflight::{
+    self, Check, CheckName, CheckResult, ClusterChecks, PreflightInput, RecordedWorkloads,
+    Requirements,
+};
+use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_analysis::root_policy::find_reach;
+use netenf_api::Mode;
+use netenf_proposals::lifecycle::{
+    self, DenyAll, Refusal, RefusalReason, Resource, Selection, Stored, Verb, is_id_match,
+};
+use netenf_proposals::text::pluralize;
+
+use crate::message::{Level, RequestError, UserMessage, field_warnings};
+use crate::plan::{Plan, UndoCommands};
+use crate::store_view::StoreView;
+
+/// How to promote, and what the user accepts.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct PromoteRequest {
+    /// The mode of the policies.
+    pub mode: Mode,
+    /// Whether the user named the objects, so that ignored proposals are promoted too.
+    pub is_by_name: bool,
+    /// The limits of the preflight, and its checks that may fail.
+    pub requirements: Requirements,
+    /// The IDs of uncovered items that may be denied, or `all`.
+    pub accept_uncovered: Vec<String>,
+    /// Whether a policy without rules may protect.
+    pub deny_all: DenyAll,
+    /// Whether the user wants to protect proposals that were never in monitor mode.
+    pub accepts_skipping_monitor: bool,
+    /// The seconds after which the agent returns to monitor mode.
+    pub revert_after: Option<i64>,
+    /// The values of `--cluster-state`, which hints repeat.
+    pub cluster_state: Vec<String>,
+    /// The objects as the user saw them in the review. Accepted checks do not cover violations that
+    /// came later.
+    pub reviewed: Vec<Resource>,
+}
+
+/// The policy that an object becomes, and its preflight.
+struct Promotion<'a> {
+    stored: &'a Stored,
+    /// The stored object, with the uncovered items that the user accepted.
+    object: Resource,
+    policy: Resource,
+    checks: Vec<Check>,
+}
+
+/// Promotes the `selected` objects. `read_traffic` is only called if there is a preflight.
+///
+/// One refused object prevents all changes to protect mode; changes to monitor mode are still made.
+pub fn promote<S: StoreView>(
+    store: &S,
+    selected: &[&Stored],
+    request: &PromoteRequest,
+    read_traffic: impl FnOnce() -> Result<RecordedTraffic, S::Error>,
+) -> Result<Plan, S::Error> {
+    request.check_ids(selected)?;
+    let mut plan = Plan::default();
+    if selected.is_empty() {
+        plan.notes.push(
+            Level::Info.message("nothing to promote; kubectl netenf learn creates proposals"),
+        );
+    }
+    let (mut promotions, mut refusals) = (Vec::new(), Vec::new());
+    for stored in selected {
+        if let Some(note) = request.reason_to_skip(&stored.object) {
+            plan.notes.push(Level::Info.message(format!("{} {note}", stored.object.key())));
+            continue;
+        }
+        match request.promotion(store, stored) {
+            Ok(promotion) => {
+                plan.notes.extend(field_warnings(&promotion.object));
+                promotions.push(promotion);
+            }
+            Err(error) => refusals.push(UserMessage::from(error)),
+        }
+    }
+    let protects = request.mode == Mode::Protect;
+    if protects && !promotions.is_empty() {
+        request.reviewed.iter().try_for_each(|seen| refuse_new_violations(store, seen))?;
+        plan.notes.extend(request.run_preflight(store, &read_traffic()?, &mut promotions));
+    }
+    for promotion in &mut promotions {
+        plan.checks.push((promotion.object.key(), std::mem::take(&mut promotion.checks)));
+    }
+    plan.warnings.extend(refusals);
+    if !(protects && plan.has_errors()) {
+        request.add_operations(store, promotions, &mut plan);
+    }
+    Ok(plan)
+}
+
+impl PromoteRequest {
+    /// Fails if an accepted ID is not among the uncovered items.
+    fn check_ids(&self, selected: &[&Stored]) -> Result<(), RequestError> {
+        let exists = |id: &str| {
+            id == "all" || selected.iter().any(|stored| has_uncovered(&stored.object, id))
+        };
+        let Some(id) = self.accept_uncovered.iter().find(|id| !exists(id)) else { return Ok(()) };
+        Err(RequestError::new(
+            format!("the selected policies have no uncovered item with the id {id:?}"),
+            "kubectl netenf diff shows the ids",
+        ))
+    }
+
+    /// A note if the object is ignored, is in the requested mode already, or protects.
+    fn reason_to_skip(&self, object: &Resource) -> Option<&'static str> {
+        if object.is_ignored() && !self.is_by_name {
+            return Some("is ignored; name it to promote it");
+        }
+        match (object.mode()?, self.mode) {
+            (Mode::Monitor, Mode::Monitor) => {
+                Some("is already in monitor mode; --protect makes it deny connections")
+            }
+            (Mode::Protect, Mode::Protect) => Some("is already in protect mode"),
+            (Mode::Protect, Mode::Monitor) => {
+                Some("is already in protect mode; kubectl netenf demote returns it to monitor mode")
+            }
+            (Mode::Monitor, Mode::Protect) => None,
+        }
+    }
+
+    /// Builds the policy. Its preflight has only the check for rules yet.
+    fn promotion<'a>(
+        &self,
+        store: &impl StoreView,
+        stored: &'a Stored,
+    ) -> Result<Promotion<'a>, RequestError> {
+        refuse_unknown_fields(stored)?;
+        let object = self.with_accepted(&stored.object)?;
+        let promoted = |deny_all| match &object {
+            Resource::Proposal(proposal) => {
+                let existing = store.find(&object.key().counterpart());
+                let existing = existing.and_then(|stored| stored.object.as_policy());
+                lifecycle::promote(proposal, self.mode, existing, deny_all)
+            }
+            Resource::Policy(policy) => lifecycle::set_mode(policy, self.mode, deny_all),
+        };
+        let (policy, checks) = match promoted(DenyAll::Refuse) {
+            Err(refusal) if *refusal.reason == RefusalReason::NoRules => {
+                (promoted(DenyAll::Accept)?, vec![self.no_rules()])
+            }
+            other => (other?, Vec::new()),
+        };
+        let mut policy = Resource::from(policy);
+        if self.revert_after.is_some() {
+            lifecycle::set_time_limit(&mut policy, self.revert_after);
+        }
+        Ok(Promotion { stored, object, policy, checks })
+    }
+
+    /// Marks the uncovered items that the user accepted.
+    fn with_accepted(&self, object: &Resource) -> Result<Resource, Refusal> {
+        if self.accept_uncovered.iter().any(|id| id == "all") {
+            return lifecycle::accept_uncovered(object, Selection::All);
+        }
+        // If several objects are selected, each has only some of the IDs.
+        let mut ids = self.accept_uncovered.clone();
+        ids.retain(|id| has_uncovered(object, id));
+        if ids.is_empty() {
+            return Ok(object.clone());
+        }
+        lifecycle::accept_uncovered(object, Selection::Ids(&ids))
+    }
+
+    fn no_rules(&self) -> Check {
+        Check {
+            name: CheckName::Rules,
+            result: match self.deny_all {
+                DenyAll::Accept => CheckResult::Accepted,
+                DenyAll::Refuse => CheckResult::Fail,
+            },
+            message: "no rules: everything would be denied".to_owned(),
+            hint: Some("learn longer, allow uncovered items, or accept with --deny-all".to_owned()),
+            details: Vec::new(),
+        }
+    }
+
+    /// Runs the preflight of all policies, and returns its warnings. They are promoted together or
+    /// not at all, so they are evaluated together.
+    fn run_preflight(
+        &self,
+        store: &impl StoreView,
+        traffic: &RecordedTraffic,
+        promotions: &mut [Promotion<'_>],
+    ) -> Vec<UserMessage> {
+        let RecordedTraffic { edges, index, .. } = traffic;
+        let (workloads, cluster) = (RecordedWorkloads::new(edges), ClusterChecks::new(index));
+        let policies: Vec<Resource> =
+            promotions.iter().map(|promotion| promotion.policy.clone()).collect();
+        let policies: Vec<&Resource> = policies.iter().collect();
+        let (denied, conflicts) = find_denied(store.objects(), &policies, traffic);
+        for Promotion { object, policy, checks, .. } in promotions {
+            let key = policy.key();
+            let name = (key.namespace, key.name);
+            let denied: Vec<_> =
+                denied.iter().filter(|denied| denied.policy == name).cloned().collect();
+            let reach = find_reach(index, policy, edges);
+            let input = PreflightInput {
+                object,
+                recorded: &traffic.time_of(object),
+                denied: (!edges.is_empty()).then_some(denied.as_slice()),
+                // A full folder does not know the connections of all workloads.
+                is_recorded: !traffic.is_complete || workloads.contain(object),
+                index,
+                cluster_state: &self.cluster_state,
+                is_live: store.is_cluster(),
+                enforcer: index.enforcer(None, object.backend()),
+                reach: reach.as_ref(),
+                allowing: &find_allowing(store.objects(), &policies, index, &denied),
+            };
+            let mut found = preflight::run_checks(&input, &self.requirements);
+            found.extend(unevaluated_violations(object).filter(|_| store.is_cluster()));
+            found.extend(cluster.run(object));
+            preflight::accept_failures(&mut found, &self.requirements);
+            checks.splice(0..0, found);
+        }
+        UserMessage::of_diagnostics(conflicts.iter())
+    }
+
+    fn add_operations(
+        &self,
+        store: &impl StoreView,
+        promotions: Vec<Promotion<'_>>,
+        plan: &mut Plan,
+    ) {
+        let (mode, mut undo, mut unmonitored) = (self.mode, UndoCommands::new(), 0);
+        for Promotion { stored, policy, .. } in promotions {
+            // One step back from protect mode is monitor mode.
+            let skips_monitor = stored.object.as_proposal().is_some() && mode == Mode::Protect;
+            let demotion = if skips_monitor { "demote --to proposal" } else { "demote" };
+            unmonitored += usize::from(skips_monitor);
+            undo.entry(demotion).or_default().push(policy.key());
+            plan.add_result(policy.key(), format!("promoted ({mode})"));
+            plan.replace(store, stored, policy, Verb::Promote, format!("to {mode}"));
+        }
+        plan.add_undo(store, &undo);
+        if unmonitored > 0 && !self.accepts_skipping_monitor && store.is_cluster() {
+            let text =
+                format!("monitor mode is skipped for {}", pluralize(unmonitored, "proposal"));
+            plan.warnings.push(Level::Warning.message(text));
+            plan.skips_monitor_mode = true;
+        }
+    }
+}
+
+fn has_uncovered(object: &Resource, id: &str) -> bool {
+    object.uncovered().iter().any(|item| is_id_match(&item.id, id))
+}
+
+fn refuse_new_violations(store: &impl StoreView, seen: &Resource) -> Result<(), RequestError> {
+    let mut current =
+        store.find(&seen.key()).into_iter().flat_map(|stored| stored.object.violations());
+    match current.find(|new| seen.violations().iter().all(|known| known.id != new.id)) {
+        None => Ok(()),
+        Some(new) => Err(RequestError::new(
+            format!("{} has the new violation {}", seen.key(), new.id),
+            "check it, and promote again",
+        )),
+    }
+}
+
+/// Fails for violations whose connections are unknown: a cluster has only those in the status.
+fn unevaluated_violations(object: &Resource) -> Option<Check> {
+    let truncated = object.as_policy()?.status.as_ref()?.violations_truncated.unwrap_or_default();
+    let without_port = object.violations().iter().filter(|violation| violation.dst_port.is_none());
+    let count = usize::try_from(truncated).unwrap_or_default() + without_port.count();
+    (count > 0).then(|| Check {
+        name: CheckName::Traffic,
+        result: CheckResult::Fail,
+        message: format!("violations without a port, or cut from the full list: {count}"),
+        hint: Some(
+            "look for them in the exported violations; accept with --accept traffic".to_owned(),
+        ),
+        details: Vec::new(),
+    })
+}
+
+/// Refuses an object with fields that would be lost. A misspelled selector would be missing, and the
+/// rule would allow more.
+fn refuse_unknown_fields(stored: &Stored) -> Result<(), RequestError> {
+    let in_spec = |field: &&String| field.starts_with("spec.");
+    let Some(field) = stored.unknown_fields.iter().find(in_spec) else { return Ok(()) };
+    Err(RequestError::new(
+        format!("{} has the unknown field {field}", stored.object.key()),
+        format!("correct or remove it in {}", stored.location),
+    ))
+}

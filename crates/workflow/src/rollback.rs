@@ -1,0 +1,95 @@
+//! Restores an earlier revision.
+
+use std::sync::Arc;
+
+use netenf_api::Mode;
+use netenf_proposals::lifecycle::{self, Resource, Revision, RuleWithEvidence, Stored, Verb};
+use netenf_proposals::text::pluralize;
+
+use crate::message::{Level, RequestError};
+use crate::plan::Plan;
+use crate::store_view::StoreView;
+
+/// Restores the revision with this number, or the previous one. A policy in monitor mode stays
+/// there, since only a promotion runs the preflight.
+pub fn rollback<S: StoreView>(
+    store: &S,
+    stored: &Stored,
+    number: Option<u64>,
+) -> Result<Plan, S::Error> {
+    let current = &stored.object;
+    let revisions = store.revisions(&current.key())?;
+    let revision = match number {
+        Some(number) => revisions.iter().find(|revision| revision.number == number),
+        // The agent and kubectl record no revisions, so the last one may not be the current one.
+        None if store.is_cluster() => {
+            revisions.iter().rfind(|revision| !revision.object.has_same_spec(current))
+        }
+        None => revisions.iter().rev().nth(1),
+    };
+    let revision = revision.ok_or_else(|| not_found(current, number, &revisions))?;
+    let mut restored = lifecycle::rollback(current, revision)?;
+    for steps in revisions.windows(2) {
+        let [before, after] = steps else { continue };
+        if before.number >= revision.number && after.verb == Verb::Allow {
+            lifecycle::reopen(&mut restored, &before.object, &after.object);
+        }
+    }
+    let note = mode_note(store, current, &restored);
+    if let (Some(Mode::Monitor), Resource::Policy(policy)) = (current.mode(), &mut restored) {
+        Arc::make_mut(policy).spec.mode = Mode::Monitor;
+    }
+    let mut plan = Plan::default();
+    let summary = format!("back to revision {}", revision.number);
+    plan.add_result(current.key(), format!("rolled {summary}"));
+    plan.replace(store, stored, restored, Verb::Rollback, summary);
+    plan.follow_ups.extend(note.map(|text| Level::Info.message(text)));
+    Ok(plan)
+}
+
+fn not_found(object: &Resource, number: Option<u64>, revisions: &[Revision]) -> RequestError {
+    let available: Vec<String> =
+        revisions.iter().map(|revision| revision.number.to_string()).collect();
+    let available = if available.is_empty() { "none".to_owned() } else { available.join(", ") };
+    let missing =
+        number.map_or("no earlier revision".to_owned(), |number| format!("no revision {number}"));
+    let key = object.key();
+    RequestError::new(
+        format!("{key} has {missing}; its revisions as a {}: {available}", key.kind.word()),
+        "kubectl netenf history lists the revisions",
+    )
+}
+
+/// Says how the rollback changes what a policy blocks.
+fn mode_note(store: &impl StoreView, current: &Resource, restored: &Resource) -> Option<String> {
+    match (current.mode()?, restored.mode()?) {
+        (Mode::Monitor, Mode::Monitor) => None,
+        (Mode::Monitor, Mode::Protect) => Some(
+            "the policy still only monitors; kubectl netenf promote --protect makes it deny connections"
+                .to_owned(),
+        ),
+        (Mode::Protect, Mode::Monitor) => {
+            let verb = if store.is_dry_run() { "would be" } else { "is" };
+            Some(format!("nothing {verb} blocked any more: the revision only monitors"))
+        }
+        (Mode::Protect, Mode::Protect) => {
+            let verb = if store.is_dry_run() { "would deny" } else { "now denies" };
+            let removed = count_missing_rules(current, restored);
+            let rules = pluralize(removed, "rule");
+            (removed > 0).then(|| {
+                format!("the policy {verb} connections that only {rules} of the replaced revision allowed")
+            })
+        }
+    }
+}
+
+/// Counts the peers and ports that `current` allows in a rule of their own, and `restored` does not.
+fn count_missing_rules(current: &Resource, restored: &Resource) -> usize {
+    let restored = lifecycle::rules_with_evidence(restored);
+    let is_missing = |rule: &RuleWithEvidence<'_>| {
+        !restored.iter().any(|other| {
+            (other.direction, &other.peer, &other.port) == (rule.direction, &rule.peer, &rule.port)
+        })
+    };
+    lifecycle::rules_with_evidence(current).iter().filter(|rule| is_missing(rule)).count()
+}

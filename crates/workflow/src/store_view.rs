@@ -1,0 +1,51 @@
+//! What verbs read from a folder or a cluster.
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_api::Violation;
+use netenf_learn::proposal::ObservedEdge;
+use netenf_proposals::lifecycle::{Refusal, ResourceKey, Revision, Stored};
+
+use crate::message::RequestError;
+
+/// A folder or a cluster, as it was read for one command.
+///
+/// The author and everything that can fail may be slow to read, so verbs only ask for them if they
+/// need them.
+pub trait StoreView {
+    /// The error of reading, and of a verb.
+    type Error: From<RequestError> + From<Refusal>;
+
+    /// The proposals and policies, sorted by key.
+    fn objects(&self) -> &[Stored];
+
+    /// Whether the store is a cluster.
+    fn is_cluster(&self) -> bool;
+
+    /// Whether the plan will only be shown.
+    fn is_dry_run(&self) -> bool;
+
+    /// The current time.
+    fn now(&self) -> Time;
+
+    /// The name of the user.
+    fn author(&self) -> Option<String>;
+
+    /// The revisions of an object, oldest first.
+    fn revisions(&self, key: &ResourceKey) -> Result<Vec<Revision>, Self::Error>;
+
+    /// The recorded traffic, without the cluster's objects. In a cluster, workloads have only the
+    /// labels of their selectors here.
+    fn traffic(&self) -> Result<RecordedTraffic, Self::Error>;
+
+    /// The recorded connections, with all labels of their workloads.
+    fn edges(&self) -> Result<&[ObservedEdge], Self::Error>;
+
+    /// The connections that policies of others denied. Only a folder keeps them.
+    fn denied_by_others(&self) -> Result<Vec<Violation>, Self::Error>;
+
+    /// The object with this key.
+    fn find(&self, key: &ResourceKey) -> Option<&Stored> {
+        Stored::find(self.objects(), key)
+    }
+}
