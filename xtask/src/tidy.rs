@@ -34,6 +34,7 @@ pub const ALLOWED: [(&str, &[&str]); 25] = [
             "netenf-objects",
             "netenf-policy",
             "netenf-proposals",
+            "netenf-workflow",
         ],
     ),
     (

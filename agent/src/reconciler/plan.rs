@@ -9,7 +9,7 @@ use netenf_objects::Enforcer;
 use netenf_objects::istio::DryRunSupport;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::NativePolicyKind;
-use netenf_reconcile::{self as reconcile, LearnedChange, Step};
+use netenf_reconcile::{self as reconcile, LearnedChange, Learning, Step};
 
 use super::Reconciler;
 use super::events::unreadable_key;
@@ -192,13 +192,15 @@ pub(crate) fn plan_learned(
     }
     let policy = cache.policies.get(key);
     let learned = draft.learned.as_ref();
-    let (change, steps) = reconcile::reconcile_learned(&reconcile::LearnedState {
+    let (change, steps) = reconcile::reconcile_learned(&reconcile::LearnedInput {
         proposal,
         policy,
-        learned: learned.map(|(_, unwritten)| unwritten),
         violations: draft.violations.clone(),
-        limits: learned.map_or_else(Limits::default, |(learned, _)| learned.limits),
-        last_observation: draft.until,
+        learning: Learning {
+            learned: learned.map(|(_, unwritten)| unwritten),
+            limits: learned.map_or_else(Limits::default, |(learned, _)| learned.limits),
+            last_observation: draft.until,
+        },
     });
     if !steps.is_empty() && (change == LearnedChange::Rules || draft.is_due()) {
         return Some(Plan { steps, draft: Some(draft) });

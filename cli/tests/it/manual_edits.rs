@@ -162,3 +162,38 @@ fn invalid_kubernetes_names_get_no_proposal() {
         }
     }
 }
+
+/// As on a cluster, `diff` can then compare the policy with what its workload does.
+#[test]
+fn a_proposal_beside_a_hand_written_policy_continues_to_learn() {
+    let environment = Environment::with_proposals();
+    let proposal = environment.run_ok("get deployment-web-egress --dir policies -o json");
+    let proposal: serde_json::Value = serde_json::from_str(&proposal).unwrap();
+    let policy = serde_json::json!({
+        "apiVersion": proposal["items"][0]["apiVersion"],
+        "kind": "WorkloadNetworkPolicy",
+        "metadata": {"name": "deployment-web-egress", "namespace": "shop"},
+        "spec": proposal["items"][0]["spec"],
+    });
+    environment.write("policies/shop/own.yaml", policy.to_string());
+    let object = |kind: &str| {
+        let list =
+            environment.run_ok(&format!("get {kind}/deployment-web-egress --dir policies -o json"));
+        serde_json::from_str::<serde_json::Value>(&list).unwrap()["items"][0].take()
+    };
+    let has_cache = |part: &serde_json::Value| part.to_string().contains("cache");
+    assert!(!has_cache(&object("wnpp")["spec"]));
+
+    environment.run_ok("learn --input-file later.jsonl --cluster-state state.yaml --dir policies");
+    let (proposal, policy) = (object("wnpp"), object("wnp"));
+    assert!(has_cache(&proposal["spec"]), "{proposal}");
+    assert!(!has_cache(&policy["spec"]) && has_cache(&policy["status"]["violations"]), "{policy}");
+
+    let learn = "learn --input-file flows.jsonl --cluster-state state.yaml --dir policies --fresh";
+    environment.run_ok(learn);
+    let first = environment.run_ok("get wnpp/deployment-web-egress --dir policies -o json");
+    environment.run_ok(learn);
+    let second = environment.run_ok("get wnpp/deployment-web-egress --dir policies -o json");
+    assert_ne!(object("wnpp")["status"], proposal["status"], "--fresh resets its evidence");
+    assert_eq!(first, second, "counts do not add up with --fresh");
+}

@@ -6,30 +6,23 @@ use netenf_api::{
     WorkloadNetworkPolicyProposal,
 };
 use netenf_learn as learn;
-use netenf_learn::Limits;
-use netenf_learn::proposal::Proposal as Fresh;
+use netenf_learn::proposal::Proposal;
+use netenf_proposals::lifecycle::Resource;
+use netenf_workflow::Learning;
 
 use crate::{ManagedObject, Step};
-use netenf_analysis::monitor;
-use netenf_proposals::lifecycle::{Resource, is_leftover};
-use netenf_proposals::merge::{merge, merge_uncovered};
-use netenf_proposals::render;
 
 /// The stored objects of a workload and direction, and what was learned since the last write.
 #[derive(Debug, Clone)]
-pub struct LearnedState<'a> {
+pub struct LearnedInput<'a> {
     /// The stored proposal.
     pub proposal: Option<&'a WorkloadNetworkPolicyProposal>,
     /// The stored policy of that name.
     pub policy: Option<&'a WorkloadNetworkPolicy>,
-    /// What was learned since the last write; `None` if there are only violations.
-    pub learned: Option<&'a Fresh>,
+    /// What was learned since the last write.
+    pub learning: Learning<'a>,
     /// Violations of the policy since the last write.
     pub violations: Vec<Violation>,
-    /// Limits.
-    pub limits: Limits,
-    /// The time of the newest observation.
-    pub last_observation: Option<learn::Timestamp>,
 }
 
 /// How important a change is.
@@ -44,38 +37,27 @@ pub enum LearnedChange {
 }
 
 /// The steps that store what was learned, and how important the change is.
-///
-/// A proposal gets new rules. A policy gets violations and uncovered items in its status, because
-/// its rules belong to the user. A proposal beside a policy that a user wrote continues to learn.
-pub fn reconcile_learned(state: &LearnedState<'_>) -> (LearnedChange, Vec<Step>) {
-    // The policy replaces a proposal that is left over from its promotion.
-    let proposal = state
-        .proposal
-        .filter(|proposal| !state.policy.is_some_and(|policy| is_leftover(proposal, policy)));
-    let (mut change, mut steps) = (LearnedChange::Unchanged, Vec::new());
-    match (proposal, state.policy, state.learned) {
-        (None, None, fresh) => return create_proposal(fresh, state.last_observation),
-        (Some(stored), _, Some(fresh)) if stored.metadata.deletion_timestamp.is_none() => {
-            let mut merged = merge(stored, fresh, &state.limits, state.last_observation);
-            change = change.max(proposal_change(stored, &merged));
-            if merged != *stored {
-                set_learned_until(
-                    &mut merged.status.get_or_insert_default().learned_until,
-                    state.last_observation,
-                );
-            }
-            steps.extend(proposal_steps(stored, merged));
-        }
-        _ => {}
+pub fn reconcile_learned(input: &LearnedInput<'_>) -> (LearnedChange, Vec<Step>) {
+    let LearnedInput { proposal, policy, learning, .. } = *input;
+    if proposal.is_none() && policy.is_none() {
+        return create_proposal(learning);
     }
-    if let Some(stored) = state.policy.filter(|one| one.metadata.deletion_timestamp.is_none()) {
-        let mut merged = merge_into_policy(state, stored);
+    let last = learning.last_observation;
+    let (mut change, mut steps) = (LearnedChange::Unchanged, Vec::new());
+    if let Some(stored) = proposal.filter(|stored| stored.metadata.deletion_timestamp.is_none())
+        && let Some(mut merged) = learning.proposal(Some(stored), policy)
+    {
+        change = proposal_change(stored, &merged);
+        if merged != *stored {
+            set_learned_until(&mut merged.status.get_or_insert_default().learned_until, last);
+        }
+        steps.extend(proposal_steps(stored, merged));
+    }
+    if let Some(stored) = policy.filter(|stored| stored.metadata.deletion_timestamp.is_none()) {
+        let mut merged = learning.policy(stored, input.violations.clone());
         change = change.max(policy_change(stored, &merged));
         if merged != *stored {
-            set_learned_until(
-                &mut merged.status.get_or_insert_default().learned_until,
-                state.last_observation,
-            );
+            set_learned_until(&mut merged.status.get_or_insert_default().learned_until, last);
             steps.push(Step::ReplaceStatus(Resource::from(merged)));
         }
     }
@@ -83,15 +65,16 @@ pub fn reconcile_learned(state: &LearnedState<'_>) -> (LearnedChange, Vec<Step>)
 }
 
 /// Creates a proposal from what was observed since the last one was deleted, if anything was.
-fn create_proposal(
-    fresh: Option<&Fresh>,
-    last: Option<learn::Timestamp>,
-) -> (LearnedChange, Vec<Step>) {
-    let Some(fresh) = fresh.cloned().and_then(Fresh::without_unseen) else {
+fn create_proposal(learning: Learning<'_>) -> (LearnedChange, Vec<Step>) {
+    let seen = learning.learned.cloned().and_then(Proposal::without_unseen);
+    let learning = Learning { learned: seen.as_ref(), ..learning };
+    let Some(mut created) = learning.proposal(None, None) else {
         return (LearnedChange::Unchanged, Vec::new());
     };
-    let mut created = render::proposal(&fresh, last);
-    set_learned_until(&mut created.status.get_or_insert_default().learned_until, last);
+    set_learned_until(
+        &mut created.status.get_or_insert_default().learned_until,
+        learning.last_observation,
+    );
     let created = Resource::from(created);
     let steps = vec![
         Step::Create(ManagedObject::CustomResource(created.clone())),
@@ -123,23 +106,6 @@ fn proposal_steps(
         .then(|| Step::Replace(ManagedObject::CustomResource(Resource::from(merged))));
     let status = (!is_same_status).then(|| Step::ReplaceStatus(Resource::from(status)));
     spec.into_iter().chain(status).collect()
-}
-
-fn merge_into_policy(
-    state: &LearnedState<'_>,
-    stored: &WorkloadNetworkPolicy,
-) -> WorkloadNetworkPolicy {
-    let denied = &state.violations;
-    let mut merged = match state.learned {
-        Some(fresh) => {
-            merge_uncovered(stored, fresh, denied, &state.limits, state.last_observation)
-        }
-        None => stored.clone(),
-    };
-    if !denied.is_empty() {
-        monitor::record_violations(&mut merged, denied.clone());
-    }
-    merged
 }
 
 fn proposal_change(

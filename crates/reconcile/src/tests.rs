@@ -124,13 +124,15 @@ fn plan(server: &Server, controller: Controller) -> Vec<Step> {
         }),
         (Controller::Acknowledge, _, Some(own)) => reconcile_acknowledgements(own, &now),
         (Controller::Learn(port), _, _) => {
-            let state = LearnedState {
+            let state = LearnedInput {
                 proposal: stored.as_ref(),
                 policy: own.as_ref(),
-                learned: Some(&fresh(&format!("db:{port}"))),
                 violations: Vec::new(),
-                limits: Limits::default(),
-                last_observation: Some(Timestamp::from_seconds(200)),
+                learning: Learning {
+                    learned: Some(&fresh(&format!("db:{port}"))),
+                    limits: Limits::default(),
+                    last_observation: Some(Timestamp::from_seconds(200)),
+                },
             };
             reconcile_learned(&state).1
         }

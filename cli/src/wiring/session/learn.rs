@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use netenf_analysis::monitor;
 use netenf_analysis::preflight::RecordedTime;
 use netenf_analysis::violation_list::denials_by_others;
 use netenf_api::Violation;
@@ -13,8 +12,9 @@ use netenf_learn::proposal::{LearningResult, Proposal};
 use netenf_learn::{Limits, Proposals, Timestamp};
 use netenf_objects::Index;
 use netenf_proposals::lifecycle::Resource;
-use netenf_proposals::{merge, render};
+use netenf_proposals::merge;
 use netenf_store::{Batch, Change, NewRevision, ResourceKey, Staging, StateChange, Verb, Version};
+use netenf_workflow::Learning;
 
 use super::{STATE, Session, parse_state};
 use crate::error::CommandError;
@@ -99,11 +99,15 @@ impl Session {
         for proposal in proposals.by_ref() {
             let name = policy_name(&proposal.subject, proposal.direction);
             let key = ResourceKey::policy(&*proposal.subject.namespace, name);
+            let learning = Learning {
+                learned: Some(&proposal),
+                limits: options.limits,
+                last_observation: last,
+            };
+            self.merge_proposal(&key, learning, options, &mut changes, &mut result);
+            self.stage_new_objects(&mut changes)?;
             if self.listing.find(&key).is_some() {
                 promoted.insert(key, proposal);
-            } else {
-                self.merge_proposal(&proposal, last, options, &mut changes, &mut result);
-                self.stage_new_objects(&mut changes)?;
             }
         }
         let mut learned = proposals.finish();
@@ -171,22 +175,20 @@ impl Session {
     /// Adds a proposal to the changes, merged with the stored one if there is one.
     fn merge_proposal(
         &self,
-        proposal: &Proposal,
-        last: Option<Timestamp>,
+        policy_key: &ResourceKey,
+        learning: Learning<'_>,
         options: &LearnOptions,
         changes: &mut Changes<'_>,
         result: &mut LearnResult,
     ) {
-        let rendered = Resource::from(render::proposal(proposal, last));
-        let key = rendered.key();
+        let key = policy_key.counterpart();
+        let policy = self.listing.find(policy_key).and_then(|stored| stored.object.as_policy());
         let stored = self.listing.find(&key);
-        let (object, verb) = match stored.and_then(|stored| stored.object.as_proposal()) {
-            None => (rendered, "created"),
-            Some(old) => {
-                let old = if options.fresh { merge::clear_learned(old) } else { old.clone() };
-                (merge::merge(&old, proposal, &options.limits, last).into(), "updated")
-            }
-        };
+        let old = stored.and_then(|stored| stored.object.as_proposal());
+        let cleared = old.filter(|_| options.fresh).map(merge::clear_learned);
+        let Some(merged) = learning.proposal(cleared.as_ref().or(old), policy) else { return };
+        let (object, verb) =
+            (Resource::from(merged), if old.is_some() { "updated" } else { "created" });
         let is_changed = stored.is_none_or(|stored| stored.object != object);
         let verb = if is_changed { verb } else { "unchanged" };
         let record = || {
@@ -205,7 +207,10 @@ impl Session {
         }
         result.changes.push(ObjectChange { object: key, verb });
         result.totals.proposals += 1;
-        result.totals.uncovered += count_open(proposal, &object);
+        // A policy of the same name lists the same items.
+        if let (Some(learned), None) = (learning.learned, policy) {
+            result.totals.uncovered += count_open(learned, &object);
+        }
         result.proposals.extend(options.returns_proposals.then_some(object));
     }
 
@@ -222,21 +227,13 @@ impl Session {
             let key = stored.object.key();
             let violations = flows.violations.remove(&key).unwrap_or_default();
             let proposal = flows.proposals.get(&key);
-            let mut policy = match proposal {
-                Some(proposal) => merge::merge_uncovered(
-                    policy,
-                    proposal,
-                    &violations,
-                    &options.limits,
-                    flows.last,
-                ),
-                None => policy.clone(),
-            };
             let verb = if violations.is_empty() { "updated" } else { "has violations" };
-            if !violations.is_empty() {
-                monitor::record_violations(&mut policy, violations);
-            }
-            let object = Resource::from(policy);
+            let learning = Learning {
+                learned: proposal,
+                limits: options.limits,
+                last_observation: flows.last,
+            };
+            let object = Resource::from(learning.policy(policy, violations));
             if let Some(proposal) = proposal {
                 result.totals.policies += 1;
                 result.totals.uncovered += count_open(proposal, &object);

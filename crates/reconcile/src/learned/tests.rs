@@ -1,5 +1,6 @@
 use netenf_api::Mode;
-use netenf_learn::Timestamp;
+use netenf_learn::{Limits, Timestamp};
+use netenf_proposals::render;
 use rstest::rstest;
 
 use super::*;
@@ -26,17 +27,15 @@ fn hand_written(rules: &str) -> WorkloadNetworkPolicy {
 fn outcome(
     proposal: Option<&WorkloadNetworkPolicyProposal>,
     policy: Option<&WorkloadNetworkPolicy>,
-    fresh: &Fresh,
+    fresh: &Proposal,
 ) -> (LearnedChange, Vec<Step>) {
     let last = Some(Timestamp::from_seconds(200));
     let fresh = Some(fresh);
-    reconcile_learned(&LearnedState {
+    reconcile_learned(&LearnedInput {
         proposal,
         policy,
-        learned: fresh,
         violations: Vec::new(),
-        limits: Limits::default(),
-        last_observation: last,
+        learning: Learning { learned: fresh, limits: Limits::default(), last_observation: last },
     })
 }
 
@@ -84,19 +83,21 @@ fn records_violations_in_the_status() {
     let number = denied.len();
     let last = Some(Timestamp::from_seconds(200));
     let fresh = fresh("db:5432");
-    let state = LearnedState {
+    let state = LearnedInput {
         proposal: None,
         policy: Some(&policy),
-        learned: Some(&fresh),
         violations: denied.clone(),
-        limits: Limits::default(),
-        last_observation: last,
+        learning: Learning {
+            learned: Some(&fresh),
+            limits: Limits::default(),
+            last_observation: last,
+        },
     };
     let (change, steps) = reconcile_learned(&state);
     let [Step::ReplaceStatus(Resource::Policy(written))] = &*steps else { unreachable!() };
     assert_eq!((change, &written.spec), (LearnedChange::Rules, &policy.spec));
     assert_eq!(written.status.as_ref().unwrap().violations.len(), number);
-    let again = LearnedState { policy: Some(written), ..state };
+    let again = LearnedInput { policy: Some(written), ..state };
     assert_eq!(reconcile_learned(&again).0, LearnedChange::Counts);
 }
 
