@@ -16,7 +16,6 @@ use crate::wiring::derivation::{DeriveArgs, is_incomplete, summary};
 
 mod check;
 mod execute;
-mod readiness;
 
 use execute::Executor;
 

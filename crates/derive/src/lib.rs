@@ -31,6 +31,7 @@ pub mod order;
 mod peer;
 mod policy;
 mod port;
+pub mod readiness;
 mod rules;
 mod service;
 mod setting;

@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 
 use netenf_client::{Applied, Applier, ApplyOptions, ClientError, Connection};
 use netenf_derive::order::{Plan, Planned, Stage};
+use netenf_derive::readiness::{self, Readiness};
 use serde_json::Value;
 
-use super::readiness::{self, Readiness};
 use crate::error::CommandError;
 use crate::output::{escaped, print, report};
 

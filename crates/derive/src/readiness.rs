@@ -5,7 +5,8 @@ use serde_json::Value;
 
 /// How far an applied object is.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Readiness {
+pub enum Readiness {
+    /// It has its effect.
     Ready,
     /// Its controller has not acted yet.
     Pending,
@@ -14,13 +15,13 @@ pub(super) enum Readiness {
 }
 
 /// Objects without a status, such as a NetworkPolicy, are ready when they are stored.
-pub(super) fn of(object: &Value) -> Readiness {
+pub fn of(object: &Value) -> Readiness {
     let status = &object["status"];
     let number = |value: &Value| value.as_i64().unwrap_or(0);
     let is_current =
         number(&status["observedGeneration"]) >= number(&object["metadata"]["generation"]);
     let has_all = |wanted: i64, fields: [&str; 2]| {
-        is_current && fields.iter().all(|it| number(&status[it]) >= wanted)
+        is_current && fields.iter().all(|field| number(&status[field]) >= wanted)
     };
     let is_ready = match object["kind"].as_str().unwrap_or_default() {
         "CustomResourceDefinition" => condition(object, "Established") == Readiness::Ready,
