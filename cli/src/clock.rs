@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_learn as learn;
+use netenf_objects::time::parse_duration;
 pub(crate) use netenf_proposals::text::format_duration;
 
 use crate::error::CommandError;
@@ -29,24 +30,13 @@ pub(crate) fn age(time: Option<&Time>) -> String {
 
 /// Parses a duration such as `90s`, `10m`, `1h30m` or `7d` to seconds.
 pub(crate) fn parse_seconds(text: &str) -> Result<i64, String> {
-    let invalid = || format!("{text:?} is not a duration; write for example 90s, 10m, 1h30m or 7d");
-    let mut rest = text;
-    let mut total = 0_i64;
-    while !rest.is_empty() {
-        let at = rest.find(|c: char| !c.is_ascii_digit()).ok_or_else(invalid)?;
-        let (number, unit) = rest.split_at(at);
-        let factor = match unit.as_bytes() {
-            [b's', ..] => 1,
-            [b'm', ..] => 60,
-            [b'h', ..] => 3_600,
-            [b'd', ..] => 86_400,
-            _ => return Err(invalid()),
-        };
-        let part = number.parse::<i64>().ok().and_then(|number| number.checked_mul(factor));
-        total = part.and_then(|part| total.checked_add(part)).ok_or_else(invalid)?;
-        rest = &unit[1..];
+    let invalid = |what| format!("{text:?} is not {what}; write for example 90s, 10m, 1h30m or 7d");
+    match parse_duration(text) {
+        Some(duration) if duration.subsec_nanos() > 0 => Err(invalid("a whole number of seconds")),
+        duration => duration
+            .and_then(|duration| duration.as_secs().try_into().ok())
+            .ok_or_else(|| invalid("a duration")),
     }
-    if text.is_empty() { Err(invalid()) } else { Ok(total) }
 }
 
 /// Parses a time, or an age relative to `now`.

@@ -70,7 +70,7 @@ impl ExportArguments {
 }
 
 /// Parses a duration. OpenTelemetry's environment variable holds milliseconds without a unit.
-fn parse_timeout(text: &str) -> Result<Duration, String> {
+fn parse_timeout(text: &str) -> Result<Duration, &'static str> {
     let is_number = !text.is_empty() && text.bytes().all(|it| it.is_ascii_digit());
     if is_number { duration::parse(&format!("{text}ms")) } else { duration::parse(text) }
 }

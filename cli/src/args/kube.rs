@@ -222,7 +222,7 @@ impl std::fmt::Debug for KubeArgs {
 
 /// Parses seconds, or a duration with units.
 fn parse_timeout(text: &str) -> Result<Duration, &'static str> {
-    let with_units = || text.parse::<jiff::SignedDuration>().ok()?.try_into().ok();
+    let with_units = || netenf_objects::time::parse_duration(text);
     let seconds = text.parse().ok().map(Duration::from_secs);
     seconds.or_else(with_units).ok_or("write for example 500ms, 30s or 2m")
 }

@@ -10,6 +10,8 @@ fn durations_are_numbers_with_units() {
         ("24h", 86_400),
         ("7d", 604_800),
         ("1h30m", 5_400),
+        ("1.5h", 5_400),
+        ("5 m", 300),
         ("1d2h3m4s", 93_784),
     ] {
         assert_eq!(parse_seconds(text), Ok(expected), "{text}");
@@ -18,7 +20,7 @@ fn durations_are_numbers_with_units() {
 
 #[test]
 fn an_invalid_duration_is_an_error_with_examples() {
-    let wrong = ["", "90", "m", "-5m", "1.5h", "5 m", "5w", "1h30", "9223372036854775807d", "5µs"];
+    let wrong = ["", "90", "m", "-5m", "1.5s", "5y", "1h30", "9223372036854775807d", "5µs"];
     for text in wrong {
         let error = parse_seconds(text).unwrap_err();
         assert!(error.contains("write for example 90s"), "{text}: {error}");

@@ -1,9 +1,10 @@
 //! Ends protect mode when its time limit passes without a confirmation.
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::metadata::{REVERT_AFTER_ANNOTATION, REVERT_AT_ANNOTATION};
 use netenf_api::{ConditionReason, Mode, WorkloadNetworkPolicy};
+use netenf_objects::time::parse_duration;
 use netenf_proposals::lifecycle::{Resource, set_time_limit};
 
 use crate::event::Event;
@@ -20,9 +21,9 @@ pub fn reconcile_revert(policy: &WorkloadNetworkPolicy, now: &Time) -> Vec<Step>
         (Mode::Monitor, _, None) | (Mode::Protect, None, None) => Vec::new(),
         (Mode::Monitor, _, Some(_)) => vec![set_deadline(policy.clone(), None)],
         (Mode::Protect, Some(after), _) => {
-            match after.parse::<SignedDuration>().and_then(|after| now.0.checked_add(after)) {
-                Ok(deadline) => vec![set_deadline(policy.clone(), Some(deadline))],
-                Err(_) => revert(policy, &format!("{after:?} is not a duration such as 10m")),
+            match parse_duration(after).and_then(|after| now.0.checked_add(after).ok()) {
+                Some(deadline) => vec![set_deadline(policy.clone(), Some(deadline))],
+                None => revert(policy, &format!("{after:?} is not a duration such as 10m")),
             }
         }
         (Mode::Protect, None, Some(at)) => match at.parse::<Timestamp>() {
