@@ -15,19 +15,22 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use kube::Client;
 use netenf_cluster::access_review::{Access, AccessReviewer};
+use netenf_tls::{CertificateStore, Certificates, ClientAuth, ServerTls};
 use prometheus_client::encoding::text::encode;
 use prometheus_client::registry::Registry;
+use tokio::sync::watch;
 
 use crate::http_server::{listen, serve};
 use crate::listen_address::ListenAddress;
-use certificate::ServerCertificate;
 use tls_listener::TlsListener;
 
-mod certificate;
 mod tls_listener;
 
 /// Content type of the metrics (`OpenMetrics` 1.0).
 const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
+
+/// Names in the self-signed certificate. Clients cannot verify it in any case.
+const SELF_SIGNED_NAMES: [&str; 2] = ["localhost", "netenf-agent"];
 
 /// Who can read the metrics.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -59,11 +62,28 @@ pub(crate) async fn serve_metrics(
         serve("metrics", listener, router);
         return Ok(());
     };
-    let certificate =
-        ServerCertificate::new(files).context("cannot serve metrics with --metrics-secure")?;
+    let tls = server_tls(files).context("cannot serve metrics with --metrics-secure")?;
     let Some(listener) = listen("metrics", address).await? else { return Ok(()) };
-    serve("metrics", TlsListener::start(listener, certificate)?, secured(router, client));
+    serve("metrics", TlsListener::start(listener, tls)?, secured(router, client));
     Ok(())
+}
+
+/// Reads the files, or creates a certificate if there are none.
+fn server_tls(files: Option<CertificateFiles>) -> anyhow::Result<ServerTls> {
+    let store = match files {
+        Some(CertificateFiles { certificate, key }) => {
+            CertificateStore::Files { identity: Some((certificate, key)), authorities: None }
+        }
+        None => {
+            let created = rcgen::generate_simple_self_signed(SELF_SIGNED_NAMES.map(str::to_owned))
+                .context("cannot create a certificate")?;
+            let mut certificates = Certificates::default();
+            certificates.chain.text = Some(created.cert.pem().into());
+            certificates.key.text = Some(created.signing_key.serialize_pem().into());
+            CertificateStore::Channel(watch::channel(Ok(certificates)).1)
+        }
+    };
+    Ok(ServerTls::server(store, ClientAuth::None, "http/1.1")?)
 }
 
 fn metrics_router(registry: Registry) -> Router {

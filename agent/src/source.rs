@@ -6,9 +6,9 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use netenf_flows::live::{Counts, Output, Start, State};
-use netenf_flows::tls::CertificateStore;
 use netenf_flows::{Delivery, node};
 use netenf_proto::netenf::v1::Provider;
+use netenf_tls::CertificateStore;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 

@@ -11,7 +11,7 @@ mod import_cycle;
 mod markdown;
 
 /// The crates of this repository that each of them may depend on, tests aside. ARCHITECTURE.md explains them.
-pub const ALLOWED: [(&str, &[&str]); 25] = [
+pub const ALLOWED: [(&str, &[&str]); 26] = [
     ("netenf-policy", &[]),
     ("netenf-learn", &["netenf-policy"]),
     ("netenf-api", &[]),
@@ -43,7 +43,8 @@ pub const ALLOWED: [(&str, &[&str]); 25] = [
     ),
     ("netenf-proto", &[]),
     ("netenf-input", &[]),
-    ("netenf-flows", &["netenf-input", "netenf-learn", "netenf-proto"]),
+    ("netenf-tls", &[]),
+    ("netenf-flows", &["netenf-input", "netenf-learn", "netenf-proto", "netenf-tls"]),
     ("netenf-node", &["netenf-flows", "netenf-learn", "netenf-proto"]),
     ("netenf-store", &["netenf-api", "netenf-input", "netenf-proposals"]),
     ("netenf-cluster", &["netenf-api", "netenf-objects"]),
@@ -52,7 +53,7 @@ pub const ALLOWED: [(&str, &[&str]); 25] = [
         "netenf-tui",
         &["netenf-analysis", "netenf-api", "netenf-policy", "netenf-proposals", "netenf-workflow"],
     ),
-    ("netenf-telemetry", &["netenf-api"]),
+    ("netenf-telemetry", &["netenf-api", "netenf-tls"]),
     (
         "netenf-agent",
         &[
@@ -68,6 +69,7 @@ pub const ALLOWED: [(&str, &[&str]); 25] = [
             "netenf-proto",
             "netenf-reconcile",
             "netenf-telemetry",
+            "netenf-tls",
         ],
     ),
     (

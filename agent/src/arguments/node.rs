@@ -10,8 +10,8 @@ use std::time::Duration;
 use anyhow::Context as _;
 use clap::{ArgGroup, Args};
 use netenf_flows::live::{HostPort, Target};
-use netenf_flows::tls::CertificateStore;
 use netenf_node::{Config, configured_resolvers};
+use netenf_tls::CertificateStore;
 
 use super::provider::{TlsMode, server_name};
 use crate::duration;

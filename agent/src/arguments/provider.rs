@@ -7,8 +7,8 @@ use anyhow::{Context as _, anyhow};
 use clap::{Args, ValueEnum};
 use netenf_api::Backend;
 use netenf_cluster::named_object::ObjectName;
-use netenf_flows::tls::ClientAuth;
 use netenf_objects::enforcer;
+use netenf_tls::ClientAuth;
 use rustls::pki_types::ServerName;
 
 use crate::listen_address::ListenAddress;

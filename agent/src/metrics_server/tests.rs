@@ -49,7 +49,7 @@ fn write_certificate(folder: &Path) -> Vec<u8> {
 async fn start(files: Option<CertificateFiles>) -> SocketAddr {
     let listener = TcpListener::bind(("127.0.0.1", 0)).await.unwrap();
     let address = listener.local_addr().unwrap();
-    let certificate = ServerCertificate::new(files).unwrap();
+    let certificate = server_tls(files).unwrap();
     let router = secured(metrics_router(Registry::default()), api_server());
     serve("metrics", TlsListener::start(listener, certificate).unwrap(), router);
     address
@@ -124,12 +124,12 @@ async fn without_files_the_certificate_is_self_signed() {
     let folder = tempfile::tempdir().unwrap();
     let other = write_certificate(folder.path());
     assert!(get_metrics(address, &other, Some("Bearer scraper")).await.is_err());
-    assert!(ServerCertificate::new(None).is_ok());
+    assert!(server_tls(None).is_ok());
 }
 
 #[test]
 fn errors_name_the_missing_file() {
     let files = CertificateFiles { certificate: "/no/tls.crt".into(), key: "/no/tls.key".into() };
-    let error = format!("{:#}", ServerCertificate::new(Some(files)).err().unwrap());
+    let error = format!("{:#}", server_tls(Some(files)).err().unwrap());
     assert!(error.starts_with("cannot read /no/tls.crt: "), "{error}");
 }

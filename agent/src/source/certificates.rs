@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use kube::Client;
 use netenf_cluster::named_object::{Content, Data, ObjectName, watch_config_map, watch_secret};
-use netenf_flows::tls::{CertificateStore, Certificates, Pem};
+use netenf_tls::{CertificateStore, Certificates, Pem};
 use tokio::sync::watch;
 
 /// Where the certificates of a source are.

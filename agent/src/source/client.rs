@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use netenf_flows::live::{HostPort, Output, Start, State, Target, goldmane, hubble};
-use netenf_flows::tls::CertificateStore;
 use netenf_proto::netenf::v1::Provider;
+use netenf_tls::CertificateStore;
 use rustls::pki_types::ServerName;
 
 use super::{CertificateOrigin, History, Source, Task};

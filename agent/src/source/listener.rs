@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use netenf_flows::live::{Failure, FailureKind, Output, Start, State, otlp};
 use netenf_flows::node;
-use netenf_flows::tls::{CertificateStore, ClientAuth, ServerTls};
 use netenf_proto::netenf::v1::Provider;
+use netenf_tls::{CertificateStore, ClientAuth, ServerTls};
 use tokio::task::block_in_place;
 use tokio::time::timeout;
 
@@ -76,7 +76,8 @@ impl Source for Listener {
 
 impl Listener {
     async fn serve(&self, tls: Option<CertificateStore>, output: &Output) -> Result<(), Failure> {
-        let tls = tls.map(|store| block_in_place(|| ServerTls::server(store, self.client_auth)));
+        let tls =
+            tls.map(|store| block_in_place(|| ServerTls::server(store, self.client_auth, "h2")));
         let tls = tls.transpose()?;
         let listener = self.address.listen().await.map_err(|error| self.failure(&error))?;
         let Some(listener) = listener else { return Ok(()) };

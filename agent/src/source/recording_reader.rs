@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use netenf_flows::live::{Failure, FailureKind, Output, Start, State};
 use netenf_flows::replay::ReplayError;
-use netenf_flows::tls::CertificateStore;
 use netenf_flows::{Input, Options, Record, Replay, Summary};
 use netenf_proto::netenf::v1::Provider;
+use netenf_tls::CertificateStore;
 
 use super::{CertificateOrigin, History, Source, Task};
 

@@ -1,25 +1,18 @@
 //! Serves gRPC with or without TLS, for the sources that send their flows to the agent.
 
 use std::io;
-use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{Semaphore, mpsc};
-use tokio::time::timeout;
-use tokio_rustls::TlsAcceptor;
-use tokio_rustls::server::TlsStream;
+use netenf_tls::ServerTls;
+use tokio::net::TcpListener;
+use tokio::sync::mpsc;
+use tokio_stream::StreamExt as _;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Server;
 use tonic::transport::server::{Router, TcpIncoming};
 
-use crate::tls::ServerTls;
-
 /// The most TLS handshakes at a time.
 pub(crate) const MAX_HANDSHAKES: usize = 512;
-
-/// The time limit of a TLS handshake.
-const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The interval of HTTP/2 keepalive pings on a silent connection, and the time limit of the answer.
 const KEEPALIVE: Duration = Duration::from_secs(30);
@@ -54,46 +47,17 @@ pub(crate) async fn serve(
         return router.serve_with_incoming_shutdown(connections, shutdown).await;
     };
     let (connections, accepted) = mpsc::channel(MAX_HANDSHAKES);
-    let accepting = tokio::spawn(accept(listener, tls, connections, on_refusal));
+    let on_failure = move |address, error: &io::Error| {
+        tracing::warn!(%address, %error, "TLS handshake failed");
+        on_refusal(error);
+    };
+    let accepting = tokio::spawn(netenf_tls::accept(listener, tls, connections, on_failure));
+    let accepted = ReceiverStream::new(accepted).map(|(stream, _)| io::Result::Ok(stream));
     let shutdown = async {
         shutdown.await;
         accepting.abort();
     };
-    let result = router.serve_with_incoming_shutdown(ReceiverStream::new(accepted), shutdown).await;
+    let result = router.serve_with_incoming_shutdown(accepted, shutdown).await;
     accepting.abort();
     result
-}
-
-/// Accepts TLS connections. Handshakes run concurrently, so a slow client does not block others.
-async fn accept(
-    listener: TcpListener,
-    mut tls: ServerTls,
-    connections: mpsc::Sender<io::Result<TlsStream<TcpStream>>>,
-    on_refusal: impl Fn(&io::Error) + Clone + Send + 'static,
-) {
-    let handshakes = Arc::new(Semaphore::new(MAX_HANDSHAKES));
-    loop {
-        let Ok(permit) = handshakes.clone().acquire_owned().await else { return };
-        let Ok((socket, address)) = listener.accept().await else {
-            // Too many open files, or the client disconnected: retry.
-            tokio::time::sleep(Duration::from_millis(100)).await;
-            continue;
-        };
-        // Without the option, answers are only slower.
-        let _ = socket.set_nodelay(true);
-        let acceptor = TlsAcceptor::from(tokio::task::block_in_place(|| tls.current()));
-        let (connections, on_refusal) = (connections.clone(), on_refusal.clone());
-        tokio::spawn(async move {
-            let _permit = permit;
-            match timeout(HANDSHAKE_TIMEOUT, acceptor.accept(socket)).await {
-                // Sending only fails when the server has ended.
-                Ok(Ok(connection)) => drop(connections.send(Ok(connection)).await),
-                Ok(Err(error)) => {
-                    tracing::warn!(%address, %error, "TLS handshake failed");
-                    on_refusal(&error);
-                }
-                Err(_) => tracing::warn!(%address, "TLS handshake timed out"),
-            }
-        });
-    }
 }

@@ -29,8 +29,6 @@ mod proto_json;
 mod record;
 pub mod replay;
 mod time;
-#[cfg(feature = "live")]
-pub mod tls;
 mod wrapper;
 
 pub use content::Content;

@@ -16,10 +16,10 @@
 //! again what was not acknowledged.
 
 use netenf_proto::netenf::v1::node_flows_server::NodeFlowsServer;
+use netenf_tls::ServerTls;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 
-use crate::tls::ServerTls;
 use crate::{Delivery, grpc_server};
 use service::Service;
 

@@ -34,7 +34,6 @@ mod header;
 mod metrics;
 mod record;
 mod sender;
-mod tls;
 mod transport;
 mod validated_config;
 

@@ -14,11 +14,13 @@ use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::Client;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::{TokioExecutor, TokioTimer};
+use netenf_tls::{CertificateStore, Certificates, Tls, TlsError, client_config_without_roots};
 use opentelemetry_proto::tonic::collector::logs::v1::logs_service_client::LogsServiceClient;
 use opentelemetry_proto::tonic::collector::logs::v1::{
     ExportLogsServiceRequest, ExportLogsServiceResponse,
 };
 use prost::Message as _;
+use rustls::RootCertStore;
 use tokio::time::timeout;
 use tonic::body::Body;
 use tonic::metadata::MetadataMap;
@@ -27,7 +29,6 @@ use tonic_types::StatusExt as _;
 
 use crate::config::Protocol;
 use crate::endpoint::Endpoint;
-use crate::tls::{self, TlsContent, TlsFiles};
 use crate::validated_config::ValidatedConfig;
 
 /// The maximum size of a response that is read, in bytes.
@@ -46,9 +47,7 @@ pub(crate) struct Transport {
     protocol: Protocol,
     headers: HeaderMap,
     timeout: Duration,
-    tls_files: TlsFiles,
-    tls_content: TlsContent,
-    client: HttpClient,
+    client: Tls<HttpClient>,
 }
 
 type HttpClient = Client<HttpsConnector<HttpConnector>, Body>;
@@ -84,10 +83,11 @@ impl Transport {
     pub(crate) fn new(config: ValidatedConfig) -> anyhow::Result<Self> {
         let ValidatedConfig { endpoint, protocol, ca_file, client_certificate, headers, timeout } =
             config;
-        let tls_files = TlsFiles { ca_file, client_certificate };
-        let tls_content = tls_files.read()?;
-        let client = client(&endpoint, protocol, &tls_files, &tls_content)?;
-        Ok(Self { endpoint, protocol, headers, timeout, tls_files, tls_content, client })
+        let files = CertificateStore::Files { identity: client_certificate, authorities: ca_file };
+        let is_secure = endpoint.is_secure();
+        let client =
+            Tls::new(files, move |certificates| client(is_secure, protocol, certificates))?;
+        Ok(Self { endpoint, protocol, headers, timeout, client })
     }
 
     /// Sends the request once.
@@ -95,11 +95,11 @@ impl Transport {
         &mut self,
         request: ExportLogsServiceRequest,
     ) -> Result<Accepted, Failure> {
-        self.reload_certificates();
+        let client = self.client.reloaded();
         let sending = async {
             match self.protocol {
-                Protocol::Grpc => self.send_grpc(request).await,
-                Protocol::HttpProtobuf => self.send_http(request).await,
+                Protocol::Grpc => self.send_grpc(&client, request).await,
+                Protocol::HttpProtobuf => self.send_http(&client, request).await,
             }
         };
         timeout(self.timeout, sending).await.unwrap_or_else(|_| {
@@ -115,36 +115,13 @@ impl Transport {
         &self.endpoint.uri
     }
 
-    /// Reloads the certificate files if they changed. While they cannot be used, for example
-    /// because they are being replaced, the previous content stays in use.
-    fn reload_certificates(&mut self) {
-        let changed = self.tls_files.read().and_then(|content| {
-            if content == self.tls_content {
-                return Ok(None);
-            }
-            let client = client(&self.endpoint, self.protocol, &self.tls_files, &content)?;
-            Ok(Some((content, client)))
-        });
-        match changed {
-            Ok(None) => {}
-            Ok(Some((content, client))) => {
-                tracing::info!("the collector's certificate files changed and are in use");
-                (self.tls_content, self.client) = (content, client);
-            }
-            Err(error) => {
-                let error = format!("{error:#}");
-                tracing::warn!(
-                    error,
-                    "cannot use the collector's certificate files; the previous ones stay in use"
-                );
-            }
-        }
-    }
-
-    async fn send_grpc(&self, message: ExportLogsServiceRequest) -> Result<Accepted, Failure> {
-        let mut service =
-            LogsServiceClient::with_origin(self.client.clone(), self.endpoint.uri.clone())
-                .max_decoding_message_size(MAX_RESPONSE_SIZE);
+    async fn send_grpc(
+        &self,
+        client: &HttpClient,
+        message: ExportLogsServiceRequest,
+    ) -> Result<Accepted, Failure> {
+        let mut service = LogsServiceClient::with_origin(client.clone(), self.endpoint.uri.clone())
+            .max_decoding_message_size(MAX_RESPONSE_SIZE);
         let mut request = tonic::Request::new(message);
         *request.metadata_mut() = MetadataMap::from_headers(self.headers.clone());
         match service.export(request).await {
@@ -153,7 +130,11 @@ impl Transport {
         }
     }
 
-    async fn send_http(&self, message: ExportLogsServiceRequest) -> Result<Accepted, Failure> {
+    async fn send_http(
+        &self,
+        client: &HttpClient,
+        message: ExportLogsServiceRequest,
+    ) -> Result<Accepted, Failure> {
         let body = Body::new(Full::from(message.encode_to_vec()));
         let mut request = Request::new(body);
         *request.method_mut() = Method::POST;
@@ -161,8 +142,7 @@ impl Transport {
         *request.headers_mut() = self.headers.clone();
         let kind = HeaderValue::from_static("application/x-protobuf");
         request.headers_mut().insert(CONTENT_TYPE, kind);
-        let response =
-            self.client.request(request).await.map_err(|error| connection_failure(&error))?;
+        let response = client.request(request).await.map_err(|error| connection_failure(&error))?;
         let (head, body) = response.into_parts();
         let body = Limited::new(body, MAX_RESPONSE_SIZE).collect().await;
         if !head.status.is_success() {
@@ -176,16 +156,15 @@ impl Transport {
 }
 
 fn client(
-    endpoint: &Endpoint,
+    is_secure: bool,
     protocol: Protocol,
-    tls_files: &TlsFiles,
-    tls_content: &TlsContent,
-) -> anyhow::Result<HttpClient> {
+    certificates: &Certificates,
+) -> Result<HttpClient, TlsError> {
     let builder = HttpsConnectorBuilder::new();
-    let builder = if endpoint.is_secure() {
-        builder.with_tls_config(tls_files.client_config(tls_content)?).https_only()
+    let builder = if is_secure {
+        builder.with_tls_config(certificates.client_config(roots(certificates)?)?).https_only()
     } else {
-        builder.with_tls_config(tls::without_authorities()?).https_or_http()
+        builder.with_tls_config(client_config_without_roots()?).https_or_http()
     };
     let (connector, is_grpc) = match protocol {
         Protocol::Grpc => (builder.enable_http2().build(), true),
@@ -195,6 +174,21 @@ fn client(
     client.http2_only(is_grpc).timer(TokioTimer::new()).pool_timer(TokioTimer::new());
     client.http2_keep_alive_interval(KEEP_ALIVE);
     Ok(client.build(connector))
+}
+
+/// The authorities in the CA file, or else those of the system. Unusable ones are common there, and
+/// are skipped.
+fn roots(certificates: &Certificates) -> Result<RootCertStore, TlsError> {
+    if certificates.authorities.text.is_some() {
+        return certificates.roots();
+    }
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    if roots.is_empty() {
+        let what = "CA certificates to verify the collector; set a CA file";
+        return Err(TlsError::Content { place: "the system".to_owned(), what });
+    }
+    Ok(roots)
 }
 
 fn accepted(response: ExportLogsServiceResponse) -> Accepted {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use backon::{BackoffBuilder as _, ExponentialBuilder};
+use netenf_tls::{Certificates, Tls, TlsError};
 use rustls::ClientConfig;
 use tokio::task::block_in_place;
 use tokio::time::sleep;
@@ -14,7 +15,6 @@ use tonic::{Code, Status};
 use super::connection::{CHECK_NETWORK, Connection};
 use super::output::{Failure, FailureKind, Output, State};
 use super::target::Target;
-use crate::tls::ClientTls;
 
 /// The pause after the first failure, and the longest one. Jitter adds up to as much again.
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
@@ -49,7 +49,7 @@ pub(crate) trait StreamReader {
 struct Dialer {
     target: Target,
     /// `None` until valid certificates were read.
-    tls: Option<ClientTls>,
+    tls: Option<Tls<ClientConfig>>,
 }
 
 /// Reads from `target` until the receiver of `output` is closed.
@@ -122,9 +122,9 @@ impl Dialer {
     fn tls(&mut self) -> Result<Option<Arc<ClientConfig>>, Failure> {
         block_in_place(|| {
             if let (None, Some(store)) = (&self.tls, &self.target.certificates) {
-                self.tls = Some(ClientTls::client(store.clone())?);
+                self.tls = Some(Tls::new(store.clone(), client_config)?);
             }
-            Ok(self.tls.as_mut().map(ClientTls::current))
+            Ok(self.tls.as_mut().map(Tls::current))
         })
     }
 }
@@ -142,4 +142,11 @@ fn failure<R: StreamReader>(status: &Status) -> Failure {
     let message: String = status.message().escape_debug().take(MAX_MESSAGE).collect();
     let cause = format!("{message} (gRPC status {:?})", status.code());
     Failure::new(kind, cause.trim_start(), fix)
+}
+
+/// TLS for gRPC, with the agent's certificate if it has one.
+fn client_config(certificates: &Certificates) -> Result<ClientConfig, TlsError> {
+    let mut config = certificates.client_config(certificates.roots()?)?;
+    config.alpn_protocols = vec![b"h2".to_vec()];
+    Ok(config)
 }

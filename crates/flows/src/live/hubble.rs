@@ -49,7 +49,7 @@ pub async fn follow(target: Target, start: Start, output: &Output) {
         position: Position::new(start),
         recovery: NodeRecovery::default(),
     };
-    client::run(reader, target, output).await;
+    Box::pin(client::run(reader, target, output)).await;
 }
 
 // === impl Reader ===

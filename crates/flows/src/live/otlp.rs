@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
 use netenf_learn::Observation;
+use netenf_tls::ServerTls;
 use opentelemetry_proto::tonic::collector::logs::v1::logs_service_server::{
     LogsService, LogsServiceServer,
 };
@@ -25,7 +26,6 @@ use tower::limit::GlobalConcurrencyLimitLayer;
 use super::intake::{SeenRecords, correct_time};
 use super::output::{Failure, FailureKind, Output, State};
 use crate::error::excerpt;
-use crate::tls::ServerTls;
 use crate::{Decode, Record, grpc_server, ztunnel};
 use log_line::LogLine;
 

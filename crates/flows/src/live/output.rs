@@ -2,10 +2,10 @@
 
 use std::fmt;
 
+use netenf_tls::TlsError;
 use tokio::sync::{mpsc, watch};
 
 use crate::Delivery;
-use crate::tls::TlsError;
 
 /// The channels that a source writes to. The source stops when the receiver of `deliveries` is
 /// closed.
@@ -143,7 +143,19 @@ impl Failure {
 
 impl From<TlsError> for Failure {
     fn from(error: TlsError) -> Self {
-        Self::new(FailureKind::Certificate, &error, error.fix())
+        let fix = match error {
+            TlsError::File { .. } => "let the agent's user read it",
+            TlsError::Missing(_) => {
+                "add it, or correct --provider-tls-cert-dir or --provider-tls-cert-secret"
+            }
+            TlsError::TooLarge(_) => "keep only the needed certificates in it",
+            TlsError::Object(_) => "check its name, and that the agent may list and watch it",
+            TlsError::Content { .. } => "provide one as PEM",
+            TlsError::Unusable { .. } => {
+                "use certificates of X.509 version 3, and the key that belongs to tls.crt"
+            }
+        };
+        Self::new(FailureKind::Certificate, &error, fix)
     }
 }
 

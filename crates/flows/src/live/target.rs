@@ -3,9 +3,8 @@
 use std::fmt;
 use std::str::FromStr;
 
+use netenf_tls::CertificateStore;
 use rustls::pki_types::ServerName;
-
-use crate::tls::CertificateStore;
 
 /// A server, and how the connection to it is secured.
 #[derive(Debug, Clone)]

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant, SystemTime};
 use netenf_learn::{NodeState, NodeStatus, Timestamp};
 use netenf_proto::netenf::v1::node_flows_server::NodeFlows;
 use netenf_proto::netenf::v1::{ReportEdgesRequest, ReportEdgesResponse};
+use rustls::pki_types::CertificateDer;
 use tokio::sync::mpsc::PermitIterator;
 use tokio::sync::mpsc::error::SendError;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, watch};
@@ -18,7 +19,7 @@ use tonic::{Request, Response, Status, Streaming};
 use super::connected_nodes::{ConnectedNodes, Disconnection};
 use super::convert::{Converter, window};
 use super::report_sequence::{Acceptance, ReportSequences};
-use crate::{Delivery, Record, tls};
+use crate::{Delivery, Record};
 
 /// The most agents that report at a time: the size limit of a Kubernetes cluster.
 const MAX_STREAMS: usize = 5_000;
@@ -146,7 +147,7 @@ impl NodeFlows for Service {
             Status::resource_exhausted(format!("the limit of {MAX_STREAMS} streams is reached"))
         })?;
         let certificates = request.peer_certs();
-        let certified_node = certificates.and_then(|all| all.first().and_then(tls::certified_node));
+        let certified_node = certificates.and_then(|all| all.first().and_then(certified_node));
         let (answers, acknowledgements) = mpsc::channel(1);
         let stream = Stream {
             service: self.clone(),
@@ -393,4 +394,15 @@ fn not_accepting() -> Status {
 
 fn now() -> Timestamp {
     Timestamp::from(SystemTime::now())
+}
+
+/// The node that a client certificate names by the URI `spiffe://DOMAIN/node/NAME`. A certificate
+/// without such a URI may report for any node: agents that get it from a Secret all share it.
+fn certified_node(certificate: &CertificateDer<'_>) -> Option<String> {
+    let certificate = webpki::EndEntityCert::try_from(certificate).ok()?;
+    certificate.valid_uri_names().find_map(|uri| {
+        let (domain, path) = uri.strip_prefix("spiffe://")?.split_once('/')?;
+        let name = path.strip_prefix("node/")?;
+        (!domain.is_empty() && !name.is_empty() && !name.contains('/')).then(|| name.to_owned())
+    })
 }

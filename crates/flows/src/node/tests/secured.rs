@@ -2,16 +2,16 @@
 
 use std::path::Path;
 
+use netenf_tls::{CertificateStore, ClientAuth, TlsError};
 use tempfile::TempDir;
 use tonic::transport::Identity;
 
 use super::authority::Authority;
 use super::*;
 use crate::grpc_server::MAX_HANDSHAKES;
-use crate::tls::{self, CertificateStore, ClientAuth, TlsError};
 
 fn read_tls(folder: &Path) -> Result<ServerTls, TlsError> {
-    ServerTls::server(CertificateStore::Folder(folder.into()), ClientAuth::Required)
+    ServerTls::server(CertificateStore::Folder(folder.into()), ClientAuth::Required, "h2")
 }
 
 /// A server with TLS, and the folder of its certificates.
@@ -82,7 +82,7 @@ async fn uses_new_certificates_without_a_restart() {
     server.report(&old, Some(old.client(None))).await.unwrap();
     // Invalid files are ignored.
     std::fs::write(server.folder.path().join("tls.key"), "being written").unwrap();
-    tokio::time::sleep(tls::CHECK_INTERVAL).await;
+    tokio::time::sleep(netenf_tls::CHECK_INTERVAL).await;
     server.report(&old, Some(old.client(None))).await.unwrap();
     new.write_server(server.folder.path());
     let rotated = async {
@@ -103,7 +103,8 @@ async fn uses_new_certificates_from_a_channel() {
         CertificateStore::Folder(folder.path().into()).read().unwrap()
     };
     let (sender, changes) = tokio::sync::watch::channel(Ok(certificates(&old)));
-    let tls = ServerTls::server(CertificateStore::Channel(changes), ClientAuth::Required).unwrap();
+    let tls =
+        ServerTls::server(CertificateStore::Channel(changes), ClientAuth::Required, "h2").unwrap();
     let (new_certificates, inner) = (certificates(&new), Server::start(Some(tls)).await);
     let mut server = TlsServer { inner, folder };
     server.report(&old, Some(old.client(None))).await.unwrap();
