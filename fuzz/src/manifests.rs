@@ -3,7 +3,7 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use netenf_derive::{Documents, Enforcer, Language, Options, backend, derive, order};
+use netenf_derive::{Documents, Language, Options, Plugin, backend, derive, order};
 use netenf_objects::object::Detail;
 
 fuzz_target!(|data: &[u8]| {
@@ -11,7 +11,7 @@ fuzz_target!(|data: &[u8]| {
     manifests
         .read("fuzz", data, Detail::Declared, "default")
         .expect("reading from memory cannot fail");
-    let options = Options { enforcer: Some(Enforcer::OTHER), ..Options::default() };
+    let options = Options { enforcer: Some(Plugin::OTHER), ..Options::default() };
     let derivation = derive(&manifests, &[], &options).expect("the enforcer is named");
     for policy in derivation.proposals() {
         backend::proposal::object(&derivation, &policy);

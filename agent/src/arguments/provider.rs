@@ -7,7 +7,7 @@ use anyhow::{Context as _, anyhow};
 use clap::{Args, ValueEnum};
 use netenf_api::Backend;
 use netenf_cluster::named_object::ObjectName;
-use netenf_objects::enforcer;
+use netenf_learn::Provider;
 use netenf_tls::ClientAuth;
 use rustls::pki_types::ServerName;
 
@@ -202,12 +202,12 @@ impl ProviderArguments {
     }
 
     /// The provider, if it enforces policies as well.
-    pub(crate) fn enforcer(&self) -> Option<enforcer::Provider> {
+    pub(crate) fn enforcer(&self) -> Option<Provider> {
         match self.provider_name? {
-            ProviderName::Istio => Some(enforcer::Provider::Istio),
-            ProviderName::Calico => Some(enforcer::Provider::Calico),
-            ProviderName::Cilium => Some(enforcer::Provider::Cilium),
-            ProviderName::Node => Some(enforcer::Provider::Node),
+            ProviderName::Istio => Some(Provider::Ztunnel),
+            ProviderName::Calico => Some(Provider::Goldmane),
+            ProviderName::Cilium => Some(Provider::Hubble),
+            ProviderName::Node => Some(Provider::Node),
             ProviderName::Replay => None,
         }
     }

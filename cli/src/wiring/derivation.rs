@@ -7,7 +7,7 @@ use clap::ValueEnum;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
 use netenf_client::Connection;
 use netenf_derive::{
-    Binding, Derivation, Document, Documents, Enforcer, FindingKind, Hints, NoEnforcer, Options,
+    Binding, Derivation, Document, Documents, FindingKind, Hints, NoEnforcer, Options, Plugin,
     Symbol,
 };
 use netenf_objects::object::Detail;
@@ -28,8 +28,8 @@ pub(crate) struct DeriveArgs {
     filename: Vec<PathBuf>,
     /// The network plugin that enforces the policies; by default it is found among the objects
     #[arg(long, value_name = "NAME", ignore_case = true)]
-    #[arg(value_parser = PossibleValuesParser::new(Enforcer::ALL.map(|it| it.name)).try_map(|name| Enforcer::named(&name).ok_or("unknown")))]
-    enforcer: Option<Enforcer>,
+    #[arg(value_parser = PossibleValuesParser::new(Plugin::names()).try_map(|name| Plugin::named(&name).ok_or("unknown")))]
+    enforcer: Option<Plugin>,
     /// Directions that are denied for all pods of the managed namespaces
     #[arg(long, value_enum, default_value_t = DefaultDeny::Both, value_name = "DIRECTIONS")]
     default_deny: DefaultDeny,
@@ -131,7 +131,7 @@ impl DeriveArgs {
     pub(crate) fn derive<'a>(
         &self,
         inputs: &'a Inputs,
-        enforcer: Option<Enforcer>,
+        enforcer: Option<Plugin>,
     ) -> Result<Derivation<'a>, NoEnforcer> {
         let options = Options { enforcer: self.enforcer.or(enforcer), ..self.options() };
         netenf_derive::derive(&inputs.manifests, &inputs.cluster.objects, &options)

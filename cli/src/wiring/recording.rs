@@ -6,8 +6,8 @@ use std::sync::Arc;
 use clap::ValueEnum;
 use netenf_analysis::preflight::RecordedTime;
 use netenf_flows::{Item, Location, Record, Replay, Summary};
-use netenf_learn::{Backend, ClusterLookup as _, Compat, Config, Learner, Provider, Workload};
-use netenf_objects::Index;
+use netenf_learn::{Backend, Compat, Config, Learner, Provider};
+use netenf_objects::{Index, Plugin};
 use netenf_proposals::render;
 
 use super::session::Session;
@@ -118,28 +118,20 @@ impl Recording {
     /// Whether rules are adapted to the Amazon VPC CNI because it was found in the cluster, not
     /// because of `--compat`.
     pub(crate) fn has_detected_compat(&self, index: &Index) -> bool {
-        self.compat.is_none() && runs_aws_vpc_cni(index)
+        self.compat.is_none() && index.plugin_to_adapt_to().is_some()
     }
 
     /// What the rules are adapted to.
     fn compat(&self, index: &Index) -> Compat {
-        let detected =
-            if self.has_detected_compat(index) { CompatName::AwsVpcCni } else { CompatName::None };
-        match self.compat.unwrap_or(detected) {
-            CompatName::None => Compat::default(),
-            CompatName::AwsVpcCni => Compat { service_ports: true, ..Compat::default() },
-            CompatName::KubeRouter | CompatName::Kindnet => {
-                Compat { node_probes: true, ..Compat::default() }
-            }
-        }
+        let plugin = match self.compat {
+            None => index.plugin_to_adapt_to(),
+            Some(CompatName::None) => None,
+            Some(CompatName::AwsVpcCni) => Some(Plugin::AWS_VPC_CNI),
+            Some(CompatName::KubeRouter) => Some(Plugin::KUBE_ROUTER),
+            Some(CompatName::Kindnet) => Some(Plugin::KINDNET),
+        };
+        plugin.map(|plugin| plugin.compat).unwrap_or_default()
     }
-}
-
-/// Whether the Amazon VPC CNI enforces policies: its node agent runs, and neither Cilium nor Calico
-/// does.
-fn runs_aws_vpc_cni(index: &Index) -> bool {
-    let runs = |name: &str| index.has_workload(&Workload::new("kube-system", "DaemonSet", name));
-    runs("aws-node") && !runs("cilium") && !runs("calico-node")
 }
 
 /// The backend of `--backend`, else that of the recording's provider.

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use netenf_api::metadata::{DERIVED_LABEL, UNCOVERED_ANNOTATION};
 use netenf_api::{Backend, Direction, GROUP, Mode, VERSION};
+use netenf_objects::Language;
 use serde_json::{Value, json};
 
 use crate::derivation::Derivation;
-use crate::enforcer::Language;
 use crate::policy::Policy;
 use crate::port::Port;
 

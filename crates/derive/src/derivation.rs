@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use netenf_objects::Plugin;
 use netenf_policy::Labels;
 
 use crate::edge::Edge;
-use crate::enforcer::Enforcer;
 use crate::finding::Finding;
 use crate::inventory::workloads_in;
 use crate::options::{DefaultDeny, Hints, Options};
@@ -17,7 +17,7 @@ use crate::workload::Workload;
 #[derive(Debug, Clone)]
 pub struct Derivation<'a> {
     /// What enforces the policies.
-    pub enforcer: Enforcer,
+    pub enforcer: Plugin,
     /// How it was derived.
     pub options: Options,
     /// The workloads of the manifests and of the cluster.

@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_api::Direction;
+use netenf_objects::Plugin;
 
-use crate::enforcer::Enforcer;
 use crate::peer::{Binding, Symbol};
 
 /// How policies are derived.
 #[derive(Debug, Clone)]
 pub struct Options {
     /// What enforces them; without it, it has to be among the objects.
-    pub enforcer: Option<Enforcer>,
+    pub enforcer: Option<Plugin>,
     /// The directions that are denied by default.
     pub default_deny: DefaultDeny,
     /// Who may connect to a Service without a declared client.

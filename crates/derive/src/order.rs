@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use netenf_api::GROUP;
 use netenf_api::metadata::{SCHEDULING_GATE, WAIT_FOR_ANNOTATION};
+use netenf_objects::Language;
 use serde_json::{Value, json};
 
 use crate::backend::default_deny;
 use crate::derivation::Derivation;
 use crate::document::Document;
 use crate::edge::Rule;
-use crate::enforcer::Language;
 use crate::json::Fields as _;
 use crate::peer::WorkloadId;
 use crate::workload::{Origin, Workload};

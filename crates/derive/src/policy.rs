@@ -8,12 +8,12 @@ use std::sync::Arc;
 use ipnet::IpNet;
 use netenf_api::{Direction, UncoveredReason};
 use netenf_learn::{self as learn, cluster_dns};
+use netenf_objects::Language;
 use netenf_policy::Selector;
 use netenf_proposals::render::learned_direction;
 
 use crate::derivation::Derivation;
 use crate::edge::{Edge, Rule};
-use crate::enforcer::Language;
 use crate::peer::{Peer, Symbol};
 use crate::port::Port;
 use crate::workload::{Origin, Workload};

@@ -6,7 +6,7 @@ use crate::compiler::Compiler;
 use crate::derivation::Derivation;
 use crate::document::{Document, Documents};
 use crate::edge::Edge;
-use crate::enforcer::{Enforcer, NoEnforcer};
+use crate::enforcer::{NoEnforcer, find_plugin};
 use crate::inventory::Inventory;
 use crate::options::Options;
 
@@ -57,7 +57,7 @@ pub fn derive<'a>(
     options: &Options,
 ) -> Result<Derivation<'a>, NoEnforcer> {
     let inventory = Inventory::new(&manifests.objects, cluster, options);
-    let enforcer = options.enforcer.map_or_else(|| Enforcer::find(&inventory.index), Ok)?;
+    let enforcer = options.enforcer.map_or_else(|| find_plugin(&inventory.index), Ok)?;
     let mut compiler = Compiler::new(&inventory, options);
     workload_phase(&mut compiler);
     instance_phase(&mut compiler);

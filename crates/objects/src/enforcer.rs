@@ -4,14 +4,17 @@
 //! not do that, so they cannot fake an enforcer by its name. k3s embeds its plugin and is found by
 //! an annotation of its nodes.
 //!
-//! If none of the plugins listed here is found, the result is [`Enforcer::Unknown`], since there
+//! If none of the plugins in `Plugin::ALL` is found, the result is [`Enforcer::Unknown`], since there
 //! are others. It is [`Enforcer::Absent`] only if plugins are found and all of them are known to
 //! enforce nothing.
 
 use k8s_openapi::api::apps::v1::DaemonSet;
 use k8s_openapi::api::core::v1::{Container, Node, PodSpec, Volume};
 use netenf_api::Backend;
+use netenf_learn::Provider;
 use netenf_learn::cluster_lookup::AddressMatching;
+
+use crate::plugin::Plugin;
 
 mod address_matching;
 
@@ -35,24 +38,11 @@ pub enum Enforcer {
     Unknown,
 }
 
-/// The source of flows, which may also enforce policies.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Provider {
-    /// Istio, in ambient mode.
-    Istio,
-    /// Calico.
-    Calico,
-    /// Cilium.
-    Cilium,
-    /// The node agents of this project.
-    Node,
-}
-
 /// What a `DaemonSet` or node shows about the enforcement of policies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum DetectedPlugin {
     /// This plugin enforces NetworkPolicies.
-    Enforces(&'static str),
+    Enforces(Plugin),
     /// This mesh enforces `AuthorizationPolicies`.
     Mesh(&'static str),
     /// A plugin was found that enforces nothing; the text says why.
@@ -62,22 +52,6 @@ pub(crate) enum DetectedPlugin {
     /// A plugin was found whose settings or version are not understood.
     Unclear,
 }
-
-/// Network plugins that enforce NetworkPolicies, by the names of their `DaemonSets`. Their
-/// configuration, which may turn that off, is not read.
-const ENFORCING: [(&str, &str); 11] = [
-    ("anetd", "Cilium (GKE Dataplane V2)"),
-    ("antrea-agent", "Antrea"),
-    ("azure-npm", "Azure Network Policy Manager"),
-    ("calico-node", "Calico"),
-    ("canal", "Calico (Canal)"),
-    ("cilium", "Cilium"),
-    ("kube-network-policies", "kube-network-policies"),
-    ("netenf-node", "Network Enforcer"),
-    ("ovnkube", "OVN-Kubernetes"),
-    ("ovnkube-node", "OVN-Kubernetes"),
-    ("rke2-canal", "Calico (Canal)"),
-];
 
 /// Images by which a plugin is recognized.
 const IMAGES: [&str; 3] = ["kindnetd", "kube-network-policies", "kube-router"];
@@ -99,10 +73,14 @@ pub(crate) fn detect_enforcer(
     backend: Backend,
 ) -> Enforcer {
     match (provider, backend) {
-        (Some(Provider::Istio), Backend::Istio) => Enforcer::Present { name: "Istio" },
-        (Some(Provider::Calico), Backend::Kubernetes) => Enforcer::Present { name: "Calico" },
-        (Some(Provider::Cilium), Backend::Kubernetes) => Enforcer::Present { name: "Cilium" },
-        // Node agents report flows, and enforce policies only if their `DaemonSet` is detected.
+        (Some(Provider::Ztunnel), Backend::Istio) => Enforcer::Present { name: "Istio" },
+        (Some(Provider::Goldmane), Backend::Kubernetes) => {
+            Enforcer::Present { name: Plugin::CALICO.title }
+        }
+        (Some(Provider::Hubble), Backend::Kubernetes) => {
+            Enforcer::Present { name: Plugin::CILIUM.title }
+        }
+        // Node agents report flows, and enforce nothing.
         (Some(_) | None, _) => from_plugins(detected, backend),
     }
 }
@@ -113,7 +91,7 @@ fn from_plugins(detected: impl Iterator<Item = DetectedPlugin>, backend: Backend
     let mut is_unclear = false;
     for plugin in detected {
         match (plugin, backend) {
-            (DetectedPlugin::Enforces(name), Backend::Kubernetes)
+            (DetectedPlugin::Enforces(Plugin { title: name, .. }), Backend::Kubernetes)
             | (DetectedPlugin::Mesh(name), Backend::Istio) => return Enforcer::Present { name },
             (DetectedPlugin::NotEnforcing(why), Backend::Kubernetes) => idle = idle.or(Some(why)),
             (DetectedPlugin::Unclear, Backend::Kubernetes) => is_unclear = true,
@@ -139,10 +117,22 @@ pub(crate) fn detect_in_daemon_set(set: &DaemonSet) -> Option<DetectedPlugin> {
     if pod.host_network != Some(true) {
         return None;
     }
-    let known = ENFORCING.iter().find(|(known, _)| *known == name);
-    known
-        .map(|(_, enforcer)| DetectedPlugin::Enforces(enforcer))
-        .or_else(|| detect_by_settings(name, pod))
+    let plugin = Plugin::ALL.into_iter().find(|plugin| plugin.daemon_sets.contains(&name));
+    // Plugins that may enforce nothing themselves can run this one as a further container.
+    let sidecar = Plugin::KUBE_NETWORK_POLICIES;
+    let has_sidecar = find(pod, sidecar.name).is_some();
+    match plugin {
+        None
+        | Some(Plugin::AWS_VPC_CNI | Plugin::KINDNET | Plugin::KUBE_ROUTER | Plugin::WEAVE)
+            if has_sidecar =>
+        {
+            Some(DetectedPlugin::Enforces(sidecar))
+        }
+        Some(plugin) => detect_by_settings(plugin, pod),
+        None => name
+            .starts_with("kube-flannel")
+            .then_some(DetectedPlugin::NotEnforcing("flannel enforces no policies")),
+    }
 }
 
 /// Whether a volume is the folder of the node that ztunnel uses in every namespace. Tenants may not
@@ -151,30 +141,24 @@ pub fn is_ztunnel_folder(volume: &Volume) -> bool {
     volume.host_path.as_ref().is_some_and(|folder| folder.path.ends_with("/ztunnel"))
 }
 
-/// Detects plugins that enforce policies only with some settings or versions, or never.
-fn detect_by_settings(name: &str, pod: &PodSpec) -> Option<DetectedPlugin> {
-    if find(pod, "kube-network-policies").is_some() {
-        return Some(DetectedPlugin::Enforces("kube-network-policies"));
-    }
-    Some(match name {
-        "kube-router" => kube_router(find(pod, "kube-router")?),
-        "aws-node" => aws(find(pod, "aws-eks-nodeagent")),
-        "weave-net" => match find(pod, "weave-npc") {
-            Some(_) => DetectedPlugin::Enforces("Weave Net"),
-            None => DetectedPlugin::NotEnforcing("Weave Net runs without its policy controller"),
-        },
-        "kindnet" => kindnet(find(pod, "kindnet-cni")?),
-        _ if name.starts_with("kube-flannel") => {
-            DetectedPlugin::NotEnforcing("flannel enforces no policies")
+/// Whether a plugin enforces policies with its settings and version. Most are taken to do so: their
+/// configuration, which may turn that off, is not read.
+fn detect_by_settings(plugin: Plugin, pod: &PodSpec) -> Option<DetectedPlugin> {
+    Some(match plugin {
+        Plugin::KUBE_ROUTER => kube_router(find(pod, "kube-router")?),
+        Plugin::AWS_VPC_CNI => aws(find(pod, "aws-eks-nodeagent")),
+        Plugin::KINDNET => kindnet(find(pod, "kindnet-cni")?),
+        Plugin::WEAVE if find(pod, "weave-npc").is_none() => {
+            DetectedPlugin::NotEnforcing("Weave Net runs without its policy controller")
         }
-        _ => return None,
+        _ => DetectedPlugin::Enforces(plugin),
     })
 }
 
 /// kube-router enforces policies unless its firewall is turned off.
 fn kube_router(container: &Container) -> DetectedPlugin {
     match argument(container, KUBE_ROUTER_FLAG) {
-        None | Some("true") => DetectedPlugin::Enforces("kube-router"),
+        None | Some("true") => DetectedPlugin::Enforces(Plugin::KUBE_ROUTER),
         Some("false") => DetectedPlugin::NotEnforcing("kube-router runs without its firewall"),
         Some(_) => DetectedPlugin::Unclear,
     }
@@ -183,7 +167,7 @@ fn kube_router(container: &Container) -> DetectedPlugin {
 /// The Amazon VPC CNI has a separate agent container for policies, which is off by default.
 fn aws(agent: Option<&Container>) -> DetectedPlugin {
     match agent.and_then(|agent| argument(agent, AWS_FLAG)) {
-        Some("true") => DetectedPlugin::Enforces("Amazon VPC CNI"),
+        Some("true") => DetectedPlugin::Enforces(Plugin::AWS_VPC_CNI),
         Some("false") | None => {
             DetectedPlugin::NotEnforcing("the Amazon VPC CNI runs without network policies")
         }
@@ -197,7 +181,7 @@ fn kindnet(container: &Container) -> DetectedPlugin {
     let tag = container.image.as_deref().and_then(|image| image.rsplit_once(":v"));
     let day = tag.and_then(|(_, tag)| tag.get(..8)?.parse::<u32>().ok());
     match day {
-        Some(20_240_813..) => DetectedPlugin::Enforces("kindnet"),
+        Some(20_240_813..) => DetectedPlugin::Enforces(Plugin::KINDNET),
         Some(..=20_240_513) => {
             DetectedPlugin::NotEnforcing("this version of kindnet enforces no policies")
         }
@@ -218,7 +202,7 @@ pub(crate) fn detect_in_node(node: &Node) -> Option<DetectedPlugin> {
     Some(if is_off {
         DetectedPlugin::NotEnforcing("k3s runs without its network policy controller")
     } else {
-        DetectedPlugin::Enforces("k3s")
+        DetectedPlugin::Enforces(Plugin::K3S)
     })
 }
 

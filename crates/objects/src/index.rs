@@ -15,14 +15,13 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
-use netenf_api::Backend;
 use netenf_learn::cluster_lookup::AddressMatching;
 use netenf_learn::{Timestamp, Workload};
 use netenf_policy::cluster::{self, Phase};
 use netenf_policy::{Labels, PolicyObject, Protocol, Selector};
 
 use crate::NAMESPACE_NAME;
-use crate::enforcer::{self, DetectedPlugin, Enforcer, Provider};
+use crate::enforcer::DetectedPlugin;
 use crate::object::{Kind, Object};
 use crate::translation::UnsupportedPolicy;
 
@@ -279,12 +278,6 @@ impl Index {
         !self.objects_by_namespace.values().any(has_more_than_policies)
             && self.nodes.is_empty()
             && self.namespaces.is_empty()
-    }
-
-    /// What enforces the policies of `backend`: the provider of flows, or else a plugin found among
-    /// the objects.
-    pub fn enforcer(&self, provider: Option<Provider>, backend: Backend) -> Enforcer {
-        enforcer::detect_enforcer(self.detected_plugins.values().copied(), provider, backend)
     }
 
     /// The policies that decide about connections and are not evaluated.

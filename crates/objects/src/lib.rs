@@ -15,9 +15,11 @@ pub mod index;
 pub mod istio;
 mod label;
 pub mod object;
+mod plugin;
 pub mod time;
 pub mod translation;
 
 pub use enforcer::Enforcer;
 pub use index::{Index, ObjectNames};
 pub use object::{Diagnostic, NAMESPACE_NAME, Object};
+pub use plugin::{Language, Plugin};

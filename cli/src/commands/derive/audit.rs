@@ -5,7 +5,7 @@ use std::path::Path;
 use clap::ValueEnum;
 use netenf_analysis::reachability::AllowedTransports;
 use netenf_derive::audit::{Audit, Undeclared, audit};
-use netenf_derive::{Derivation, Enforcer};
+use netenf_derive::{Derivation, Plugin};
 use serde_json::{Value, json};
 
 use super::explain;
@@ -16,7 +16,7 @@ use crate::wiring::derivation::is_incomplete;
 use crate::wiring::policies::PolicyInput;
 
 /// A comparison writes no policy, so it needs no network plugin.
-pub(super) const ANY_ENFORCER: Enforcer = Enforcer::OTHER;
+pub(super) const ANY_ENFORCER: Plugin = Plugin::OTHER;
 
 /// Values of `--fail-on`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use netenf_objects::{Language, Plugin};
 use netenf_policy::Protocol;
 
 use crate::compiler::Compiler;
 use crate::edge::Confidence;
-use crate::enforcer::{Enforcer, Language};
 use crate::finding::{Finding, FindingKind};
 use crate::inventory::Inventory;
 use crate::options::DefaultDeny;
@@ -21,7 +21,7 @@ const UNSUPPORTED: [(&str, &str); 4] = [
     ("ServiceEntry", "declare the clients of its hosts in an intent"),
 ];
 
-pub(super) fn report(compiler: &mut Compiler<'_, '_>, enforcer: Enforcer) {
+pub(super) fn report(compiler: &mut Compiler<'_, '_>, enforcer: Plugin) {
     let inventory = compiler.inventory;
     for workload in inventory.workloads.values().filter(|it| !it.is_host_network) {
         if let Some((kind, message)) =
@@ -91,7 +91,7 @@ fn check_workload(
     Some((kind, message.to_owned()))
 }
 
-fn check_edges(compiler: &Compiler<'_, '_>, enforcer: Enforcer) -> BTreeSet<Finding> {
+fn check_edges(compiler: &Compiler<'_, '_>, enforcer: Plugin) -> BTreeSet<Finding> {
     let mut findings = BTreeSet::new();
     let workload = |peer: &Peer| {
         if let Peer::Workload(id) = peer { compiler.inventory.workloads.get(id) } else { None }

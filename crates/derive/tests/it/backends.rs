@@ -1,7 +1,7 @@
 //! The objects for each enforcer and delivery tool.
 
 use netenf_derive::backend::delivery::{self, Tool};
-use netenf_derive::{Enforcer, Language, Options};
+use netenf_derive::{Language, Options, Plugin};
 use rstest::rstest;
 use serde_json::{Value, json};
 
@@ -15,7 +15,7 @@ fn with_intents(from: &str, to: &str) -> String {
 }
 
 fn cilium(manifests: &str) -> Vec<Value> {
-    let options = Options { enforcer: Enforcer::named("cilium"), ..Options::default() };
+    let options = Options { enforcer: Plugin::named("cilium"), ..Options::default() };
     with(manifests, "", &options, |it| objects(it, it.enforcer.language))
         .into_iter()
         .map(|it| it["spec"].clone())
@@ -86,7 +86,7 @@ fn what_the_enforcer_lacks_is_reported(
     #[case] peer: &str,
     #[case] expected: bool,
 ) {
-    let options = Options { enforcer: Enforcer::named(enforcer), ..Options::default() };
+    let options = Options { enforcer: Plugin::named(enforcer), ..Options::default() };
     assert_eq!(
         with(&with_intents("", peer), "", &options, summary).ends_with("!unsupported"),
         expected

@@ -124,7 +124,7 @@ fn the_api_server_has_the_address_and_port_of_its_endpoints(
 ) {
     let manifests = deployment("web", "") + &binding("kind: ServiceAccount, name: default");
     let options =
-        Options { enforcer: netenf_derive::Enforcer::named(enforcer), ..Options::default() };
+        Options { enforcer: netenf_derive::Plugin::named(enforcer), ..Options::default() };
     assert_eq!(
         with(&manifests, cluster, &options, |it| rules(it, "deployment-web-egress")),
         expected

@@ -3,14 +3,14 @@
 use std::sync::LazyLock;
 
 use netenf_derive::{
-    Derivation, Documents, Enforcer, FindingKind, Language, Options, Peer, Symbol, backend, derive,
+    Derivation, Documents, FindingKind, Language, Options, Peer, Plugin, Symbol, backend, derive,
 };
 use netenf_objects::Index;
 use netenf_objects::object::{Detail, parse_objects};
 use serde_json::Value;
 
 pub(crate) static CALICO: LazyLock<Options> =
-    LazyLock::new(|| Options { enforcer: Enforcer::named("calico"), ..Options::default() });
+    LazyLock::new(|| Options { enforcer: Plugin::named("calico"), ..Options::default() });
 
 /// `db` has the Service ports 5432 and 80, which lead to 5432 and 8080.
 pub(crate) static DB: LazyLock<String> = LazyLock::new(|| {

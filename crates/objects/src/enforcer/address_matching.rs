@@ -37,14 +37,14 @@ pub(crate) fn address_matching(
 ) -> Option<AddressMatching> {
     let enforcing = || {
         detected.iter().filter_map(|((_, (namespace, _)), plugin)| match plugin {
-            DetectedPlugin::Enforces(name) => Some((namespace, *name)),
+            DetectedPlugin::Enforces(plugin) => Some((namespace, plugin)),
             DetectedPlugin::Mesh(_)
             | DetectedPlugin::NotEnforcing(_)
             | DetectedPlugin::CiliumSettings(_)
             | DetectedPlugin::Unclear => None,
         })
     };
-    let cilium = enforcing().find(|(_, name)| name.starts_with("Cilium"));
+    let cilium = enforcing().find(|(_, plugin)| !plugin.blocks_match_nodes);
     let Some((namespace, _)) = cilium else {
         return enforcing().next().map(|_| AddressMatching { pods: true, nodes: true });
     };

@@ -51,7 +51,7 @@ const AWS: &str = "{name: aws-node}, {name: aws-eks-nodeagent, image: amazon/aws
     "present: Azure Network Policy Manager"
 )]
 #[case::gke("kube-system/anetd", "{name: cilium-agent}", "present: Cilium (GKE Dataplane V2)")]
-#[case::ours("netenf/netenf-node", "{name: agent}", "present: Network Enforcer")]
+#[case::our_node_agent("netenf/netenf-node", "{name: agent}", "unknown")]
 #[case::kube_network_policies(
     "kube-system/kube-network-policies",
     "{name: x}",
@@ -98,6 +98,11 @@ const AWS: &str = "{name: aws-node}, {name: aws-eks-nodeagent, image: amazon/aws
     "present: kube-network-policies"
 )]
 #[case::weave("kube-system/weave-net", "{name: weave}, {name: weave-npc}", "present: Weave Net")]
+#[case::weave_with_a_sidecar(
+    "kube-system/weave-net",
+    "{name: weave-npc}, {name: kube-network-policies}",
+    "present: kube-network-policies"
+)]
 #[case::weave_without_its_policy_controller(
     "kube-system/weave-net",
     "{name: weave}",
@@ -199,12 +204,12 @@ fn combines_all_plugins_of_a_cluster(#[case] text: &str, #[case] expected: &str)
 }
 
 #[rstest]
-#[case(Some(Provider::Cilium), Kubernetes, Enforcer::Present { name: "Cilium" })]
-#[case(Some(Provider::Calico), Kubernetes, Enforcer::Present { name: "Calico" })]
+#[case(Some(Provider::Hubble), Kubernetes, Enforcer::Present { name: "Cilium" })]
+#[case(Some(Provider::Goldmane), Kubernetes, Enforcer::Present { name: "Calico" })]
 #[case(Some(Provider::Node), Kubernetes, Enforcer::Absent { why: "flannel enforces no policies" })]
-#[case(Some(Provider::Istio), Istio, Enforcer::Present { name: "Istio" })]
-#[case(Some(Provider::Istio), Kubernetes, Enforcer::Absent { why: "flannel enforces no policies" })]
-#[case(Some(Provider::Cilium), Istio, Enforcer::Present { name: "Istio (ztunnel)" })]
+#[case(Some(Provider::Ztunnel), Istio, Enforcer::Present { name: "Istio" })]
+#[case(Some(Provider::Ztunnel), Kubernetes, Enforcer::Absent { why: "flannel enforces no policies" })]
+#[case(Some(Provider::Hubble), Istio, Enforcer::Present { name: "Istio (ztunnel)" })]
 #[case(None, Istio, Enforcer::Present { name: "Istio (ztunnel)" })]
 fn a_provider_enforces_the_policies_of_its_backend(
     #[case] provider: Option<Provider>,

@@ -1,16 +1,18 @@
-//! What the objects show about the enforcement of policies, to be kept without the objects.
+//! What the objects show about the enforcement of policies; it can be kept without the objects.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use netenf_learn::ClusterLookup as _;
+use netenf_api::Backend;
 use netenf_learn::cluster_lookup::AddressMatching;
+use netenf_learn::{ClusterLookup as _, Provider, Workload};
 use serde::{Deserialize, Serialize};
 
 use super::{Index, NodeAddress};
-use crate::enforcer::DetectedPlugin;
+use crate::enforcer::{self, DetectedPlugin, Enforcer};
 use crate::object::Kind;
+use crate::plugin::Plugin;
 
 /// The network plugins of a cluster, and what they match by address.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,6 +35,35 @@ pub struct Enforcement {
 }
 
 impl Index {
+    /// What enforces the policies of `backend`: the provider of flows, or else a plugin found among
+    /// the objects.
+    pub fn enforcer(&self, provider: Option<Provider>, backend: Backend) -> Enforcer {
+        enforcer::detect_enforcer(self.detected_plugins.values().copied(), provider, backend)
+    }
+
+    /// The network plugin that enforces NetworkPolicies, if one is found among the objects.
+    pub fn network_plugin(&self) -> Option<Plugin> {
+        self.detected_plugins.values().find_map(|detected| match detected {
+            DetectedPlugin::Enforces(plugin) => Some(*plugin),
+            DetectedPlugin::Mesh(_)
+            | DetectedPlugin::NotEnforcing(_)
+            | DetectedPlugin::CiliumSettings(_)
+            | DetectedPlugin::Unclear => None,
+        })
+    }
+
+    /// The plugin that learned rules are adapted to without a request: the Amazon VPC CNI, unless
+    /// Cilium or Calico runs beside it. Its policies may be turned on later, so its settings do not
+    /// count.
+    pub fn plugin_to_adapt_to(&self) -> Option<Plugin> {
+        let runs = |plugin: Plugin| {
+            let mut names = plugin.daemon_sets.iter();
+            names.any(|name| self.has_workload(&Workload::new("kube-system", "DaemonSet", *name)))
+        };
+        (runs(Plugin::AWS_VPC_CNI) && !runs(Plugin::CILIUM) && !runs(Plugin::CALICO))
+            .then_some(Plugin::AWS_VPC_CNI)
+    }
+
     /// What the objects show about the enforcement of policies; `None` without a network plugin or
     /// mesh.
     pub fn enforcement(&self) -> Option<Enforcement> {
@@ -45,7 +76,9 @@ impl Index {
         let mut is_empty = true;
         for plugin in self.detected_plugins.values() {
             match plugin {
-                DetectedPlugin::Enforces(name) => drop(found.enforcing.insert((*name).to_owned())),
+                DetectedPlugin::Enforces(plugin) => {
+                    found.enforcing.insert(plugin.title.to_owned());
+                }
                 DetectedPlugin::Mesh(name) => drop(found.meshes.insert((*name).to_owned())),
                 DetectedPlugin::NotEnforcing(why) => {
                     found.not_enforcing.insert((*why).to_owned());
@@ -75,7 +108,10 @@ impl Index {
         let plugin = |make: fn(&'static str) -> DetectedPlugin| {
             move |name: &String| make(String::leak(name.clone()))
         };
-        let plugins = known.enforcing.iter().map(plugin(DetectedPlugin::Enforces));
+        let plugins = known
+            .enforcing
+            .iter()
+            .map(plugin(|title| DetectedPlugin::Enforces(Plugin::titled(title))));
         let plugins = plugins
             .chain(known.meshes.iter().map(plugin(DetectedPlugin::Mesh)))
             .chain(known.not_enforcing.iter().map(plugin(DetectedPlugin::NotEnforcing)))

@@ -1,4 +1,3 @@
-use netenf_api::Backend;
 use rstest::rstest;
 
 use super::*;
@@ -28,6 +27,7 @@ fn index(text: &str) -> Index {
 #[rstest]
 #[case::cilium("cilium")]
 #[case::calico("calico-node")]
+#[case::a_distribution("canal")]
 #[case::nothing_enforced("kube-flannel-ds")]
 #[case::a_mesh("ztunnel")]
 #[case::unclear("aws-node")]
@@ -39,6 +39,7 @@ fn what_is_stored_decides_like_the_objects(#[case] name: &str) {
     for backend in [Backend::Kubernetes, Backend::Istio] {
         assert_eq!(restored.enforcer(None, backend), full.enforcer(None, backend));
     }
+    assert_eq!(restored.network_plugin(), full.network_plugin());
     assert_eq!(restored.address_matching(), full.address_matching());
     let address = IpAddr::from([192, 0, 2, 1]);
     assert_eq!(restored.endpoint_at(address), full.endpoint_at(address));
@@ -53,4 +54,17 @@ fn present_objects_are_preferred() {
     present.restore_enforcement(&earlier);
     assert_eq!(present.enforcement(), expected);
     assert_eq!(index(NODE).enforcement(), None);
+}
+
+#[rstest]
+#[case::alone(&["aws-node"], Some(Plugin::AWS_VPC_CNI))]
+#[case::beside_cilium(&["aws-node", "cilium"], None)]
+#[case::beside_calico(&["aws-node", "calico-node"], None)]
+#[case::only_on_request(&["kube-router"], None)]
+fn rules_are_adapted_to_the_amazon_vpc_cni(
+    #[case] names: &[&str],
+    #[case] expected: Option<Plugin>,
+) {
+    let objects: String = names.iter().map(|name| plugin(name)).collect();
+    assert_eq!(index(&objects).plugin_to_adapt_to(), expected);
 }

@@ -1,0 +1,143 @@
+//! The known network plugins, and what each of them can do.
+//!
+//! To add one, add a row to [`Plugin::ALL`]. If its settings decide whether it enforces policies,
+//! `detect_by_settings` in `enforcer.rs` reads them.
+
+use netenf_learn::Compat;
+
+/// A network plugin, and what it can do with its default settings.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Plugin {
+    /// Its name on the command line, which its distributions share.
+    pub name: &'static str,
+    /// Its name in messages. Folders store it, so it must not change.
+    pub title: &'static str,
+    /// The kind of policies that is written for it.
+    pub language: Language,
+    /// Whether it enforces `endPort`.
+    pub has_port_ranges: bool,
+    /// Whether it enforces rules for SCTP.
+    pub has_sctp: bool,
+    /// Whether an `ipBlock` matches the addresses of nodes and pods.
+    pub blocks_match_nodes: bool,
+    /// How it deviates from Kubernetes' rules.
+    pub compat: Compat,
+    /// The names of its `DaemonSets`.
+    pub(crate) daemon_sets: &'static [&'static str],
+}
+
+/// A kind of policies that network plugins enforce.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Language {
+    /// NetworkPolicy: pods and addresses.
+    NetworkPolicy,
+    /// `CiliumNetworkPolicy`: also entities and domain names, and a status.
+    Cilium,
+}
+
+const NO_DEVIATION: Compat = Compat { service_ports: false, node_probes: false };
+
+impl Plugin {
+    /// All known plugins, sorted by name, and [`Self::OTHER`].
+    pub(crate) const ALL: [Self; 14] = [
+        Self::standard("antrea", "Antrea", &["antrea-agent"]),
+        Self::AWS_VPC_CNI,
+        Self::standard("azure-npm", "Azure Network Policy Manager", &["azure-npm"]),
+        Self::CALICO,
+        Self { title: "Calico (Canal)", daemon_sets: &["canal", "rke2-canal"], ..Self::CALICO },
+        Self::CILIUM,
+        Self {
+            name: "gke-dataplane-v2",
+            title: "Cilium (GKE Dataplane V2)",
+            language: Language::NetworkPolicy,
+            daemon_sets: &["anetd"],
+            ..Self::CILIUM
+        },
+        Self::K3S,
+        Self::KINDNET,
+        Self::KUBE_NETWORK_POLICIES,
+        Self::KUBE_ROUTER,
+        Self::standard("ovn-kubernetes", "OVN-Kubernetes", &["ovnkube", "ovnkube-node"]),
+        Self::WEAVE,
+        Self::OTHER,
+    ];
+
+    /// Any plugin that implements the whole NetworkPolicy API.
+    pub const OTHER: Self = Self::standard("other", "", &[]);
+
+    /// The Amazon VPC CNI.
+    pub const AWS_VPC_CNI: Self = Self {
+        compat: Compat { service_ports: true, ..NO_DEVIATION },
+        ..Self::standard("aws-vpc-cni", "Amazon VPC CNI", &["aws-node"])
+    };
+
+    /// kindnet, the plugin of kind.
+    pub const KINDNET: Self = Self {
+        compat: Compat { node_probes: true, ..NO_DEVIATION },
+        ..Self::standard("kindnet", "kindnet", &["kindnet"])
+    };
+
+    /// kube-router.
+    pub const KUBE_ROUTER: Self = Self {
+        compat: Compat { node_probes: true, ..NO_DEVIATION },
+        ..Self::standard("kube-router", "kube-router", &["kube-router"])
+    };
+
+    pub(crate) const CALICO: Self = Self::standard("calico", "Calico", &["calico-node"]);
+
+    pub(crate) const CILIUM: Self = Self {
+        language: Language::Cilium,
+        has_sctp: false,
+        blocks_match_nodes: false,
+        ..Self::standard("cilium", "Cilium", &["cilium"])
+    };
+
+    pub(crate) const K3S: Self = Self::standard("k3s", "k3s", &[]);
+
+    pub(crate) const KUBE_NETWORK_POLICIES: Self = Self::standard(
+        "kube-network-policies",
+        "kube-network-policies",
+        &["kube-network-policies"],
+    );
+
+    pub(crate) const WEAVE: Self = Self {
+        has_port_ranges: false,
+        has_sctp: false,
+        ..Self::standard("weave", "Weave Net", &["weave-net"])
+    };
+
+    /// The names for the command line, each once.
+    pub fn names() -> Vec<&'static str> {
+        let mut names = Self::ALL.map(|plugin| plugin.name).to_vec();
+        names.dedup();
+        names
+    }
+
+    /// The plugin of this name.
+    pub fn named(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|plugin| plugin.name.eq_ignore_ascii_case(name))
+    }
+
+    /// The plugin with a stored title, which a later version may have written.
+    pub(crate) fn titled(title: &'static str) -> Self {
+        let known = Self::ALL.into_iter().find(|plugin| plugin.title == title);
+        known.unwrap_or(Self { title, ..Self::OTHER })
+    }
+
+    const fn standard(
+        name: &'static str,
+        title: &'static str,
+        daemon_sets: &'static [&'static str],
+    ) -> Self {
+        Self {
+            name,
+            title,
+            language: Language::NetworkPolicy,
+            has_port_ranges: true,
+            has_sctp: true,
+            blocks_match_nodes: true,
+            compat: NO_DEVIATION,
+            daemon_sets,
+        }
+    }
+}
