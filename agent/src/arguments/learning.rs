@@ -75,10 +75,7 @@ impl LearningArguments {
         let limit = |value: u32| usize::try_from(value).unwrap_or(usize::MAX);
         let included = self.learning_include_namespaces.iter();
         Config {
-            backend: match backend {
-                Backend::Kubernetes => netenf_learn::Backend::Kubernetes,
-                Backend::Istio => netenf_learn::Backend::Istio,
-            },
+            backend: netenf_proposals::backend::capabilities(backend),
             scope: Scope {
                 namespaces: included.map(|name| name.as_str().into()).collect(),
                 exclude_namespaces: self.excluded_namespaces(own_namespace),

@@ -3,7 +3,7 @@
 use kube::ResourceExt;
 use netenf_analysis::root_policy::Reach;
 use netenf_api::metadata::DECISIONS_ANNOTATION;
-use netenf_api::{Backend, Mode, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
+use netenf_api::{Mode, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_learn::{self as learn, Limits};
 use netenf_objects::Enforcer;
 use netenf_objects::istio::DryRunSupport;
@@ -144,13 +144,9 @@ impl Reconciler {
         cluster: &ClusterState,
         refusal: Option<&str>,
     ) -> Vec<Step> {
-        let native_kind = match policy.spec.backend {
-            Backend::Kubernetes => NativePolicyKind::NetworkPolicy,
-            Backend::Istio => NativePolicyKind::AuthorizationPolicy,
-        };
         reconcile::reconcile_policy(&reconcile::PolicyState {
             policy,
-            native: cache.native_policy(native_kind, key),
+            native: cache.native_policy(NativePolicyKind::of(policy.spec.backend), key),
             backend: self.backend,
             enforcer: cluster.enforcer,
             dry_run: cluster.dry_run,

@@ -9,7 +9,7 @@ use netenf_analysis::endpoint;
 use netenf_analysis::suggestion::similar_names;
 use netenf_learn::proposal::{LearningResult, Proposal};
 use netenf_learn::{
-    Backend, Config, ExternalPeers, Learner, Limits, PeerScope, Scope, Subjects, Timestamp,
+    Config, ExternalPeers, Learner, Limits, PeerKind, PeerScope, Scope, Subjects, Timestamp,
     Workload,
 };
 use netenf_objects::Index;
@@ -225,18 +225,18 @@ impl Args {
             scope,
             subjects,
             external,
-            peer_scope: self.peer_scope(config.backend)?,
+            peer_scope: self.peer_scope(config.backend.peers)?,
             limits: self.limits(),
             ambient_probe_v6_prefix: self.ambient_probe_prefix,
             ..config
         })
     }
 
-    fn peer_scope(&self, backend: Backend) -> Result<PeerScope, CommandError> {
-        match (self.peer_scope, backend) {
+    fn peer_scope(&self, peers: PeerKind) -> Result<PeerScope, CommandError> {
+        match (self.peer_scope, peers) {
             (PeerScopeName::Workload, _) => Ok(PeerScope::Workload),
-            (PeerScopeName::Namespace, Backend::Kubernetes) => Ok(PeerScope::Namespace),
-            (PeerScopeName::Namespace, Backend::Istio) => Err(CommandError::usage(
+            (PeerScopeName::Namespace, PeerKind::Network) => Ok(PeerScope::Namespace),
+            (PeerScopeName::Namespace, PeerKind::Identity) => Err(CommandError::usage(
                 "--peer-scope namespace cannot widen the identities in Istio's rules",
             )
             .with_hint("run the command without it, or with --backend kubernetes")),

@@ -5,10 +5,11 @@ use std::sync::Arc;
 
 use clap::ValueEnum;
 use netenf_analysis::preflight::RecordedTime;
+use netenf_api::Backend;
 use netenf_flows::{Item, Location, Record, Replay, Summary};
-use netenf_learn::{Backend, Compat, Config, Learner, Provider};
+use netenf_learn::{Compat, Config, Learner, Provider};
 use netenf_objects::{Index, Plugin};
-use netenf_proposals::render;
+use netenf_proposals::backend::capabilities;
 
 use super::session::Session;
 use super::{FlowInput, GET_STATE, progress, read_cluster_state, recording_report};
@@ -98,10 +99,10 @@ impl Recording {
     ) -> Result<ReadRecording, CommandError> {
         let configure = |backend| {
             if let Some(session) = session {
-                session.require_backend(render::backend(backend))?;
+                session.require_backend(backend)?;
             }
             customize(Config {
-                backend,
+                backend: capabilities(backend),
                 cluster_domain: self.cluster_domain.as_str().into(),
                 compat: self.compat(index),
                 ..Config::default()

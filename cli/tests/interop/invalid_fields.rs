@@ -1,7 +1,8 @@
 //! `promote` and `export` refuse the same `NetworkPolicies` as the API server.
 
 use netenf_api::WorkloadNetworkPolicy;
-use netenf_proposals::lifecycle::{Findings, Resource, validate};
+use netenf_proposals::backend::Findings;
+use netenf_proposals::lifecycle::{Resource, validate};
 use netenf_proposals::native_policy::NativePolicyKind;
 use serde_json::{Value, json};
 

@@ -92,8 +92,7 @@ pub fn count_newly_denied(
 
 /// Whether `policy` selects the pods of one of the denied connections, on the side that denies it.
 fn selects_subject(policy: &Resource, denied: &[DeniedTraffic]) -> bool {
-    let pods = policy.kubernetes().and_then(|body| body.pod_selector.as_ref());
-    let Some(selector) = pods.or(policy.istio().map(|body| &body.selector)) else { return false };
+    let Some(selector) = policy.selector() else { return false };
     let selector = translation::selector(selector).0;
     denied.iter().any(|traffic| {
         let subject = match traffic.direction {

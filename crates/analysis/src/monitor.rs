@@ -8,9 +8,10 @@ use netenf_learn::proposal::{Denial, Funnel, LearningResult, ObservedEdge};
 use netenf_objects::index::Index;
 use netenf_objects::object::Diagnostic;
 use netenf_policy::{ExplainedDecision, Layer, Peer, Policy, RuleId};
+use netenf_proposals::backend::Body;
 use netenf_proposals::lifecycle::peer::{address_blocks, is_added_for_network};
 use netenf_proposals::native_policy::NativePolicyKind;
-use netenf_proposals::{policy_body, render};
+use netenf_proposals::render;
 
 mod compiled;
 mod denial_by_others;
@@ -61,11 +62,7 @@ impl MonitoredPolicy {
         name: &str,
         spec: &WorkloadNetworkPolicySpec,
     ) -> Option<Self> {
-        let (model, _) = policy_body::translate(
-            (kind, namespace, name),
-            spec.kubernetes.as_ref(),
-            spec.istio.as_ref(),
-        )?;
+        let (model, _) = Body::of_policy(spec)?.translate((kind, namespace, name));
         let model = Arc::new(Policy { is_staged: spec.mode == Mode::Monitor, ..model });
         let (namespace, name) = (namespace.to_owned(), name.to_owned());
         Some(Self { namespace, name, mode: spec.mode, model, added: Vec::new() })

@@ -1,11 +1,12 @@
 //! Checks whether a policy is safe to enforce, and shows what it would block.
 
-use netenf_api::{Backend, Mode, PeerRef, Provenance, UncoveredPeer, UncoveredReason};
+use netenf_api::{Mode, PeerRef, Provenance, UncoveredPeer, UncoveredReason};
 use netenf_learn as learn;
 use netenf_learn::wording::pluralize;
 
 use crate::monitor::{DeniedTraffic, to_violation};
 use crate::root_policy::Reach;
+use netenf_learn::PeerKind;
 use netenf_objects::Index;
 use netenf_objects::enforcer::Enforcer;
 use netenf_proposals::lifecycle::{Resource, ResourceKey};
@@ -246,9 +247,9 @@ fn uncovered(input: &PreflightInput<'_>) -> Check {
                 count => format!(", accepted: {count}"),
             };
             // Rules of Istio cannot name a caller outside the mesh.
-            let is_istio = input.object.backend() == Backend::Istio;
+            let names_identities = input.object.capabilities().peers == PeerKind::Identity;
             let mut reasons = open.iter().map(|item| item.reason);
-            let any = if is_istio && reasons.any(|it| it == UncoveredReason::Unmanaged) {
+            let any = if names_identities && reasons.any(|it| it == UncoveredReason::Unmanaged) {
                 " (with --any for callers outside the mesh)"
             } else {
                 ""

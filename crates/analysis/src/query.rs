@@ -352,10 +352,7 @@ impl QueryContext<'_> {
                 })
         };
         let mut own = self.resources.iter().filter(is_own);
-        let declared = own.find_map(|object| match object.istio() {
-            Some(body) => Some(body.selector.clone()),
-            None => object.kubernetes()?.pod_selector.clone(),
-        });
+        let declared = own.find_map(|object| object.selector().cloned());
         let selector = declared.or_else(|| self.recorded_selectors.selector(workload))?;
         let labels: Labels =
             selector.match_labels.clone().unwrap_or_default().into_iter().collect();

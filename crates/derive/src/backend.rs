@@ -1,29 +1,21 @@
-//! Writes policies as Kubernetes objects.
+//! Turns policies into Kubernetes objects. Their specs are written by `netenf_proposals::backend`.
 
 use std::sync::Arc;
 
 use netenf_api::metadata::{DERIVED_LABEL, UNCOVERED_ANNOTATION};
-use netenf_api::{Backend, Direction, GROUP, Mode, VERSION};
+use netenf_api::{Backend, GROUP, Mode, VERSION};
 use netenf_objects::Language;
+use netenf_proposals::backend::{api_version_and_kind, default_deny_spec, policy_spec};
 use serde_json::{Value, json};
 
 use crate::derivation::Derivation;
 use crate::policy::Policy;
-use crate::port::Port;
 
-mod cilium;
 pub mod delivery;
-mod network_policy;
 pub mod proposal;
-mod replacement;
-
-pub use replacement::removes_rules;
 
 /// The name of the policy that denies everything in a namespace.
 pub const DEFAULT_DENY: &str = "default-deny";
-
-/// The most ports in one rule; Cilium refuses more.
-const MAX_PORTS_PER_RULE: usize = 40;
 
 /// The most uncovered connections that the annotation of a policy lists.
 const MAX_LISTED: usize = 50;
@@ -31,10 +23,7 @@ const MAX_LISTED: usize = 50;
 /// A policy as an object that a network plugin enforces. `policy` is one of
 /// [`Derivation::policies`] for the same language.
 pub fn native(policy: &Policy<'_>, language: Language) -> Value {
-    let spec = match language {
-        Language::NetworkPolicy => network_policy::spec(policy),
-        Language::Cilium => cilium::spec(policy),
-    };
+    let spec = policy_spec(language, &policy.workload.selector, policy.direction, &policy.rules());
     let mut object = object(language, &policy.workload.id.namespace, &policy.name(), spec);
     let lines =
         policy.uncovered.iter().take(MAX_LISTED).map(|it| format!("{} ({})", it.edge, it.reason));
@@ -78,35 +67,15 @@ pub fn default_deny(
     namespace: &Arc<str>,
     language: Language,
 ) -> Value {
-    let directions = derivation.options.default_deny.directions();
-    let spec = match language {
-        Language::NetworkPolicy => json!({"podSelector": {}, "policyTypes": directions}),
-        Language::Cilium => cilium::default_deny(directions),
-    };
+    let spec = default_deny_spec(language, derivation.options.default_deny.directions());
     object(language, namespace, DEFAULT_DENY, spec)
 }
 
 fn object(language: Language, namespace: &str, name: &str, spec: Value) -> Value {
-    let (version, kind) = match language {
-        Language::NetworkPolicy => ("networking.k8s.io/v1", "NetworkPolicy"),
-        Language::Cilium => ("cilium.io/v2", "CiliumNetworkPolicy"),
-    };
+    let (version, kind) = api_version_and_kind(language);
     let metadata =
         json!({"name": name, "namespace": namespace, "labels": { DERIVED_LABEL: "true" }});
     let mut object = json!({"apiVersion": version, "kind": kind, "metadata": metadata});
     object["spec"] = spec;
     object
-}
-
-/// The field of the rules, and the prefix of the fields of their peers.
-const fn fields(direction: Direction) -> (&'static str, &'static str) {
-    match direction {
-        Direction::Ingress => ("ingress", "from"),
-        Direction::Egress => ("egress", "to"),
-    }
-}
-
-/// The ports of each rule for one peer; one rule without ports if all are allowed.
-fn chunks(ports: &[Port]) -> Vec<&[Port]> {
-    if ports.is_empty() { vec![ports] } else { ports.chunks(MAX_PORTS_PER_RULE).collect() }
 }

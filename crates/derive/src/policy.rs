@@ -3,13 +3,13 @@
 //! Each edge gives its client an egress rule and its server an ingress rule, for the same port.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use ipnet::IpNet;
 use netenf_api::{Direction, UncoveredReason};
 use netenf_learn::{self as learn, cluster_dns};
 use netenf_objects::Language;
 use netenf_policy::Selector;
+use netenf_proposals::backend::{Target, TargetRule};
 use netenf_proposals::render::learned_direction;
 
 use crate::derivation::Derivation;
@@ -46,19 +46,6 @@ pub(crate) struct Allowed<'a> {
     pub(crate) edge: &'a Edge,
     pub(crate) peer: &'a Peer,
     pub(crate) target: Target,
-}
-
-/// The peer of a rule.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Target {
-    Pods(Arc<str>, Selector),
-    AllPods,
-    Block(IpNet),
-    /// A rule without peers.
-    Anywhere,
-    /// One of Cilium's entities.
-    Entity(&'static str),
-    DomainName(String),
 }
 
 /// What the policies are written as.
@@ -239,7 +226,7 @@ impl Policy<'_> {
     }
 
     /// The ports of each peer; none if all are allowed. A port within a range is left out.
-    pub(crate) fn rules(&self) -> BTreeMap<&Target, Vec<Port>> {
+    pub(crate) fn rules(&self) -> Vec<TargetRule<'_>> {
         let mut rules: BTreeMap<&Target, BTreeSet<Option<Port>>> = BTreeMap::new();
         for Allowed { edge, target, .. } in &self.allowed {
             let ports = match (edge.port, &edge.destination) {
@@ -248,13 +235,26 @@ impl Policy<'_> {
             };
             rules.entry(target).or_default().extend(ports);
         }
-        let widest = |ports: BTreeSet<Option<Port>>| {
+        let widest = |ports: BTreeSet<Option<Port>>| -> Vec<_> {
             let is_within = |port: Port| {
                 ports.iter().any(|other| other.is_none_or(|it| it != port && it.contains(port)))
             };
-            ports.iter().flatten().copied().filter(|port| !is_within(*port)).collect()
+            ports
+                .iter()
+                .flatten()
+                .copied()
+                .filter(|port| !is_within(*port))
+                .map(Port::to_api)
+                .collect()
         };
-        rules.into_iter().map(|(target, ports)| (target, widest(ports))).collect()
+        let dns: Vec<_> =
+            self.allowed.iter().filter(|allowed| allowed.edge.has_rule(Rule::Dns)).collect();
+        let rules = rules.into_iter().map(|(target, ports)| {
+            let queries = dns.iter().filter(|allowed| allowed.target == *target);
+            let dns_ports = queries.filter_map(|allowed| allowed.edge.port).map(Port::to_api);
+            TargetRule { target, ports: widest(ports), dns_ports: dns_ports.collect() }
+        });
+        rules.collect()
     }
 }
 

@@ -2,8 +2,9 @@
 
 use std::fmt;
 
+use k8s_openapi::api::networking::v1::NetworkPolicyPort;
 use netenf_policy::Protocol;
-use netenf_proposals::render;
+use netenf_proposals::{backend, render};
 use serde::{Deserialize, Deserializer, de};
 use serde_json::Value;
 
@@ -56,6 +57,11 @@ impl Port {
     /// The last number, if this is a range.
     pub fn end(self) -> Option<u16> {
         (self.last > self.first).then_some(self.last)
+    }
+
+    /// The port as a rule has it.
+    pub(crate) fn to_api(self) -> NetworkPolicyPort {
+        backend::port(render::protocol(self.protocol), Some(self.first), self.end())
     }
 
     /// Whether all of `other` is in this range.

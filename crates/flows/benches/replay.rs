@@ -5,17 +5,17 @@ use std::io::Cursor;
 
 use criterion::{BatchSize, Criterion, Throughput};
 use netenf_flows::{Input, Options, Record, Replay};
-use netenf_learn::{Backend, Config, Learner, NoObjects};
+use netenf_learn::{Capabilities, Config, Direction, Learner, NoObjects, PeerKind};
 use netenf_testkit::generate::{self, RecordingFormat, Traffic};
 
 /// The number of flows in a recording.
 const FLOWS: u64 = 25_000;
 
 /// Each format, with the backend for its flows.
-const FORMATS: [(&str, RecordingFormat, Backend); 3] = [
-    ("hubble", RecordingFormat::Hubble, Backend::Kubernetes),
-    ("goldmane", RecordingFormat::Goldmane, Backend::Kubernetes),
-    ("ztunnel", RecordingFormat::Ztunnel, Backend::Istio),
+const FORMATS: [(&str, RecordingFormat, Capabilities); 3] = [
+    ("hubble", RecordingFormat::Hubble, Capabilities::NETWORK_POLICY),
+    ("goldmane", RecordingFormat::Goldmane, Capabilities::NETWORK_POLICY),
+    ("ztunnel", RecordingFormat::Ztunnel, MESH),
 ];
 
 fn recording(format: RecordingFormat) -> Vec<u8> {
@@ -52,8 +52,16 @@ fn learn_records(learner: &mut Learner<NoObjects>, records: &[Record]) {
     }
 }
 
+/// What Istio's policies can express.
+const MESH: Capabilities = Capabilities {
+    name: "istio",
+    directions: &[Direction::Ingress],
+    protocols: &[netenf_policy::Protocol::Tcp],
+    peers: PeerKind::Identity,
+};
+
 /// Learns from a recording, and returns the number of proposals.
-fn learn(recording: Vec<u8>, backend: Backend) -> usize {
+fn learn(recording: Vec<u8>, backend: Capabilities) -> usize {
     let mut learner = Learner::new(Config { backend, ..Config::default() }, NoObjects);
     replay(recording, |record| learn_record(&mut learner, record));
     learner.result().proposals.len()

@@ -4,13 +4,16 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use netenf_policy::Protocol;
+
 use crate::identity::Workload;
+use crate::observation::Direction;
 
 /// Settings of a learner. [`Config::default`] holds the product's defaults.
 #[derive(Debug, Clone)]
 pub struct Config {
-    /// The kind of policies to write.
-    pub backend: Backend,
+    /// What the policies to write can express.
+    pub backend: Capabilities,
     /// The workloads that get proposals.
     pub scope: Scope,
     /// The kinds of workloads that get proposals.
@@ -36,13 +39,27 @@ pub struct Config {
     pub compat: Compat,
 }
 
-/// What enforces the policies.
+/// What the policies of a backend can express.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub enum Backend {
-    /// NetworkPolicy: Calico, Cilium and the netenf dataplane.
-    Kubernetes,
-    /// Istio's AuthorizationPolicy for ambient workloads: inbound TCP only.
-    Istio,
+pub struct Capabilities {
+    /// The name of the backend, which the learner only passes on.
+    pub name: &'static str,
+    /// The directions that it enforces.
+    pub directions: &'static [Direction],
+    /// The protocols that it enforces.
+    pub protocols: &'static [Protocol],
+    /// How its rules name peers.
+    pub peers: PeerKind,
+}
+
+/// How rules name their peers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum PeerKind {
+    /// By the labels of pods, and by addresses. Such rules apply to every packet, also to those of
+    /// kubelet probes and of a mesh's tunnel.
+    Network,
+    /// By mesh identities.
+    Identity,
 }
 
 /// The workloads that get proposals. Any workload can be a peer.
@@ -118,10 +135,20 @@ pub struct Limits {
     pub suggest_range: usize,
 }
 
+impl Capabilities {
+    /// Those of Kubernetes' own policies, which are the default.
+    pub const NETWORK_POLICY: Self = Self {
+        name: "kubernetes",
+        directions: &[Direction::Ingress, Direction::Egress],
+        protocols: &Protocol::ALL,
+        peers: PeerKind::Network,
+    };
+}
+
 impl Default for Config {
     fn default() -> Self {
         Self {
-            backend: Backend::Kubernetes,
+            backend: Capabilities::NETWORK_POLICY,
             scope: Scope::default(),
             subjects: Subjects::Standard,
             external: ExternalPeers::Uncovered,

@@ -54,7 +54,9 @@ mod totals;
 pub mod wording;
 
 pub use cluster_lookup::{ClusterLookup, NoObjects};
-pub use config::{Backend, Compat, Config, ExternalPeers, Limits, PeerScope, Scope, Subjects};
+pub use config::{
+    Capabilities, Compat, Config, ExternalPeers, Limits, PeerKind, PeerScope, Scope, Subjects,
+};
 pub use gap::{INTERRUPTED, join_outages, without_cluster};
 pub use identity::{DeletedWorkload, Identity, SelectorOrigin, Workload, WorkloadSelector};
 pub use learner::{Learner, Sizes, Snapshot};

@@ -8,7 +8,7 @@ use ipnet::IpNet;
 use netenf_policy::{Labels, Protocol, Selector};
 
 use crate::classify::SkipReason;
-use crate::config::Backend;
+use crate::config::Capabilities;
 use crate::identity::{Workload, WorkloadSelector};
 use crate::observation::{Direction, NodeState, PolicyRef};
 use crate::time::Timestamp;
@@ -94,7 +94,7 @@ pub struct Proposal {
     /// The direction of its connections.
     pub direction: Direction,
     /// The backend that enforces the policy.
-    pub backend: Backend,
+    pub backend: Capabilities,
     /// Selects the workload's pods.
     pub selector: WorkloadSelector,
     /// The peers that the policy allows, with their ports, sorted.

@@ -15,7 +15,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::cluster_lookup::ClusterLookup;
-use crate::config::Backend;
 use crate::gap::{NodeNames, without_cluster};
 use crate::identity::Workload;
 use crate::learner::{Learner, Snapshot};
@@ -225,14 +224,6 @@ fn concerns(denial: &Denial, proposal: &Proposal) -> bool {
 /// Converts a recorded time. Zero marks observations without a time.
 fn to_timestamp(nanos: i64) -> Option<Timestamp> {
     (nanos != 0 && nanos != i64::MAX && nanos != i64::MIN).then_some(Timestamp(nanos))
-}
-
-/// Whether `backend` can enforce policies in `direction`.
-fn can_enforce(backend: Backend, direction: Direction) -> bool {
-    match backend {
-        Backend::Kubernetes => true,
-        Backend::Istio => direction == Direction::Ingress,
-    }
 }
 
 fn sorted_list(set: &BTreeSet<Arc<str>>) -> Vec<Arc<str>> {

@@ -1,16 +1,41 @@
-//! The rules of policies, in the language of each backend: how learned rules are rendered, and how
-//! single rules are found, added and removed.
+//! The languages in which policies are written, with one module for each. Learning, `derive`, the
+//! steps of the lifecycle and `export` all write through them.
 //!
-//! To add a backend, add its body to `netenf_api::Backend` and the specs, and write a module like
-//! `authorization_policy`, which holds all that is done with one kind of body. The compiler then
-//! reports each `match` on the backend that has to call it.
+//! | module | writes | is stored as |
+//! |---|---|---|
+//! | `network_policy` | NetworkPolicy | the [`Body`] of the kubernetes backend |
+//! | `authorization_policy` | Istio's `AuthorizationPolicy` | the [`Body`] of the istio backend |
+//! | `cilium` | `CiliumNetworkPolicy` | – |
+//!
+//! To add a backend, add it to `netenf_api::Backend` and the specs, and write its module. The
+//! compiler then reports each `match` that has to call it. Code outside this folder asks for the
+//! backend's [`capabilities`], or calls a method of [`Body`]. Only features of a single backend read
+//! its field: declared rules, scheduling gates and some preflight checks that of kubernetes; the
+//! checks for waypoints, dry runs and the root namespace that of istio.
 
-use k8s_openapi::api::networking::v1::NetworkPolicyPeer;
+use k8s_openapi::api::networking::v1::{NetworkPolicyPeer, NetworkPolicyPort};
+use netenf_api::{Backend, WorkloadNetworkPolicyProposalSpec};
+use netenf_learn::Capabilities;
+use netenf_learn::proposal::Proposal;
 
 pub(crate) mod authorization_policy;
+mod body;
+mod cilium;
+mod findings;
 pub(crate) mod network_policy;
-pub(crate) mod order;
+mod order;
+mod replacement;
 pub(crate) mod rule;
+mod target;
+mod writer;
+
+pub use body::{Body, BodyMut};
+pub use findings::{Findings, InvalidField};
+pub use network_policy::target_peers;
+pub use replacement::removes_rules;
+pub use rule::port;
+pub use target::{Target, TargetRule};
+pub use writer::{api_version_and_kind, default_deny_spec, policy_spec};
 
 /// A peer that a rule allows. Peers that allow the same are equal.
 #[derive(Debug, Clone, PartialEq)]
@@ -22,3 +47,34 @@ pub enum AllowedPeer {
     /// A mesh identity or a pattern of them.
     Principal(String),
 }
+
+/// A peer with its ports; `None` is every port.
+pub(crate) type PeerAndPorts = (AllowedPeer, Vec<Option<NetworkPolicyPort>>);
+
+/// What the policies of `backend` can express.
+pub const fn capabilities(backend: Backend) -> Capabilities {
+    match backend {
+        Backend::Kubernetes => Capabilities::NETWORK_POLICY,
+        Backend::Istio => authorization_policy::CAPABILITIES,
+    }
+}
+
+/// The backend that a proposal was learned for.
+pub(crate) fn learned_for(proposal: &Proposal) -> Backend {
+    proposal.backend.name.parse().unwrap_or(Backend::Kubernetes)
+}
+
+/// A spec with the rules of a learned proposal.
+pub(crate) fn render_spec(proposal: &Proposal) -> WorkloadNetworkPolicyProposalSpec {
+    match learned_for(proposal) {
+        Backend::Kubernetes => {
+            WorkloadNetworkPolicyProposalSpec::kubernetes(network_policy::render_body(proposal))
+        }
+        Backend::Istio => {
+            WorkloadNetworkPolicyProposalSpec::istio(authorization_policy::render_body(proposal))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

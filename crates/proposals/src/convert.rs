@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
-use netenf_api::{Backend, Direction, PeerRef, Protocol};
+use netenf_api::{Direction, PeerRef, Protocol};
 use netenf_learn as learn;
 use netenf_learn::proposal as model;
 use netenf_policy::{Operator, Selector};
@@ -22,14 +22,6 @@ pub const fn learned_direction(direction: Direction) -> learn::Direction {
     match direction {
         Direction::Ingress => learn::Direction::Ingress,
         Direction::Egress => learn::Direction::Egress,
-    }
-}
-
-/// Converts a backend to the API's type.
-pub const fn backend(backend: learn::Backend) -> Backend {
-    match backend {
-        learn::Backend::Kubernetes => Backend::Kubernetes,
-        learn::Backend::Istio => Backend::Istio,
     }
 }
 

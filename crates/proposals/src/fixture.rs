@@ -39,7 +39,7 @@ pub fn learned(rules: &str) -> Proposal {
     let mut proposal = Proposal {
         subject: Workload::new("shop", "Deployment", "web"),
         direction: Direction::Egress,
-        backend: netenf_learn::Backend::Kubernetes,
+        backend: netenf_learn::Capabilities::NETWORK_POLICY,
         selector: WorkloadSelector {
             selector: labels("app=web"),
             origin: SelectorOrigin::Object,

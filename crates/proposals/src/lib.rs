@@ -7,7 +7,7 @@
 //!
 //! Everything here is pure: time and author are arguments.
 
-mod backend;
+pub mod backend;
 pub mod condition;
 mod convert;
 #[cfg(any(test, feature = "fixtures"))]
@@ -17,7 +17,7 @@ pub mod label_selector;
 pub mod lifecycle;
 pub mod merge;
 pub mod native_policy;
-pub mod policy_body;
+mod policy_body;
 pub mod render;
 pub mod text;
 pub mod waiting_counts;

@@ -40,7 +40,6 @@ mod suggested_range;
 mod validation;
 
 pub use crate::backend::AllowedPeer;
-pub use crate::backend::order::sort_rules;
 pub use accept::{Selection, accept_uncovered};
 pub use acknowledge::{
     Acknowledgement, ConsumedAcknowledgements, RejectedAcknowledgement, acknowledge,
@@ -50,7 +49,7 @@ pub use allow::allow;
 pub use allow_scope::AllowScope;
 pub use allowed::{Allowed, Warning};
 pub(crate) use body::check_fields;
-pub use body::{body_has_rules, has_rules};
+pub use body::has_rules;
 pub use decisions::Decisions;
 pub use demote::{Demoted, DemotionTarget, demote, demote_to};
 pub use edit::{InvalidEdit, RuleEdit, add_note, edit_rule, restore};
@@ -64,4 +63,4 @@ pub use revert::{has_time_limit, set_time_limit};
 pub use rule_evidence::{MatchedEvidence, RuleWithEvidence, rules_with_evidence};
 pub use state::State;
 pub use stored::{Change, Stored, Version};
-pub use validation::{Findings, InvalidField, validate};
+pub use validation::validate;

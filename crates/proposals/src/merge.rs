@@ -22,6 +22,7 @@ use netenf_learn::{Limits, SelectorOrigin};
 use netenf_objects::time::{api_time, earlier};
 use netenf_objects::translation;
 
+use crate::backend::{self, Body, BodyMut};
 use crate::condition::SELECTOR_INFERRED;
 use crate::lifecycle::Resource;
 use crate::lifecycle::peer::{is_same_or_wider, violation_peer};
@@ -48,7 +49,7 @@ pub fn merge(
 ) -> WorkloadNetworkPolicyProposal {
     let mut merged = stored.clone();
     let known = stored.status.clone().unwrap_or_default();
-    if stored.spec.backend != render::backend(fresh.backend) {
+    if stored.spec.backend != backend::learned_for(fresh) {
         let status = merged.status.get_or_insert_default();
         let other = condition::other_backend(stored.spec.backend, last);
         status.conditions = condition::replace_one(&known.conditions, other);
@@ -115,13 +116,12 @@ pub fn merge_uncovered(
     let namespace = stored.metadata.namespace.as_deref().unwrap_or_default();
     let spec = &stored.spec;
     let status = merged.status.get_or_insert_default();
-    if spec.backend != render::backend(fresh.backend) {
+    if spec.backend != backend::learned_for(fresh) {
         let other = condition::other_backend(spec.backend, last);
         status.conditions = condition::replace_one(&known.conditions, other);
         return merged;
     }
-    let (kubernetes, istio) = (spec.kubernetes.as_ref(), spec.istio.as_ref());
-    let body = PolicyBody::new(namespace, fresh.direction, kubernetes, istio);
+    let body = PolicyBody::new(namespace, fresh.direction, Body::of_policy(spec));
     let is_violation = |item: &UncoveredPeer| {
         violations.iter().any(|one| {
             one.dst_port == item.port
@@ -218,26 +218,19 @@ fn merge_selector(
         return (known.selector.clone(), was_inferred);
     }
     let selector = render::selector(&fresh.selector.selector);
-    if let Some(stored) = selector_mut(spec) {
-        stored.clone_from(&selector);
+    if let Some(body) = BodyMut::of_proposal(spec) {
+        body.set_selector(selector.clone());
     }
     (Some(selector), is_inferred)
 }
 
 fn selector_of(spec: &WorkloadNetworkPolicyProposalSpec) -> Option<&LabelSelector> {
-    let kubernetes = spec.kubernetes.as_ref().and_then(|spec| spec.pod_selector.as_ref());
-    kubernetes.or(spec.istio.as_ref().map(|spec| &spec.selector))
-}
-
-fn selector_mut(spec: &mut WorkloadNetworkPolicyProposalSpec) -> Option<&mut LabelSelector> {
-    let kubernetes = spec.kubernetes.as_mut().and_then(|spec| spec.pod_selector.as_mut());
-    kubernetes.or(spec.istio.as_mut().map(|spec| &mut spec.selector))
+    Body::of_proposal(spec)?.selector()
 }
 
 fn body_of(object: &WorkloadNetworkPolicyProposal, direction: learn::Direction) -> PolicyBody {
     let namespace = object.metadata.namespace.as_deref().unwrap_or_default();
-    let (kubernetes, istio) = (object.spec.kubernetes.as_ref(), object.spec.istio.as_ref());
-    PolicyBody::new(namespace, direction, kubernetes, istio)
+    PolicyBody::new(namespace, direction, Body::of_proposal(&object.spec))
 }
 
 /// The text that identifies the workload and direction in the ids of items. It contains the `Debug`

@@ -14,7 +14,7 @@
 use std::collections::BTreeMap;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta, OwnerReference};
-use netenf_api::istio::{IstioAction, IstioWorkloadSelector};
+use netenf_api::istio::IstioAction;
 use netenf_api::{
     AuthorizationPolicySpec, Backend, GROUP, IstioPolicySpec, Mode, VERSION, WorkloadNetworkPolicy,
     metadata,
@@ -67,13 +67,9 @@ fn render(
 ) -> Result<Option<NativePolicy>, RefusalReason> {
     check_fields(resource)?;
     let spec = &policy.spec;
-    let (kind, body) = match (spec.backend, &spec.kubernetes, &spec.istio) {
-        (Backend::Kubernetes, Some(body), _) => (NativePolicyKind::NetworkPolicy, document(body)),
-        (Backend::Istio, _, Some(body)) => {
-            (NativePolicyKind::AuthorizationPolicy, document(&authorization_policy_spec(body)?))
-        }
-        (backend, _, _) => return Err(RefusalReason::NoBody { backend }),
-    };
+    let body = resource.body().ok_or(RefusalReason::NoBody { backend: spec.backend })?;
+    let body = body.native_spec().ok_or(RefusalReason::MatchExpressions)?;
+    let kind = NativePolicyKind::of(spec.backend);
     let native = NativePolicy { kind, metadata: metadata(policy), spec: kind.normalize_spec(body) };
     Ok(match (spec.mode, kind, dry_run) {
         (Mode::Protect, _, _) => Some(native),
@@ -82,24 +78,6 @@ fn render(
         }
         (Mode::Monitor, NativePolicyKind::NetworkPolicy, _)
         | (Mode::Monitor, _, DryRunSupport::Unknown) => None,
-    })
-}
-
-/// The spec of the object that Istio enforces. Refuses what the object cannot express: without its
-/// expressions a selector would select more pods.
-fn authorization_policy_spec(
-    body: &IstioPolicySpec,
-) -> Result<AuthorizationPolicySpec, RefusalReason> {
-    let selector = &body.selector;
-    if selector.match_expressions.as_ref().is_some_and(|expressions| !expressions.is_empty()) {
-        return Err(RefusalReason::MatchExpressions);
-    }
-    Ok(AuthorizationPolicySpec {
-        selector: Some(IstioWorkloadSelector {
-            match_labels: selector.match_labels.clone().unwrap_or_default(),
-        }),
-        rules: body.rules.clone(),
-        ..AuthorizationPolicySpec::default()
     })
 }
 

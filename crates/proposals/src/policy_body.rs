@@ -3,14 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use k8s_openapi::api::networking::v1::NetworkPolicySpec;
-use netenf_api::IstioPolicySpec;
 use netenf_learn::proposal::RulePeer;
-use netenf_objects::translation;
 use netenf_policy::{
     Direction, Endpoint, Labels, Layer, Operator, Peer, PodEndpoint, Policy, Port, PortMatch,
     PortRange, Protocol, Rule, Selector, Transport,
 };
+
+use crate::backend::Body;
 
 /// A policy body and the direction in which it is evaluated.
 pub(super) struct PolicyBody {
@@ -21,29 +20,9 @@ pub(super) struct PolicyBody {
     without_port_names: Option<Policy>,
 }
 
-/// Translates the body of a policy or proposal; `kind` is the kind of its object.
-pub fn translate(
-    (kind, namespace, name): (&str, &str, &str),
-    kubernetes: Option<&NetworkPolicySpec>,
-    istio: Option<&IstioPolicySpec>,
-) -> Option<(Policy, Vec<netenf_objects::Diagnostic>)> {
-    match (kubernetes, istio) {
-        (Some(spec), _) => Some(translation::network_policy(kind, namespace, name, spec)),
-        (None, Some(spec)) => {
-            Some((translation::authorization_policy(kind, namespace, name, spec), Vec::new()))
-        }
-        (None, None) => None,
-    }
-}
-
 impl PolicyBody {
-    pub(super) fn new(
-        namespace: &str,
-        direction: Direction,
-        kubernetes: Option<&NetworkPolicySpec>,
-        istio: Option<&IstioPolicySpec>,
-    ) -> Self {
-        let policy = translate(("", namespace, ""), kubernetes, istio).map(|(policy, _)| policy);
+    pub(super) fn new(namespace: &str, direction: Direction, body: Option<Body<'_>>) -> Self {
+        let policy = body.map(|body| body.translate(("", namespace, "")).0);
         Self { direction, without_port_names: policy.as_ref().and_then(without_port_names), policy }
     }
 

@@ -15,11 +15,10 @@ use netenf_api::{
 use netenf_learn as learn;
 use netenf_learn::proposal::{self as model, RulePeer};
 
-pub use crate::backend::network_policy::pod_peer;
-use crate::backend::{authorization_policy, network_policy};
+use crate::backend;
 use crate::condition;
 pub use crate::convert::{
-    backend, direction, learned_direction, learned_peer, peer, port_protocol, protocol, selector,
+    direction, learned_direction, learned_peer, peer, port_protocol, protocol, selector,
 };
 use crate::gap;
 use netenf_objects::time::api_time;
@@ -46,14 +45,7 @@ pub fn proposal(
 }
 
 fn spec(proposal: &model::Proposal) -> WorkloadNetworkPolicyProposalSpec {
-    let mut spec = match proposal.backend {
-        learn::Backend::Kubernetes => {
-            WorkloadNetworkPolicyProposalSpec::kubernetes(network_policy::render_body(proposal))
-        }
-        learn::Backend::Istio => {
-            WorkloadNetworkPolicyProposalSpec::istio(authorization_policy::render_body(proposal))
-        }
-    };
+    let mut spec = backend::render_spec(proposal);
     spec.target_ref = target_ref(&proposal.subject);
     spec.direction = Some(direction(proposal.direction));
     spec

@@ -7,7 +7,8 @@ use netenf_api::{
     ConditionReason, ConditionType, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal,
     WorkloadNetworkPolicyStatus,
 };
-use netenf_proposals::lifecycle::{ResourceKey, body_has_rules};
+use netenf_proposals::backend::Body;
+use netenf_proposals::lifecycle::ResourceKey;
 
 use crate::Step;
 use crate::condition::{ConditionStatus, ConditionUpdate};
@@ -24,30 +25,27 @@ pub(super) fn of_protecting(
 ) -> ConditionUpdate {
     let (spec, nothing) = (&policy.spec, WorkloadNetworkPolicyStatus::default());
     let status = policy.status.as_ref().unwrap_or(&nothing);
-    let (status, reason, message) =
-        if !body_has_rules(spec.kubernetes.as_ref(), spec.istio.as_ref()) {
-            let message =
-                "it has no rule and would deny every connection; learn longer or add rules";
-            (ConditionStatus::True, ConditionReason::NoRules, message.to_owned())
-        } else if status.active_violation_count > 0 {
-            let message =
-                "it would deny the connections in status.violations; allow or acknowledge them";
-            (ConditionStatus::True, ConditionReason::ActiveViolations, message.to_owned())
-        } else if status.uncovered.iter().any(|item| !item.accepted) {
-            let message = format!("it would deny {UNCOVERED}");
-            (ConditionStatus::True, ConditionReason::UncoveredPeers, message)
-        } else if !missed_pods.is_empty() {
-            let message = format!("{}; correct the selectors in the spec", missed_pods.join(", "));
-            (ConditionStatus::True, ConditionReason::MissedPods, message)
-        } else if let Some(since) = &status.learned_since {
-            let gaps = if status.gaps.is_empty() { "" } else { GAPS };
-            let message =
-                format!("it would deny nothing that was observed since {}{gaps}", since.0);
-            (ConditionStatus::False, ConditionReason::NothingDenied, message)
-        } else {
-            let message = "no connection of the workload was observed".to_owned();
-            (ConditionStatus::Unknown, ConditionReason::NothingObserved, message)
-        };
+    let (status, reason, message) = if !Body::of_policy(spec).is_some_and(Body::has_rules) {
+        let message = "it has no rule and would deny every connection; learn longer or add rules";
+        (ConditionStatus::True, ConditionReason::NoRules, message.to_owned())
+    } else if status.active_violation_count > 0 {
+        let message =
+            "it would deny the connections in status.violations; allow or acknowledge them";
+        (ConditionStatus::True, ConditionReason::ActiveViolations, message.to_owned())
+    } else if status.uncovered.iter().any(|item| !item.accepted) {
+        let message = format!("it would deny {UNCOVERED}");
+        (ConditionStatus::True, ConditionReason::UncoveredPeers, message)
+    } else if !missed_pods.is_empty() {
+        let message = format!("{}; correct the selectors in the spec", missed_pods.join(", "));
+        (ConditionStatus::True, ConditionReason::MissedPods, message)
+    } else if let Some(since) = &status.learned_since {
+        let gaps = if status.gaps.is_empty() { "" } else { GAPS };
+        let message = format!("it would deny nothing that was observed since {}{gaps}", since.0);
+        (ConditionStatus::False, ConditionReason::NothingDenied, message)
+    } else {
+        let message = "no connection of the workload was observed".to_owned();
+        (ConditionStatus::Unknown, ConditionReason::NothingObserved, message)
+    };
     ConditionUpdate { type_: ConditionType::WouldDeny, status, reason, message }
 }
 

@@ -9,9 +9,9 @@ use netenf_policy::{Endpoint, Layer, Policy, Transport};
 use crate::Step;
 use crate::event::Event;
 use netenf_objects::index::Index;
+use netenf_proposals::backend::Body;
 use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::lifecycle::{Resource, ResourceKind};
-use netenf_proposals::policy_body;
 use netenf_proposals::render::{learned_direction, port_protocol};
 
 /// Removes violations from the status that the policy now allows, acknowledged or not.
@@ -62,12 +62,7 @@ impl<'a> Allowed<'a> {
     fn new(policy: &WorkloadNetworkPolicy, index: &'a Index) -> Self {
         let key = crate::policy::policy_key(policy);
         let object = (ResourceKind::Policy.as_str(), &*key.namespace, &*key.name);
-        let translated = policy_body::translate(
-            object,
-            policy.spec.kubernetes.as_ref(),
-            policy.spec.istio.as_ref(),
-        );
-        Self { model: translated.map(|(model, _)| model), index }
+        Self { model: Body::of_policy(&policy.spec).map(|body| body.translate(object).0), index }
     }
 
     fn contains(&self, violation: &Violation) -> bool {

@@ -4,6 +4,7 @@ use ipnet::IpNet;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_analysis::recorded_traffic;
 use netenf_api::PeerRef;
+use netenf_learn::PeerKind;
 use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::lifecycle::{self, AllowScope, Resource, Stored, Verb, is_id_match};
 
@@ -123,7 +124,7 @@ fn scope<S: StoreView>(
 ) -> Result<AllowScope, S::Error> {
     Ok(match (by, AllowScope::narrowest(object, id)) {
         (AllowBy::Networks(networks), _) => AllowScope::Networks(networks.to_vec()),
-        (AllowBy::Any(except), _) if object.istio().is_some() => {
+        (AllowBy::Any(except), _) if object.capabilities().peers == PeerKind::Identity => {
             AllowScope::Any { except: except.to_vec() }
         }
         (AllowBy::Any(except), _) => {

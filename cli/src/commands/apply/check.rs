@@ -89,7 +89,9 @@ fn replaced(
             .into_iter()
             .flatten()
             .filter(|old| new["kind"] == old.kind());
-        if existing.any(|old| backend::removes_rules(&old.value["spec"], &new["spec"])) {
+        if existing
+            .any(|old| netenf_proposals::backend::removes_rules(&old.value["spec"], &new["spec"]))
+        {
             replaced.insert(format!("{namespace}/{name}"));
         }
     }

@@ -7,7 +7,7 @@ use std::net::IpAddr;
 
 use netenf_learn::classify::SkipReason;
 use netenf_learn::proposal::{Peer, Reason};
-use netenf_learn::{Backend, ClusterLookup as _, Config, Direction, ExternalPeers, Workload};
+use netenf_learn::{ClusterLookup as _, Config, Direction, ExternalPeers, PeerKind, Workload};
 
 use super::{EvaluatedFlow, FlowOutcome};
 use netenf_objects::index::Index;
@@ -43,7 +43,7 @@ fn side(index: &Index, config: &Config, flow: &EvaluatedFlow, direction: Directi
     if !config.scope.covers(&Workload::new(namespace.clone(), kind, name)) {
         return FlowOutcome::Skipped(SkipReason::OutOfScope);
     }
-    if config.backend == Backend::Istio {
+    if config.backend.peers == PeerKind::Identity {
         return of_mesh(peer, direction);
     }
     if !config.subjects.cover(kind) {

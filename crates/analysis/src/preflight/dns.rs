@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use k8s_openapi::api::networking::v1::NetworkPolicySpec;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
-use netenf_api::{Backend, Direction, Protocol, RuleEvidence};
+use netenf_api::{Direction, Protocol, RuleEvidence};
 use netenf_learn as learn;
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::cluster_lookup::DnsTarget;
@@ -19,8 +19,7 @@ const UDP: netenf_policy::Protocol = netenf_policy::Protocol::Udp;
 
 /// Without DNS, an egress policy breaks every client that uses names.
 pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
-    let egress = input.object.backend() == Backend::Kubernetes
-        && input.object.direction() == Some(Direction::Egress);
+    let egress = input.object.direction() == Some(Direction::Egress);
     let spec = input.object.kubernetes().filter(|_| egress)?;
     let servers = input.index.dns();
     if allows_dns(input, spec, servers.as_ref()) {

@@ -9,10 +9,10 @@ use netenf_policy::Policy;
 
 use netenf_objects::object::Diagnostic;
 use netenf_objects::translation;
+use netenf_proposals::backend::BodyMut;
 use netenf_proposals::lifecycle::Resource;
 
 use netenf_proposals::native_policy::{NativePolicy, NativePolicyKind};
-use netenf_proposals::policy_body;
 use serde_json::Value;
 
 /// Which proposals and policies apply. NetworkPolicies of the cluster always do.
@@ -61,11 +61,8 @@ pub fn without_rules(mut proposal: WorkloadNetworkPolicyProposal) -> Resource {
     let ObjectMeta { name, namespace, .. } = std::mem::take(&mut proposal.metadata);
     proposal.metadata = ObjectMeta { name, namespace, ..ObjectMeta::default() };
     proposal.status = None;
-    if let Some(spec) = &mut proposal.spec.kubernetes {
-        (spec.ingress, spec.egress) = (None, None);
-    }
-    if let Some(spec) = &mut proposal.spec.istio {
-        spec.rules.clear();
+    if let Some(body) = BodyMut::of_proposal(&mut proposal.spec) {
+        body.clear_rules();
     }
     Resource::from(proposal)
 }
@@ -91,9 +88,7 @@ impl ApplicablePolicies {
     pub fn add(&mut self, object: &Resource) {
         let key = object.key();
         let name = (key.kind.as_str(), &*key.namespace, &*key.name);
-        if let Some((policy, diagnostics)) =
-            policy_body::translate(name, object.kubernetes(), object.istio())
-        {
+        if let Some((policy, diagnostics)) = object.body().map(|body| body.translate(name)) {
             self.policies.push(policy.into());
             self.diagnostics.extend(diagnostics);
         }

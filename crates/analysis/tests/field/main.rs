@@ -20,7 +20,7 @@ use netenf_learn::proposal::{LearningResult, Proposal};
 use netenf_objects::{Index, Object, object};
 use netenf_proposals::render;
 
-use netenf_learn::{Backend, Compat, Config, ExternalPeers, Learner, Scope, Subjects};
+use netenf_learn::{Compat, Config, ExternalPeers, Learner, Scope, Subjects};
 
 mod closing;
 mod generated;
@@ -78,7 +78,7 @@ fn config(wanted: &Wanted, istio: bool) -> Config {
         config.external = ExternalPeers::Addresses;
     }
     if istio {
-        config.backend = Backend::Istio;
+        config.backend = netenf_proposals::backend::capabilities(netenf_api::Backend::Istio);
     }
     let compat = |name: &str| wanted.compat.iter().any(|one| one == name);
     config.compat =

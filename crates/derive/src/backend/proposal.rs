@@ -7,16 +7,16 @@ use netenf_api::{
 };
 use netenf_learn::cluster_dns;
 use netenf_policy::Selector;
+use netenf_proposals::backend::{Target, target_peers};
 use netenf_proposals::merge::declared::{
     ALL_PODS, Declared, DeclaredRule, item_id, merge_proposal,
 };
 use netenf_proposals::render;
 
-use super::network_policy;
 use crate::derivation::Derivation;
 use crate::edge::{Edge, Rule};
 use crate::peer::{Peer, Symbol};
-use crate::policy::{Allowed, Policy, Target, Uncovered};
+use crate::policy::{Allowed, Policy, Uncovered};
 use crate::workload::Origin;
 
 /// The most places that the evidence of a rule names.
@@ -57,6 +57,7 @@ pub fn declared(derivation: &Derivation<'_>, policy: &Policy<'_>) -> Option<Decl
 
 fn rules(allowed: &Allowed<'_>) -> Vec<DeclaredRule> {
     let Allowed { edge, peer, target } = allowed;
+    let Some(peers) = target_peers(target) else { return Vec::new() };
     let provenance = match peer {
         _ if edge.is_hint() => Provenance::Hint,
         Peer::Symbol(Symbol::Dns | Symbol::ApiServer) => Provenance::Infrastructure,
@@ -77,7 +78,7 @@ fn rules(allowed: &Allowed<'_>) -> Vec<DeclaredRule> {
     let protocols =
         edge.port.map_or(netenf_policy::Protocol::ALL.to_vec(), |port| vec![port.protocol]);
     let rule = |protocol| DeclaredRule {
-        peer: network_policy::peer(target),
+        peer: peers.first().cloned(),
         evidence: RuleEvidence {
             end_port: edge.port.and_then(crate::Port::end),
             selector: selector.clone(),

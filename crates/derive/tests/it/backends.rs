@@ -145,5 +145,5 @@ fn a_replacement_may_only_add_rules(
     let [old, new] = [old, new].map(|from| {
         with(&with_intents(from, ""), "", &CALICO, |it| objects(it, language)).remove(0)
     });
-    assert_eq!(netenf_derive::backend::removes_rules(&old["spec"], &new["spec"]), expected);
+    assert_eq!(netenf_proposals::backend::removes_rules(&old["spec"], &new["spec"]), expected);
 }

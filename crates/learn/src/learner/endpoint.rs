@@ -10,7 +10,7 @@ use foldhash::fast::FixedState;
 use super::{Learner, ReportingNode};
 use crate::classify::SkipReason;
 use crate::cluster_lookup::{AddressOwner, ClusterLookup};
-use crate::config::Backend;
+use crate::config::PeerKind;
 use crate::gap::MAX_NODES;
 use crate::identity::Identity;
 use crate::observation::{Endpoint, Entities, Observation, Provider, ReportedIdentity};
@@ -150,8 +150,8 @@ impl<D: ClusterLookup> Learner<D> {
 
     /// The caller's mesh identity, which Istio's policies name instead of its workload.
     fn mesh_account(&self, observation: &Observation, endpoint: &Endpoint) -> Option<Identity> {
-        let is_mesh =
-            self.config.backend == Backend::Istio && observation.provider == Provider::Ztunnel;
+        let is_mesh = self.config.backend.peers == PeerKind::Identity
+            && observation.provider == Provider::Ztunnel;
         endpoint.identity.mesh_identity.clone().filter(|_| is_mesh).map(Identity::Account)
     }
 

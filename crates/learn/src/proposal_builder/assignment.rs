@@ -12,11 +12,11 @@ use crate::identity::Workload;
 use crate::learner::Learner;
 use crate::observation::Direction;
 use crate::proposal::{Provenance, Reason};
+use crate::proposal_builder::Sorted;
 use crate::proposal_builder::dns::ClusterDns;
 use crate::proposal_builder::draft::{RulePort, TrafficDetails};
 use crate::proposal_builder::edge::{Edge, EdgeState, MergedEdges};
 use crate::proposal_builder::identity_group::IdentityGroups;
-use crate::proposal_builder::{Sorted, can_enforce};
 use crate::totals::{AmbiguousKey, AmbiguousTotals, EdgeKey, ObservationTotals};
 
 mod ambient;
@@ -253,7 +253,7 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
         {
             return Err(Assignment::Skipped(SkipReason::ClusterDns));
         }
-        if !can_enforce(config.backend, side.direction) {
+        if !config.backend.directions.contains(&side.direction) {
             let is_peer_in_cluster = identity(side.peer).namespace().is_some();
             return Err(if is_peer_in_cluster {
                 Assignment::Skipped(SkipReason::OtherSide)

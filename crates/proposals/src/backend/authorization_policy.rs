@@ -2,20 +2,47 @@
 
 use k8s_openapi::api::networking::v1::NetworkPolicyPort;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
-use netenf_api::istio::{IstioFrom, IstioOperation, IstioRule, IstioSource, IstioTo};
-use netenf_api::{IstioPolicySpec, PeerRef, Protocol, Provenance, RuleEvidence};
+use netenf_api::istio::{
+    IstioFrom, IstioOperation, IstioRule, IstioSource, IstioTo, IstioWorkloadSelector,
+};
+use netenf_api::{
+    AuthorizationPolicySpec, Backend, IstioPolicySpec, PeerRef, Protocol, Provenance, RuleEvidence,
+};
 use netenf_learn::proposal::{Proposal, RulePeer};
+use netenf_learn::{Capabilities, Direction, PeerKind};
 
-use super::AllowedPeer;
 use super::rule::Addition;
+use super::{AllowedPeer, PeerAndPorts};
 use crate::convert;
 
 mod comparison;
+mod validation;
 
 pub(crate) use comparison::is_eased;
+pub(super) use validation::validate;
+
+/// ztunnel enforces inbound TCP connections.
+pub(super) const CAPABILITIES: Capabilities = Capabilities {
+    name: Backend::Istio.as_str(),
+    directions: &[Direction::Ingress],
+    protocols: &[netenf_policy::Protocol::Tcp],
+    peers: PeerKind::Identity,
+};
+
+/// The spec of the object that Istio enforces; `None` if the selector has expressions, since it
+/// would select more pods without them.
+pub(super) fn native_spec(body: &IstioPolicySpec) -> Option<AuthorizationPolicySpec> {
+    let selector = &body.selector;
+    let match_labels = selector.match_labels.clone().unwrap_or_default();
+    selector.match_expressions.as_ref().is_none_or(Vec::is_empty).then(|| AuthorizationPolicySpec {
+        selector: Some(IstioWorkloadSelector { match_labels }),
+        rules: body.rules.clone(),
+        ..AuthorizationPolicySpec::default()
+    })
+}
 
 /// Renders the rules of a learned proposal.
-pub(crate) fn render_body(proposal: &Proposal) -> IstioPolicySpec {
+pub(super) fn render_body(proposal: &Proposal) -> IstioPolicySpec {
     let rules = proposal.rules.iter().filter_map(|(rule, ports)| {
         let RulePeer::Account(account) = rule else { return None };
         let mut ports: Vec<u16> = ports.iter().map(|(_, port)| *port).collect();
@@ -27,7 +54,7 @@ pub(crate) fn render_body(proposal: &Proposal) -> IstioPolicySpec {
 }
 
 /// Allows `port` from `principal`, sorted into the rules.
-pub(crate) fn add_principal(body: &mut IstioPolicySpec, principal: &str, port: u16) -> Addition {
+pub(super) fn add_principal(body: &mut IstioPolicySpec, principal: &str, port: u16) -> Addition {
     let text = port.to_string();
     let mut own_rules = body.rules.iter().filter(|rule| is_only_for(rule, principal));
     if own_rules.any(|rule| lists_port(rule, &text)) {
@@ -52,7 +79,7 @@ pub(crate) fn add_principal(body: &mut IstioPolicySpec, principal: &str, port: u
 }
 
 /// Allows `port` from everyone, in and outside the mesh.
-pub(crate) fn add_everyone(body: &mut IstioPolicySpec, port: u16) -> Addition {
+pub(super) fn add_everyone(body: &mut IstioPolicySpec, port: u16) -> Addition {
     let text = port.to_string();
     if body.rules.iter().any(|rule| rule.from.is_empty() && lists_port(rule, &text)) {
         return Addition::Present;
@@ -64,7 +91,7 @@ pub(crate) fn add_everyone(body: &mut IstioPolicySpec, port: u16) -> Addition {
 
 /// Removes `port` from the rule for `principal`, and the rule with its last port. Returns whether
 /// there was such a rule.
-pub(crate) fn remove_principal(body: &mut IstioPolicySpec, principal: &str, port: u16) -> bool {
+pub(super) fn remove_principal(body: &mut IstioPolicySpec, principal: &str, port: u16) -> bool {
     let port = port.to_string();
     let own_rule = body.rules.iter().position(|rule| {
         is_only_for(rule, principal)
@@ -80,9 +107,7 @@ pub(crate) fn remove_principal(body: &mut IstioPolicySpec, principal: &str, port
 }
 
 /// The peers that a rule allows, each with its ports; `None` is every port.
-pub(crate) fn allowed_peers(
-    rule: &IstioRule,
-) -> Vec<(AllowedPeer, Vec<Option<NetworkPolicyPort>>)> {
+pub(super) fn allowed_peers(rule: &IstioRule) -> Vec<PeerAndPorts> {
     let mut ports: Vec<_> = Vec::new();
     for to in &rule.to {
         match to.operation.ports.as_slice() {
@@ -107,7 +132,7 @@ pub(crate) fn allowed_peers(
 }
 
 /// Every principal and port of the body as an evidence entry without observations.
-pub(crate) fn rules_as_evidence(body: &IstioPolicySpec) -> Vec<RuleEvidence> {
+pub(super) fn rules_as_evidence(body: &IstioPolicySpec) -> Vec<RuleEvidence> {
     let entries = body.rules.iter().flat_map(|rule| {
         let ports: Vec<u16> = ports_of(rule).collect();
         let principals = rule.from.iter().flat_map(|from| &from.source.principals);
@@ -123,7 +148,7 @@ pub(crate) fn rules_as_evidence(body: &IstioPolicySpec) -> Vec<RuleEvidence> {
 }
 
 /// Every principal of the body with the number of ports in its rule.
-pub(crate) fn port_counts(body: &IstioPolicySpec) -> impl Iterator<Item = (&String, usize)> {
+pub(super) fn port_counts(body: &IstioPolicySpec) -> impl Iterator<Item = (&String, usize)> {
     body.rules.iter().flat_map(|rule| {
         let count: usize = rule.to.iter().map(|to| to.operation.ports.len()).sum();
         let principals = rule.from.iter().flat_map(|from| &from.source.principals);

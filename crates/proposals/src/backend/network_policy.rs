@@ -1,60 +1,69 @@
-//! Kubernetes' `NetworkPolicy`: rendered from a learned proposal, completed with the API's
+//! Kubernetes' `NetworkPolicy`: written from learned or declared rules, completed with the API's
 //! defaults, and listed rule by rule. `rule.rs` changes its rules.
 
-use std::collections::BTreeMap;
-
+use ipnet::IpNet;
 use k8s_openapi::api::networking::v1::{
-    IPBlock, NetworkPolicyEgressRule, NetworkPolicyIngressRule, NetworkPolicyPeer,
-    NetworkPolicyPort, NetworkPolicySpec,
+    IPBlock, NetworkPolicyPeer, NetworkPolicyPort, NetworkPolicySpec,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use netenf_api::{Direction, PeerRef, Protocol, Provenance, RuleEvidence};
-use netenf_learn as learn;
 use netenf_learn::proposal::{Proposal, RulePeer};
 use netenf_objects::NAMESPACE_NAME;
+use netenf_policy::Selector;
 use serde_json::{Map, Value, json};
 
-use super::rule;
+use super::rule::{self, Rule};
+use super::target::Target;
+use super::{AllowedPeer, PeerAndPorts};
 use crate::convert;
 
-/// The most ports in one rule; Cilium refuses more.
-pub(crate) const MAX_PORTS_PER_RULE: usize = 40;
+mod validation;
 
-/// Renders the rules of a learned proposal.
-pub(crate) fn render_body(proposal: &Proposal) -> NetworkPolicySpec {
-    let rules: Vec<(NetworkPolicyPeer, Vec<NetworkPolicyPort>)> = proposal
-        .rules
-        .iter()
-        .filter_map(|(rule, ports)| Some((render_peer(rule)?, ports)))
-        .flat_map(|(peer, ports)| {
-            let chunks = ports.chunks(MAX_PORTS_PER_RULE);
-            chunks.map(move |ports| (peer.clone(), ports.iter().map(render_port).collect()))
-        })
-        .collect();
+pub(super) use validation::validate;
+
+/// The spec with `rules`. One with too many ports is split.
+pub(super) fn spec(
+    pods: &Selector,
+    direction: Direction,
+    rules: impl Iterator<Item = Rule>,
+) -> NetworkPolicySpec {
     let mut spec = NetworkPolicySpec {
-        pod_selector: Some(convert::selector(&proposal.selector.selector)),
-        policy_types: Some(vec![convert::direction(proposal.direction).to_string()]),
+        pod_selector: Some(convert::selector(pods)),
+        policy_types: Some(vec![direction.to_string()]),
         ..NetworkPolicySpec::default()
     };
-    let has_rules = !rules.is_empty();
-    match proposal.direction {
-        learn::Direction::Egress => {
-            let rules = rules.into_iter().map(|(peer, ports)| NetworkPolicyEgressRule {
-                to: Some(vec![peer]),
-                ports: Some(ports),
-            });
-            spec.egress = has_rules.then(|| rules.collect());
-        }
-        learn::Direction::Ingress => {
-            let rules = rules.into_iter().map(|(peer, ports)| NetworkPolicyIngressRule {
-                from: Some(vec![peer]),
-                ports: Some(ports),
-            });
-            spec.ingress = has_rules.then(|| rules.collect());
-        }
+    let mut split = Vec::new();
+    for Rule { peers, ports } in rules {
+        let chunks = rule::port_chunks(&ports);
+        split.extend(chunks.map(|ports| Rule { peers: peers.clone(), ports: ports.to_vec() }));
     }
+    rule::put_rules(&mut spec, direction, split);
     spec
+}
+
+/// Renders the rules of a learned proposal.
+pub(super) fn render_body(proposal: &Proposal) -> NetworkPolicySpec {
+    // A rule without ports would allow all of them.
+    let rules = proposal.rules.iter().filter(|(_, ports)| !ports.is_empty());
+    let rules = rules.filter_map(|(peer, ports)| {
+        let port =
+            |&(protocol, number)| rule::port(convert::protocol(protocol), Some(number), None);
+        Some(Rule { peers: vec![render_peer(peer)?], ports: ports.iter().map(port).collect() })
+    });
+    spec(&proposal.selector.selector, convert::direction(proposal.direction), rules)
+}
+
+/// The peers of the rule for `target`, which are none for every peer. `None` if a `NetworkPolicy`
+/// cannot name it.
+pub fn target_peers(target: &Target) -> Option<Vec<NetworkPolicyPeer>> {
+    Some(match target {
+        Target::Pods(namespace, pods) => vec![pod_peer(namespace, convert::selector(pods))],
+        Target::AllPods => vec![all_pods_peer()],
+        Target::Block(block) => vec![block_peer(block)],
+        Target::Anywhere => Vec::new(),
+        Target::Entity(_) | Target::DomainName(_) => return None,
+    })
 }
 
 /// Renders the peer of a rule; `None` for a mesh identity, which a `NetworkPolicy` cannot name.
@@ -63,38 +72,90 @@ pub(crate) fn render_peer(rule: &RulePeer) -> Option<NetworkPolicyPeer> {
         RulePeer::Pods { namespace, selector } => {
             Some(pod_peer(namespace, convert::selector(selector)))
         }
-        RulePeer::Block(cidr) => Some(NetworkPolicyPeer {
-            ip_block: Some(IPBlock { cidr: cidr.to_string(), except: None }),
-            ..NetworkPolicyPeer::default()
-        }),
+        RulePeer::Block(block) => Some(block_peer(block)),
         RulePeer::Account(_) => None,
     }
 }
 
 /// Pods of one namespace: one peer with both selectors, since two peers would allow either.
-pub fn pod_peer(namespace: &str, pods: LabelSelector) -> NetworkPolicyPeer {
-    let name = BTreeMap::from([(NAMESPACE_NAME.to_owned(), namespace.to_owned())]);
+pub(crate) fn pod_peer(namespace: &str, pods: LabelSelector) -> NetworkPolicyPeer {
     NetworkPolicyPeer {
-        namespace_selector: Some(LabelSelector {
-            match_labels: Some(name),
-            match_expressions: None,
-        }),
+        namespace_selector: Some(namespace_selector(namespace)),
         pod_selector: Some(pods),
         ip_block: None,
     }
 }
 
-fn render_port(&(protocol, number): &(netenf_policy::Protocol, u16)) -> NetworkPolicyPort {
-    NetworkPolicyPort {
-        protocol: Some(convert::protocol(protocol).to_string()),
-        port: Some(IntOrString::Int(i32::from(number))),
-        end_port: None,
+/// The pods of all namespaces.
+pub(crate) fn all_pods_peer() -> NetworkPolicyPeer {
+    NetworkPolicyPeer {
+        namespace_selector: Some(LabelSelector::default()),
+        ..NetworkPolicyPeer::default()
     }
+}
+
+/// All addresses of a block.
+pub(crate) fn block_peer(block: &IpNet) -> NetworkPolicyPeer {
+    let block = IPBlock { cidr: block.to_string(), except: None };
+    NetworkPolicyPeer { ip_block: Some(block), ..NetworkPolicyPeer::default() }
+}
+
+/// The peers that a rule allows, each with its ports; `namespace` is that of its policy.
+pub(super) fn allowed_peers(rule: &Rule, namespace: &str) -> Vec<PeerAndPorts> {
+    let ports: Vec<_> = match rule.ports.as_slice() {
+        [] => vec![None],
+        ports => ports.iter().map(|port| Some(normalize_port(port))).collect(),
+    };
+    let peers: Vec<_> = match rule.peers.as_slice() {
+        [] => vec![AllowedPeer::Any],
+        peers => {
+            peers.iter().map(|peer| AllowedPeer::Peer(normalize_peer(peer, namespace))).collect()
+        }
+    };
+    peers.into_iter().map(|peer| (peer, ports.clone())).collect()
+}
+
+/// Converts a peer to the form that all peers with the same meaning share.
+pub(crate) fn normalize_peer(peer: &NetworkPolicyPeer, namespace: &str) -> NetworkPolicyPeer {
+    if let Some(block) = &peer.ip_block {
+        let mut block = block.clone();
+        block.except = block.except.filter(|ranges| !ranges.is_empty());
+        block.except.iter_mut().for_each(|ranges| ranges.sort());
+        return NetworkPolicyPeer { ip_block: Some(block), ..NetworkPolicyPeer::default() };
+    }
+    let namespaces = peer.namespace_selector.as_ref().map(normalize_selector);
+    NetworkPolicyPeer {
+        ip_block: None,
+        namespace_selector: Some(namespaces.unwrap_or_else(|| namespace_selector(namespace))),
+        pod_selector: peer
+            .pod_selector
+            .as_ref()
+            .map(normalize_selector)
+            .filter(|selector| *selector != LabelSelector::default()),
+    }
+}
+
+/// A selector for one namespace.
+fn namespace_selector(namespace: &str) -> LabelSelector {
+    let labels = [(NAMESPACE_NAME.to_owned(), namespace.to_owned())].into();
+    LabelSelector { match_labels: Some(labels), match_expressions: None }
+}
+
+fn normalize_selector(selector: &LabelSelector) -> LabelSelector {
+    LabelSelector {
+        match_labels: selector.match_labels.clone().filter(|labels| !labels.is_empty()),
+        match_expressions: selector.match_expressions.clone().filter(|all| !all.is_empty()),
+    }
+}
+
+fn normalize_port(port: &NetworkPolicyPort) -> NetworkPolicyPort {
+    let protocol = port.protocol.clone().unwrap_or_else(|| "TCP".to_owned());
+    NetworkPolicyPort { protocol: Some(protocol), ..port.clone() }
 }
 
 /// Every peer and port of the rules as an evidence entry without observations. Peers that an entry
 /// cannot name, such as pods of several namespaces, are left out: only a person writes them.
-pub(crate) fn rules_as_evidence(
+pub(super) fn rules_as_evidence(
     body: &NetworkPolicySpec,
     direction: Direction,
 ) -> Vec<RuleEvidence> {
@@ -110,7 +171,8 @@ fn entry(
     peer: &NetworkPolicyPeer,
     (protocol, port, end_port): (Protocol, u16, Option<u16>),
 ) -> Option<RuleEvidence> {
-    let labels = peer.namespace_selector.as_ref().and_then(|one| one.match_labels.as_ref());
+    let labels =
+        peer.namespace_selector.as_ref().and_then(|selector| selector.match_labels.as_ref());
     let named = PeerRef {
         namespace: labels.and_then(|labels| labels.get(NAMESPACE_NAME)).cloned(),
         address: peer.ip_block.as_ref().map(|block| block.cidr.clone()),
@@ -150,4 +212,14 @@ pub(crate) fn add_defaults(spec: &mut Map<String, Value>) {
 /// The namespace that a namespace selector selects by name, if it does.
 pub(crate) fn named_namespace(selector: &LabelSelector) -> Option<&str> {
     selector.match_labels.as_ref()?.get(NAMESPACE_NAME).map(String::as_str)
+}
+
+/// The direction of a `NetworkPolicy` with only one.
+pub(super) fn only_type(policy: &NetworkPolicySpec) -> Option<Direction> {
+    match policy.policy_types.as_deref().unwrap_or_default() {
+        [only] => only.parse().ok(),
+        // The default of the API is Ingress, and Egress if there are egress rules.
+        [] if policy.egress.is_none() => Some(Direction::Ingress),
+        _ => None,
+    }
 }

@@ -2,31 +2,14 @@
 //! ports by protocol, then by number. Learning writes them in the same order.
 
 use ipnet::IpNet;
-use k8s_openapi::api::networking::v1::{
-    IPBlock, NetworkPolicyPeer, NetworkPolicyPort, NetworkPolicySpec,
-};
+use k8s_openapi::api::networking::v1::{IPBlock, NetworkPolicyPeer, NetworkPolicyPort};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
-use netenf_api::Direction;
 
 use super::network_policy::named_namespace;
-use super::rule::{self, Rule};
 
 /// Protocols in their order.
 const PROTOCOLS: [&str; 3] = ["TCP", "UDP", "SCTP"];
-
-/// Sorts the rules of `policy`, their peers and their ports.
-pub fn sort_rules(policy: &mut NetworkPolicySpec) {
-    for direction in [Direction::Ingress, Direction::Egress] {
-        let mut rules = rule::take_rules(policy, direction);
-        for rule in &mut rules {
-            rule.peers.sort_by(|one, other| peer_order(one).cmp(&peer_order(other)));
-            rule.ports.sort_by(|one, other| port_order(one).cmp(&port_order(other)));
-        }
-        rules.sort_by(|one, other| rule_order(one).cmp(&rule_order(other)));
-        rule::put_rules(policy, direction, rules);
-    }
-}
 
 /// The sort key of a peer.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -78,10 +61,6 @@ pub(crate) fn port_order(port: &NetworkPolicyPort) -> PortOrder<'_> {
         number,
         end: port.end_port,
     }
-}
-
-fn rule_order(rule: &Rule) -> (Vec<PeerOrder<'_>>, Vec<PortOrder<'_>>) {
-    (rule.peers.iter().map(peer_order).collect(), rule.ports.iter().map(port_order).collect())
 }
 
 fn block_order(block: &IPBlock) -> PeerOrder<'_> {

@@ -7,8 +7,10 @@ use k8s_openapi::api::networking::v1::{
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use netenf_api::{Direction, Protocol};
 
-use super::network_policy::MAX_PORTS_PER_RULE;
 use super::order::{peer_order, port_order};
+
+/// The most ports in one rule; Cilium refuses more.
+pub(crate) const MAX_PORTS_PER_RULE: usize = 40;
 
 /// A rule for ingress or egress.
 #[derive(Debug, Clone, PartialEq)]
@@ -113,8 +115,15 @@ pub(crate) fn add(
     Addition::Added
 }
 
+/// The ports of each rule for one peer; one rule without ports if all are allowed.
+pub(super) fn port_chunks(
+    ports: &[NetworkPolicyPort],
+) -> impl Iterator<Item = &[NetworkPolicyPort]> {
+    ports.chunks(MAX_PORTS_PER_RULE).chain(ports.is_empty().then_some(ports))
+}
+
 /// Creates a port of a rule.
-pub(crate) fn port(protocol: Protocol, port: Option<u16>, end: Option<u16>) -> NetworkPolicyPort {
+pub fn port(protocol: Protocol, port: Option<u16>, end: Option<u16>) -> NetworkPolicyPort {
     NetworkPolicyPort {
         protocol: Some(protocol.to_string()),
         port: port.map(|port| IntOrString::Int(port.into())),

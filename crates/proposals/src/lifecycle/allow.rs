@@ -2,8 +2,8 @@
 
 use ipnet::IpNet;
 use k8s_openapi::api::networking::v1::NetworkPolicyPort;
-use netenf_api::{Backend, Protocol, Provenance, RuleEvidence};
-use netenf_learn::{AMBIENT_TUNNEL_NOTE, AMBIENT_TUNNEL_PORT};
+use netenf_api::{Protocol, Provenance, RuleEvidence};
+use netenf_learn::{AMBIENT_TUNNEL_NOTE, AMBIENT_TUNNEL_PORT, PeerKind};
 
 use super::allow_scope::{self, AllowScope, NewPeer};
 use super::allowed::{Allowed, Warning};
@@ -14,7 +14,6 @@ use super::peer::is_same_peer;
 use super::refusal::{Refusal, RefusalReason};
 use super::resource::Resource;
 use super::suggested_range;
-use crate::backend::authorization_policy;
 use crate::backend::rule::{self, Addition, Rule};
 
 /// Adds a rule to `resource` for the entry `id` of its uncovered items, violations or suggestions.
@@ -35,11 +34,11 @@ fn add(
     candidate: &Candidate,
     scope: &AllowScope,
 ) -> Result<Allowed, RefusalReason> {
-    match (scope, candidate.is_suggestion(), resource.backend()) {
+    match (scope, candidate.is_suggestion(), resource.capabilities().peers) {
         (AllowScope::Range, true, _) => suggested_range::accept(resource, candidate),
         (_, true, _) => Err(RefusalReason::IsSuggestion { id: candidate.id.clone() }),
-        (_, false, Backend::Kubernetes) => add_peer(resource, candidate, scope),
-        (_, false, Backend::Istio) => add_principal(resource, candidate, scope),
+        (_, false, PeerKind::Network) => add_peer(resource, candidate, scope),
+        (_, false, PeerKind::Identity) => add_principal(resource, candidate, scope),
     }
 }
 
@@ -57,25 +56,24 @@ fn add_peer(
     let is_tunnelled = candidate.is_tunnelled == Some(true) && candidate.protocol == Protocol::Tcp;
     let tunnelled: Vec<&NewPeer> =
         peers.iter().filter(|peer| is_tunnelled && peer.block.is_none()).collect();
-    let mut may_lack_tunnel = false;
-    if let Some(policy) = object.kubernetes_mut() {
-        let mut rules = rule::take_rules(policy, direction);
+    let may_lack_tunnel = object.edit_network_rules(direction, |rules| {
         for new in &peers {
             let port = rule::port(candidate.protocol, Some(port), None);
-            additions.push(rule::add(&mut rules, new.rule_peer.clone(), port));
+            additions.push(rule::add(rules, new.rule_peer.clone(), port));
         }
         for new in &tunnelled {
-            additions.push(rule::add(&mut rules, new.rule_peer.clone(), tunnel_port()));
+            additions.push(rule::add(rules, new.rule_peer.clone(), tunnel_port()));
         }
         // Violations do not say whether Istio tunnels them. Other rules of the workload show it.
-        may_lack_tunnel = candidate.is_tunnelled.is_none()
+        candidate.is_tunnelled.is_none()
             && candidate.protocol == Protocol::Tcp
             && rules.iter().any(has_tunnel_port)
-            && peers.iter().any(|peer| peer.block.is_none() && !has_tunnel(&rules, peer));
-        rule::put_rules(policy, direction, rules);
-    }
+            && peers.iter().any(|peer| peer.block.is_none() && !has_tunnel(rules, peer))
+    });
     let mut allowed = finish(object, candidate, &peers, &additions);
-    allowed.warnings.extend(may_lack_tunnel.then_some(Warning::Tunnel));
+    if may_lack_tunnel == Some(true) {
+        allowed.warnings.push(Warning::Tunnel);
+    }
     for peer in tunnelled {
         add_tunnel_evidence(allowed.object.evidence_mut(), candidate, peer);
     }
@@ -115,22 +113,17 @@ fn add_principal(
     let principal =
         principal.ok_or_else(|| RefusalReason::NoIdentity { id: candidate.id.clone() })?;
     let mut object = resource.clone();
-    let additions: Vec<Addition> = object
-        .istio_mut()
-        .map(|policy| authorization_policy::add_principal(policy, principal, port))
-        .into_iter()
-        .collect();
-    Ok(finish(object, candidate, &[NewPeer::identity(&candidate.peer)], &additions))
+    let addition = object.body_mut().and_then(|body| body.add_identity(principal, port));
+    Ok(finish(object, candidate, &[NewPeer::identity(&candidate.peer)], addition.as_slice()))
 }
 
 /// Allows the port from everyone, as no rule of Istio can name a caller outside the mesh.
 fn add_everyone(resource: &Resource, candidate: &Candidate) -> Result<Allowed, RefusalReason> {
     let port = candidate.port()?;
     let mut object = resource.clone();
-    let addition =
-        object.istio_mut().map(|policy| authorization_policy::add_everyone(policy, port));
-    let additions: Vec<Addition> = addition.into_iter().collect();
-    let mut allowed = finish(object, candidate, &[NewPeer::everyone(&candidate.peer)], &additions);
+    let addition = object.body_mut().and_then(|body| body.add_everyone(port));
+    let mut allowed =
+        finish(object, candidate, &[NewPeer::everyone(&candidate.peer)], addition.as_slice());
     allowed.warnings.push(Warning::Everyone { port });
     Ok(allowed)
 }

@@ -4,6 +4,7 @@ use ipnet::{IpNet, Ipv4Net, Ipv6Net};
 use k8s_openapi::api::networking::v1::{IPBlock, NetworkPolicyPeer};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_api::PeerRef;
+use netenf_learn::PeerKind;
 
 use super::body;
 use super::candidate::{self, Candidate};
@@ -161,7 +162,9 @@ impl AllowScope {
             |peer: &PeerRef| peer.namespace.is_some() && peer.kind.as_deref() != Some("NetworkSet");
         match candidate::find(object, id) {
             Ok(entry) if entry.is_suggestion() => Self::Range,
-            Ok(entry) if has_pods(&entry.peer) || object.istio().is_some() => {
+            Ok(entry)
+                if has_pods(&entry.peer) || object.capabilities().peers == PeerKind::Identity =>
+            {
                 Self::Peer { selector: None }
             }
             Ok(_) | Err(_) => Self::Addresses,

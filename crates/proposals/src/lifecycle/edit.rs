@@ -6,6 +6,7 @@ use std::str::FromStr;
 use ipnet::IpNet;
 use k8s_openapi::api::networking::v1::{IPBlock, NetworkPolicyPeer, NetworkPolicyPort};
 use netenf_api::{PeerRef, Provenance, RuleEvidence};
+use netenf_learn::PeerKind;
 use netenf_objects::time::{earlier, later};
 
 use super::locate;
@@ -13,8 +14,8 @@ use super::peer::{address_blocks, is_same_peer};
 use super::refusal::{Refusal, RefusalReason};
 use super::refuse::{RuleKey, remove_rule};
 use super::resource::Resource;
-use crate::backend::network_policy::pod_peer;
-use crate::backend::{authorization_policy, rule};
+use crate::backend::network_policy::{block_peer, pod_peer};
+use crate::backend::rule;
 use crate::render::MAX_SERVICES_AND_NOTES;
 
 /// The most characters of a note.
@@ -54,11 +55,15 @@ pub fn restore(resource: &Resource, key: &RuleKey) -> Result<Resource, Refusal> 
     change(resource, "accept a rule of", key, |object, position| {
         let unknown = || RefusalReason::UnknownPeer { rule: key.to_string() };
         let entry = object.evidence()[position].clone();
-        if let Some(body) = object.istio_mut() {
-            let (identity, port) = entry.peer.identity.zip(entry.port).ok_or_else(unknown)?;
-            authorization_policy::add_principal(body, &identity, port);
-        } else {
-            add_rules(object, learned_peers(&entry).ok_or_else(unknown)?, &port(&entry))?;
+        match object.capabilities().peers {
+            PeerKind::Network => {
+                add_rules(object, learned_peers(&entry).ok_or_else(unknown)?, &port(&entry))?;
+            }
+            PeerKind::Identity => {
+                let (identity, port) = entry.peer.identity.zip(entry.port).ok_or_else(unknown)?;
+                let no_body = RefusalReason::NoBody { backend: object.backend() };
+                object.body_mut().ok_or(no_body)?.add_identity(&identity, port);
+            }
         }
         object.evidence_mut()[position].refused = false;
         Ok(())
@@ -109,7 +114,7 @@ fn change(
         .and_then(|position| apply(&mut object, position))
         .map_err(|reason| Refusal::new(operation, resource.key(), reason))?;
     object.recount();
-    if (object.kubernetes(), object.istio()) != (resource.kubernetes(), resource.istio()) {
+    if object.body() != resource.body() {
         object.increment_revision();
     }
     Ok(object)
@@ -180,10 +185,12 @@ fn written_peer(
     entry: &RuleEvidence,
 ) -> Result<NetworkPolicyPeer, RefusalReason> {
     let name = || RuleKey::of(entry).to_string();
-    let mut spec = object.kubernetes().cloned().ok_or(RefusalReason::NoRanges)?;
+    if object.capabilities().peers == PeerKind::Identity {
+        return Err(RefusalReason::NoRanges);
+    }
     let direction = object.direction().ok_or(RefusalReason::NoDirection)?;
     let found = locate::find_rules(object, direction, &entry.peer, &[port(entry)]);
-    let rules = rule::take_rules(&mut spec, direction);
+    let rules = object.network_rules(direction);
     let peer = locate::only_rule(&found, name)?.iter().find_map(|at| rules[*at].peers.first());
     peer.cloned().ok_or_else(|| RefusalReason::UnknownPeer { rule: name() })
 }
@@ -195,12 +202,8 @@ fn learned_peers(entry: &RuleEvidence) -> Option<Vec<NetworkPolicyPeer>> {
         return Some(vec![pod_peer(namespace, selector.clone())]);
     }
     let blocks = address_blocks(&entry.peer);
-    let peer = |block: &IpNet| NetworkPolicyPeer {
-        ip_block: Some(IPBlock { cidr: block.to_string(), except: None }),
-        ..NetworkPolicyPeer::default()
-    };
     let is_known = !blocks.is_empty() && blocks.iter().all(|block| block.prefix_len() > 0);
-    is_known.then(|| blocks.iter().map(peer).collect())
+    is_known.then(|| blocks.iter().map(block_peer).collect())
 }
 
 fn add_rules(
@@ -209,14 +212,12 @@ fn add_rules(
     port: &NetworkPolicyPort,
 ) -> Result<(), RefusalReason> {
     let direction = object.direction().ok_or(RefusalReason::NoDirection)?;
-    let backend = object.backend();
-    let spec = object.kubernetes_mut().ok_or(RefusalReason::NoBody { backend })?;
-    let mut rules = rule::take_rules(spec, direction);
-    for peer in peers {
-        rule::add(&mut rules, peer, port.clone());
-    }
-    rule::put_rules(spec, direction, rules);
-    Ok(())
+    let added = object.edit_network_rules(direction, |rules| {
+        for peer in peers {
+            rule::add(rules, peer, port.clone());
+        }
+    });
+    added.ok_or(RefusalReason::NoBody { backend: object.backend() })
 }
 
 fn port(entry: &RuleEvidence) -> NetworkPolicyPort {

@@ -106,7 +106,7 @@ pub fn rollback(current: &Resource, revision: &Revision) -> Result<Resource, Ref
     }
     restore_uncovered(&mut restored, &revision.object);
     restored.recount();
-    if !has_same_rules(current, &revision.object) {
+    if current.body() != revision.object.body() {
         restored.increment_revision();
     }
     Ok(restored)
@@ -187,10 +187,6 @@ fn restore_uncovered(restored: &mut Resource, old: &Resource) {
             restored.uncovered_mut().push(entry.clone());
         }
     }
-}
-
-fn has_same_rules(one: &Resource, other: &Resource) -> bool {
-    one.kubernetes() == other.kubernetes() && one.istio() == other.istio()
 }
 
 #[cfg(test)]

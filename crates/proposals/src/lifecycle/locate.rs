@@ -11,8 +11,7 @@ use netenf_api::{Direction, PeerRef};
 use super::peer::{address_blocks, is_same_peer};
 use super::refusal::RefusalReason;
 use super::resource::Resource;
-use crate::backend::network_policy::named_namespace;
-use crate::backend::network_policy::pod_peer;
+use crate::backend::network_policy::{named_namespace, pod_peer};
 use crate::backend::rule::{self, Rule};
 
 /// Positions of all rules with the same peers.
@@ -25,8 +24,7 @@ pub(super) fn find_rules(
     peer: &PeerRef,
     ports: &[NetworkPolicyPort],
 ) -> Vec<Positions> {
-    let mut spec = object.kubernetes().cloned().unwrap_or_default();
-    let groups = group_by_peers(rule::take_rules(&mut spec, direction));
+    let groups = group_by_peers(object.network_rules(direction));
     let has_all_ports = |(rule, _): &&Group| ports.iter().all(|port| has_port(rule, port));
     let with_ports: Vec<&Group> = groups.iter().filter(has_all_ports).collect();
     let written = written_peers(object, peer);

@@ -5,7 +5,7 @@ use netenf_api::violation::MAX_REASON_LENGTH;
 use netenf_api::{Backend, Mode, Protocol};
 
 use super::resource::ResourceKey;
-use super::validation::InvalidField;
+use crate::backend::InvalidField;
 
 /// The most invalid fields that a message lists.
 const MAX_LISTED_FIELDS: usize = 5;

@@ -2,14 +2,14 @@
 
 use std::fmt;
 
-use netenf_api::{Backend, PeerRef, Protocol, RuleEvidence};
+use netenf_api::{PeerRef, Protocol, RuleEvidence};
+use netenf_learn::PeerKind;
 use serde::{Deserialize, Serialize};
 
 use super::locate;
 use super::peer::{display_name, is_same_peer};
 use super::refusal::{Refusal, RefusalReason};
 use super::resource::Resource;
-use crate::backend::authorization_policy;
 use crate::backend::rule;
 
 /// Identifies an evidence entry.
@@ -81,9 +81,9 @@ pub(super) fn remove_rule(object: &mut Resource, key: &RuleKey) -> Result<(), Re
     if object.evidence()[position].refused {
         return Err(RefusalReason::AlreadyRefused { rule: key.to_string() });
     }
-    match object.backend() {
-        Backend::Kubernetes => remove_port(object, key)?,
-        Backend::Istio => remove_principal(object, key)?,
+    match object.capabilities().peers {
+        PeerKind::Network => remove_port(object, key)?,
+        PeerKind::Identity => remove_principal(object, key)?,
     }
     object.evidence_mut()[position].refused = true;
     Ok(())
@@ -94,18 +94,18 @@ fn remove_port(object: &mut Resource, key: &RuleKey) -> Result<(), RefusalReason
     let port = rule::port(key.protocol, key.port, key.end_port);
     let own = locate::find_rules(object, direction, &key.peer, std::slice::from_ref(&port));
     let positions = locate::only_rule(&own, || key.to_string())?.clone();
-    let Some(policy) = object.kubernetes_mut() else { return Ok(()) };
-    let mut rules = rule::take_rules(policy, direction);
-    for position in &positions {
-        rules[*position].ports.retain(|known| !rule::is_equal(known, &port));
-    }
-    let is_wider =
-        |position: &usize| rules[*position].ports.iter().any(|known| rule::contains(known, &port));
-    if positions.iter().any(is_wider) {
+    let has_wider_rule = object.edit_network_rules(direction, |rules| {
+        for position in &positions {
+            rules[*position].ports.retain(|known| !rule::is_equal(known, &port));
+        }
+        let mut remaining = positions.iter().flat_map(|position| &rules[*position].ports);
+        let has_wider_rule = remaining.any(|known| rule::contains(known, &port));
+        rule::drop_emptied(rules, &positions);
+        has_wider_rule
+    });
+    if has_wider_rule == Some(true) {
         return Err(RefusalReason::WiderRule { rule: key.to_string() });
     }
-    rule::drop_emptied(&mut rules, &positions);
-    rule::put_rules(policy, direction, rules);
     Ok(())
 }
 
@@ -114,8 +114,8 @@ fn remove_principal(object: &mut Resource, key: &RuleKey) -> Result<(), RefusalR
     let (Some(identity), Some(port)) = (&key.peer.identity, key.port) else {
         return Err(unknown());
     };
-    let Some(body) = object.istio_mut() else { return Ok(()) };
-    let is_removed = authorization_policy::remove_principal(body, identity, port);
+    let no_body = RefusalReason::NoBody { backend: object.backend() };
+    let is_removed = object.body_mut().ok_or(no_body)?.remove_identity(identity, port);
     if is_removed { Ok(()) } else { Err(unknown()) }
 }
 

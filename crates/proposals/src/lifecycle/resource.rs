@@ -13,8 +13,13 @@ use netenf_api::{
     Suggestion, TargetRef, UncoveredPeer, Violation, WorkloadNetworkPolicy,
     WorkloadNetworkPolicyProposal,
 };
+use netenf_learn::Capabilities;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
+
+use crate::backend::rule::Rule;
+use crate::backend::{self, Body, BodyMut};
+use crate::convert;
 
 /// Which of the two kinds an object is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
@@ -171,28 +176,32 @@ impl Resource {
         }
     }
 
-    /// The body for the kubernetes backend.
-    pub fn kubernetes(&self) -> Option<&NetworkPolicySpec> {
+    /// The selector and the rules, in the language of the backend.
+    pub fn body(&self) -> Option<Body<'_>> {
         match self {
-            Self::Proposal(proposal) => proposal.spec.kubernetes.as_ref(),
-            Self::Policy(policy) => policy.spec.kubernetes.as_ref(),
+            Self::Proposal(proposal) => Body::of_proposal(&proposal.spec),
+            Self::Policy(policy) => Body::of_policy(&policy.spec),
         }
     }
 
-    /// The body for the istio backend.
+    /// What the rules of its backend can express.
+    pub fn capabilities(&self) -> Capabilities {
+        backend::capabilities(self.backend())
+    }
+
+    /// The body, for checks that concern only NetworkPolicies.
+    pub fn kubernetes(&self) -> Option<&NetworkPolicySpec> {
+        self.body()?.as_network_policy()
+    }
+
+    /// The body, for checks that concern only Istio.
     pub fn istio(&self) -> Option<&IstioPolicySpec> {
-        match self {
-            Self::Proposal(proposal) => proposal.spec.istio.as_ref(),
-            Self::Policy(policy) => policy.spec.istio.as_ref(),
-        }
+        self.body()?.as_authorization_policy()
     }
 
     /// The selector of the pods that the policy applies to.
     pub fn selector(&self) -> Option<&LabelSelector> {
-        match self.backend() {
-            Backend::Kubernetes => self.kubernetes()?.pod_selector.as_ref(),
-            Backend::Istio => self.istio().map(|policy| &policy.selector),
-        }
+        self.body()?.selector()
     }
 
     /// The direction that is set in the object, or that follows from its body.
@@ -201,9 +210,9 @@ impl Resource {
             Self::Proposal(proposal) => proposal.spec.direction,
             Self::Policy(policy) => policy.spec.direction,
         };
-        direction.or_else(|| match self.backend() {
-            Backend::Istio => Some(Direction::Ingress),
-            Backend::Kubernetes => only_type(self.kubernetes()?),
+        direction.or_else(|| match self.capabilities().directions {
+            [only] => Some(convert::direction(*only)),
+            _ => self.body()?.direction(),
         })
     }
 
@@ -334,18 +343,25 @@ impl Resource {
         }
     }
 
-    pub(super) fn kubernetes_mut(&mut self) -> Option<&mut NetworkPolicySpec> {
+    pub(super) fn body_mut(&mut self) -> Option<BodyMut<'_>> {
         match self {
-            Self::Proposal(proposal) => Arc::make_mut(proposal).spec.kubernetes.as_mut(),
-            Self::Policy(policy) => Arc::make_mut(policy).spec.kubernetes.as_mut(),
+            Self::Proposal(proposal) => BodyMut::of_proposal(&mut Arc::make_mut(proposal).spec),
+            Self::Policy(policy) => BodyMut::of_policy(&mut Arc::make_mut(policy).spec),
         }
     }
 
-    pub(super) fn istio_mut(&mut self) -> Option<&mut IstioPolicySpec> {
-        match self {
-            Self::Proposal(proposal) => Arc::make_mut(proposal).spec.istio.as_mut(),
-            Self::Policy(policy) => Arc::make_mut(policy).spec.istio.as_mut(),
-        }
+    /// The rules for pods and addresses.
+    pub(super) fn network_rules(&self, direction: Direction) -> Vec<Rule> {
+        self.body().map(|body| body.network_rules(direction)).unwrap_or_default()
+    }
+
+    /// Changes the rules for pods and addresses.
+    pub(super) fn edit_network_rules<T>(
+        &mut self,
+        direction: Direction,
+        edit: impl FnOnce(&mut Vec<Rule>) -> T,
+    ) -> Option<T> {
+        self.body_mut()?.edit_network_rules(direction, edit)
     }
 
     pub(super) fn evidence_mut(&mut self) -> &mut Vec<RuleEvidence> {
@@ -412,15 +428,5 @@ impl<'de> Deserialize<'de> for Resource {
             }
         };
         resource.map_err(Error::custom)
-    }
-}
-
-/// The direction of a `NetworkPolicy` with only one.
-fn only_type(policy: &NetworkPolicySpec) -> Option<Direction> {
-    match policy.policy_types.as_deref().unwrap_or_default() {
-        [only] => only.parse().ok(),
-        // The default of the API is Ingress, and Egress if there are egress rules.
-        [] if policy.egress.is_none() => Some(Direction::Ingress),
-        _ => None,
     }
 }

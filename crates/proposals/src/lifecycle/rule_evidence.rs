@@ -6,19 +6,15 @@
 //! because a label may have the name of another workload.
 
 use ipnet::IpNet;
-use k8s_openapi::api::networking::v1::{NetworkPolicyPeer, NetworkPolicyPort};
+use k8s_openapi::api::networking::v1::NetworkPolicyPort;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_api::{Direction, PeerRef, RuleEvidence};
-use netenf_objects::{NAMESPACE_NAME, translation};
+use netenf_objects::translation;
 
-use super::body;
 use super::peer::{address_blocks, is_same_peer};
 use super::resource::Resource;
-use crate::backend::AllowedPeer;
-use crate::backend::authorization_policy::allowed_peers;
-use crate::backend::network_policy::named_namespace;
-use crate::backend::network_policy::pod_peer;
-use crate::backend::rule::{self, Rule};
+use crate::backend::network_policy::{named_namespace, normalize_peer, pod_peer};
+use crate::backend::{AllowedPeer, PeerAndPorts, rule};
 use crate::policy_body::selects_all;
 
 /// One peer and port that a spec allows, with the evidence.
@@ -48,9 +44,11 @@ pub enum MatchedEvidence<'a> {
 /// All peers and ports that the spec of `object` allows, each once, in the order of the spec.
 pub fn rules_with_evidence(object: &Resource) -> Vec<RuleWithEvidence<'_>> {
     let mut found = Vec::new();
-    for (direction, rules) in allowed_by_direction(object) {
+    let Some(body) = object.body() else { return found };
+    let namespace = object.metadata().namespace.as_deref().unwrap_or_default();
+    for direction in [Direction::Ingress, Direction::Egress] {
         let evidence = evidence_by_peer(object, direction);
-        let peers = group_by_peer(&rules);
+        let peers = group_by_peer(&body.allowed_peers(namespace, direction));
         let matches: Vec<Vec<usize>> = evidence.iter().map(|one| one.matching(&peers)).collect();
         let matches = disambiguate(&evidence, &peers, matches);
         for (position, (peer, ports)) in peers.iter().enumerate() {
@@ -63,79 +61,6 @@ pub fn rules_with_evidence(object: &Resource) -> Vec<RuleWithEvidence<'_>> {
         }
     }
     found
-}
-
-/// A peer with its ports; `None` is every port.
-type PeerAndPorts = (AllowedPeer, Vec<Option<NetworkPolicyPort>>);
-
-/// The peers and ports that the spec allows in each direction.
-fn allowed_by_direction(object: &Resource) -> Vec<(Direction, Vec<PeerAndPorts>)> {
-    let namespace = object.metadata().namespace.as_deref().unwrap_or_default();
-    let mut bodies = Vec::new();
-    if let Some(body) = object.kubernetes() {
-        let mut body = body.clone();
-        for direction in [Direction::Ingress, Direction::Egress] {
-            let rules = rule::take_rules(&mut body, direction);
-            let rules = rules.iter().flat_map(|rule| peers_and_ports(rule, namespace));
-            bodies.push((direction, rules.collect()));
-        }
-    }
-    if let Some(body) = object.istio() {
-        bodies.push((Direction::Ingress, body.rules.iter().flat_map(allowed_peers).collect()));
-    }
-    bodies
-}
-
-fn peers_and_ports(rule: &Rule, namespace: &str) -> Vec<PeerAndPorts> {
-    let ports: Vec<_> = match rule.ports.as_slice() {
-        [] => vec![None],
-        ports => ports.iter().map(|port| Some(normalize_port(port))).collect(),
-    };
-    let peers: Vec<_> = match rule.peers.as_slice() {
-        [] => vec![AllowedPeer::Any],
-        peers => {
-            peers.iter().map(|peer| AllowedPeer::Peer(normalize_peer(peer, namespace))).collect()
-        }
-    };
-    peers.into_iter().map(|peer| (peer, ports.clone())).collect()
-}
-
-/// Converts a peer to the form that all peers with the same meaning share.
-fn normalize_peer(peer: &NetworkPolicyPeer, namespace: &str) -> NetworkPolicyPeer {
-    if let Some(block) = &peer.ip_block {
-        let mut block = block.clone();
-        block.except = block.except.filter(|ranges| !ranges.is_empty());
-        block.except.iter_mut().for_each(|ranges| ranges.sort());
-        return NetworkPolicyPeer { ip_block: Some(block), ..NetworkPolicyPeer::default() };
-    }
-    let namespaces = peer.namespace_selector.as_ref().map(normalize_selector);
-    NetworkPolicyPeer {
-        ip_block: None,
-        namespace_selector: Some(namespaces.unwrap_or_else(|| namespace_selector(namespace))),
-        pod_selector: peer
-            .pod_selector
-            .as_ref()
-            .map(normalize_selector)
-            .filter(|selector| !body::is_empty(selector)),
-    }
-}
-
-/// A selector for one namespace.
-fn namespace_selector(namespace: &str) -> LabelSelector {
-    let labels = [(NAMESPACE_NAME.to_owned(), namespace.to_owned())].into();
-    LabelSelector { match_labels: Some(labels), match_expressions: None }
-}
-
-fn normalize_selector(selector: &LabelSelector) -> LabelSelector {
-    LabelSelector {
-        match_labels: selector.match_labels.clone().filter(|labels| !labels.is_empty()),
-        match_expressions: selector.match_expressions.clone().filter(|all| !all.is_empty()),
-    }
-}
-
-fn normalize_port(port: &NetworkPolicyPort) -> NetworkPolicyPort {
-    let protocol = port.protocol.clone().unwrap_or_else(|| "TCP".to_owned());
-    NetworkPolicyPort { protocol: Some(protocol), ..port.clone() }
 }
 
 /// Merges the ports of equal peers, without duplicates.

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use netenf_api::{Backend, Direction, Protocol, Provenance, RuleEvidence, Suggestion};
+use netenf_api::{Direction, Protocol, Provenance, RuleEvidence, Suggestion};
+use netenf_learn::PeerKind;
 use netenf_objects::time::{earlier, later};
 
 use super::allowed::Allowed;
@@ -18,7 +19,7 @@ pub(super) fn accept(resource: &Resource, candidate: &Candidate) -> Result<Allow
     let unknown = || RefusalReason::NoSuggestion { id: candidate.id.clone() };
     let suggestion = resource.suggestions().iter().find(|entry| entry.id == candidate.id);
     let suggestion = suggestion.ok_or_else(unknown)?.clone();
-    if resource.backend() == Backend::Istio {
+    if resource.capabilities().peers == PeerKind::Identity {
         return Err(RefusalReason::NamesIdentities);
     }
     match suggestion.protocol {
@@ -58,19 +59,18 @@ fn widen_spec(
     let name = || range_name(suggestion);
     let own = locate::find_rules(object, direction, &suggestion.peer, &listed);
     let positions = locate::only_rule(&own, name)?.clone();
-    let Some(policy) = object.kubernetes_mut() else { return Ok(()) };
-    let mut rules = rule::take_rules(policy, direction);
     let range = rule::port(suggestion.protocol, suggestion.port, suggestion.end_port);
-    for (number, position) in positions.iter().enumerate() {
-        let ports = &mut rules[*position].ports;
-        ports.retain(|port| !rule::contains(&range, port));
-        if number == 0 {
-            let place = ports.iter().position(|port| rule::is_after(port, &range));
-            ports.insert(place.unwrap_or(ports.len()), range.clone());
+    object.edit_network_rules(direction, |rules| {
+        for (number, position) in positions.iter().enumerate() {
+            let ports = &mut rules[*position].ports;
+            ports.retain(|port| !rule::contains(&range, port));
+            if number == 0 {
+                let place = ports.iter().position(|port| rule::is_after(port, &range));
+                ports.insert(place.unwrap_or(ports.len()), range.clone());
+            }
         }
-    }
-    rule::drop_emptied(&mut rules, &positions);
-    rule::put_rules(policy, direction, rules);
+        rule::drop_emptied(rules, &positions);
+    });
     Ok(())
 }
 

@@ -1,37 +1,8 @@
 //! Checks the fields of a proposal or policy as the API server checks those of its native policy, so
 //! that an object that a person edited is refused before it is promoted or exported.
 
-use std::fmt;
-
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
-use netenf_api::Backend;
-use netenf_learn::name::is_label;
-
 use super::resource::Resource;
-
-mod authorization_policy;
-mod network_policy;
-
-/// A field with a value that every API server refuses, or that only some accept.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct InvalidField {
-    /// The path of the field, such as `spec.kubernetes.egress[0].ports[1].port`.
-    pub path: String,
-    /// Its value, as in JSON.
-    pub value: String,
-    /// What is expected instead.
-    pub expected: String,
-}
-
-/// The findings in one object.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Findings {
-    /// Fields that every API server refuses.
-    pub errors: Vec<InvalidField>,
-    /// Fields that API servers accept unless their validation is strict
-    /// (`StrictIPCIDRValidation`).
-    pub warnings: Vec<InvalidField>,
-}
+use crate::backend::Findings;
 
 /// Checks the labels of `resource` and the body for its backend.
 pub fn validate(resource: &Resource) -> Findings {
@@ -39,82 +10,10 @@ pub fn validate(resource: &Resource) -> Findings {
     for (key, value) in resource.metadata().labels.iter().flatten() {
         findings.label("metadata.labels", key, value);
     }
-    match resource.backend() {
-        Backend::Kubernetes => {
-            if let Some(spec) = resource.kubernetes() {
-                network_policy::validate(spec, "spec.kubernetes", &mut findings);
-            }
-        }
-        Backend::Istio => {
-            if let Some(spec) = resource.istio() {
-                authorization_policy::validate(spec, "spec.istio", &mut findings);
-            }
-        }
+    if let Some(body) = resource.body() {
+        body.validate(&mut findings);
     }
     findings
-}
-
-// === impl InvalidField ===
-
-impl fmt::Display for InvalidField {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{} is {}, expected {}", self.path, self.value, self.expected)
-    }
-}
-
-// === impl Findings ===
-
-impl Findings {
-    fn error(&mut self, path: String, value: impl fmt::Display, expected: impl Into<String>) {
-        let (value, expected) = (value.to_string(), expected.into());
-        self.errors.push(InvalidField { path, value, expected });
-    }
-
-    fn label(&mut self, path: &str, key: &str, value: &str) {
-        if !is_label(key, "") {
-            let expected = "a label key: up to 63 letters, digits, '-', '_' and '.', perhaps after a DNS name and '/'";
-            self.error(format!("a key of {path}"), quoted(key), expected);
-        } else if !is_label(key, value) {
-            self.error(format!("{path}[{key}]"), quoted(value), LABEL_VALUE);
-        }
-    }
-
-    /// Checks a selector. The operators In and `NotIn` need values, the others must have none.
-    fn selector(&mut self, path: &str, selector: &LabelSelector) {
-        for (key, value) in selector.match_labels.iter().flatten() {
-            self.label(&format!("{path}.matchLabels"), key, value);
-        }
-        for (index, expression) in selector.match_expressions.iter().flatten().enumerate() {
-            let path = format!("{path}.matchExpressions[{index}]");
-            if !is_label(&expression.key, "") {
-                self.error(format!("{path}.key"), quoted(&expression.key), "a label key");
-            }
-            let values = expression.values.as_deref().unwrap_or_default();
-            for (index, value) in values.iter().enumerate().filter(|(_, it)| !is_label("key", it)) {
-                self.error(format!("{path}.values[{index}]"), quoted(value), LABEL_VALUE);
-            }
-            let list = || format!("[{}]", values.join(", "));
-            match (expression.operator.as_str(), values.is_empty()) {
-                ("In" | "NotIn", false) | ("Exists" | "DoesNotExist", true) => {}
-                ("In" | "NotIn", true) => {
-                    self.error(format!("{path}.values"), list(), "at least one value");
-                }
-                ("Exists" | "DoesNotExist", false) => {
-                    self.error(format!("{path}.values"), list(), "no values for this operator");
-                }
-                (operator, _) => {
-                    let expected = "In, NotIn, Exists or DoesNotExist";
-                    self.error(format!("{path}.operator"), quoted(operator), expected);
-                }
-            }
-        }
-    }
-}
-
-const LABEL_VALUE: &str = "a label value: up to 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends";
-
-fn quoted(text: &str) -> String {
-    format!("{text:?}")
 }
 
 #[cfg(test)]

@@ -4,15 +4,15 @@
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use netenf_api::{
     Direction, RuleEvidence, UncoveredPeer, UncoveredReason, WorkloadNetworkPolicy,
-    WorkloadNetworkPolicyProposal, WorkloadNetworkPolicyProposalSpec,
-    WorkloadNetworkPolicyProposalStatus, WorkloadNetworkPolicyStatus,
+    WorkloadNetworkPolicyProposal, WorkloadNetworkPolicyProposalStatus,
+    WorkloadNetworkPolicyStatus,
 };
 use netenf_learn::name::short_hash;
 use netenf_objects::time::{earlier, later};
 
 use super::rule_match::RuleMatch;
 use super::status;
-use crate::backend::{authorization_policy, network_policy};
+use crate::backend::Body;
 use crate::lifecycle::Resource;
 use crate::policy_body::PolicyBody;
 use crate::render::{evidence_key, learned_direction};
@@ -56,7 +56,10 @@ fn merge_rules(
     for rule in &status.rules {
         merge_rule(own, rule, &body);
     }
-    for rule in rules_in_spec(&left.spec, direction) {
+    // Some rules have no entry in the status, if a person wrote them or the agent was interrupted
+    // between its writes of spec and status.
+    let written = Body::of_proposal(&left.spec).map(|body| body.rules_as_evidence(direction));
+    for rule in written.unwrap_or_default() {
         if is_unknown(&rule, &status.rules) && is_allowed(&rule, &body) == Some(false) {
             merge_item(&mut own.uncovered, uncovered_rule(&rule));
         }
@@ -66,18 +69,6 @@ fn merge_rules(
     for item in items {
         merge_item(&mut own.uncovered, item);
     }
-}
-
-/// The rules of a spec as evidence entries. Some may have no entry in the status, if a person wrote
-/// them or the agent was interrupted between its writes of spec and status.
-fn rules_in_spec(
-    spec: &WorkloadNetworkPolicyProposalSpec,
-    direction: Direction,
-) -> Vec<RuleEvidence> {
-    let kubernetes = spec.kubernetes.iter();
-    let kubernetes = kubernetes.flat_map(|body| network_policy::rules_as_evidence(body, direction));
-    let istio = spec.istio.iter().flat_map(authorization_policy::rules_as_evidence);
-    kubernetes.chain(istio).collect()
 }
 
 /// Merges the other fields of the status; the conditions of the policy are kept.
@@ -99,12 +90,7 @@ fn merge_other_fields(
 fn body_of(policy: &WorkloadNetworkPolicy, direction: Direction) -> PolicyBody {
     let direction = learned_direction(direction);
     let namespace = policy.metadata.namespace.as_deref().unwrap_or_default();
-    PolicyBody::new(
-        namespace,
-        direction,
-        policy.spec.kubernetes.as_ref(),
-        policy.spec.istio.as_ref(),
-    )
+    PolicyBody::new(namespace, direction, Body::of_policy(&policy.spec))
 }
 
 /// Whether the body allows the rule; `None` if that is unknown.

@@ -15,8 +15,7 @@ use netenf_learn::wording::pluralize;
 use netenf_learn::{Direction, Limits, name};
 use netenf_objects::time::{api_time, earlier, later};
 
-use crate::backend::rule;
-use crate::backend::{authorization_policy, network_policy};
+use crate::backend::{Body, network_policy};
 use crate::render;
 
 /// What can still be added to a proposal, and what was left out.
@@ -198,16 +197,15 @@ fn count_ports(
     direction: Direction,
 ) -> BTreeMap<String, usize> {
     let mut ports = BTreeMap::new();
+    let Some(body) = Body::of_proposal(spec) else { return ports };
     let mut add = |peer: String, number: usize| *ports.entry(peer).or_default() += number;
-    if let Some(policy) = &spec.kubernetes {
-        for rule in rule::take_rules(&mut policy.clone(), render::direction(direction)) {
-            for peer in &rule.peers {
-                add(peer_text(peer), rule.ports.len());
-            }
+    for rule in body.network_rules(render::direction(direction)) {
+        for peer in &rule.peers {
+            add(peer_text(peer), rule.ports.len());
         }
     }
-    for (principal, number) in spec.istio.iter().flat_map(authorization_policy::port_counts) {
-        add(principal.clone(), number);
+    for (identity, number) in body.identities() {
+        add(identity.clone(), number);
     }
     ports
 }

@@ -3,9 +3,7 @@
 //! As with learning, a person's edits stay and a rule that they removed is not added again. A rule
 //! that the manifests no longer declare is removed, unless it was observed or a person wrote it.
 
-use k8s_openapi::api::networking::v1::{
-    IPBlock, NetworkPolicyPeer, NetworkPolicyPort, NetworkPolicySpec,
-};
+use k8s_openapi::api::networking::v1::{NetworkPolicyPeer, NetworkPolicyPort, NetworkPolicySpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use netenf_api::metadata::DERIVED_LABEL;
 use netenf_api::{
@@ -17,7 +15,8 @@ use netenf_learn::name::short_hash;
 use super::rule::mark_refused;
 use super::rule_match::RuleMatch;
 use super::status;
-use crate::backend::network_policy::pod_peer;
+use crate::backend::Body;
+use crate::backend::network_policy::{all_pods_peer, block_peer, pod_peer};
 use crate::backend::rule::{self, Rule};
 use crate::condition::SELECTOR_INFERRED;
 use crate::lifecycle::peer::{address_blocks, is_same_peer, seen_note};
@@ -169,7 +168,7 @@ fn empty_proposal(declared: &Declared) -> WorkloadNetworkPolicyProposal {
 
 fn body(declared: &Declared, spec: &NetworkPolicySpec) -> PolicyBody {
     let direction = learned_direction(declared.direction);
-    PolicyBody::new(&declared.namespace, direction, Some(spec), None)
+    PolicyBody::new(&declared.namespace, direction, Some(Body::NetworkPolicy(spec)))
 }
 
 /// Whether an entry exists only because of manifests. The rules for DNS and the API server stay
@@ -269,13 +268,9 @@ fn written_peer(entry: &RuleEvidence) -> Option<NetworkPolicyPeer> {
         return Some(pod_peer(namespace, selector.clone()));
     }
     if entry.peer.kind.as_deref() == Some(ALL_PODS) {
-        return Some(NetworkPolicyPeer {
-            namespace_selector: Some(LabelSelector::default()),
-            ..NetworkPolicyPeer::default()
-        });
+        return Some(all_pods_peer());
     }
-    let block = IPBlock { cidr: address_blocks(&entry.peer).first()?.to_string(), except: None };
-    Some(NetworkPolicyPeer { ip_block: Some(block), ..NetworkPolicyPeer::default() })
+    address_blocks(&entry.peer).first().map(block_peer)
 }
 
 fn port(entry: &RuleEvidence) -> NetworkPolicyPort {

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use k8s_openapi::api::networking::v1::NetworkPolicyPeer;
-use netenf_api::{PeerRef, RuleEvidence, WorkloadNetworkPolicyProposalSpec};
+use netenf_api::{Direction, PeerRef, RuleEvidence, WorkloadNetworkPolicyProposalSpec};
 use netenf_learn::proposal::{Evidence, Proposal, Provenance, RulePeer};
 
 use super::capacity::Capacity;
 use super::rule_match::RuleMatch;
 use crate::backend::rule::{self, Rule};
-use crate::backend::{authorization_policy, network_policy};
+use crate::backend::{Body, BodyMut, network_policy};
 use crate::policy_body::{self, PolicyBody};
 use crate::render::{self, has_same_peer_key};
 
@@ -112,10 +112,9 @@ fn narrower_peer(
     };
     let is_narrower = namespace == other && policy_body::selects_all(wider, selector);
     let peer = network_policy::render_peer(written)?;
-    let spec = spec.kubernetes.as_ref()?;
-    let ingress = spec.ingress.iter().flatten().flat_map(|rule| rule.from.iter().flatten());
-    let egress = spec.egress.iter().flatten().flat_map(|rule| rule.to.iter().flatten());
-    (is_narrower && ingress.chain(egress).any(|own| *own == peer)).then_some(peer)
+    let body = Body::of_proposal(spec).filter(|_| is_narrower)?;
+    let mut rules = Direction::ALL.iter().flat_map(|direction| body.network_rules(*direction));
+    rules.any(|rule| rule.peers.contains(&peer)).then_some(peer)
 }
 
 /// Applies the limits to new rules, so that those with the most connections are kept.
@@ -143,39 +142,42 @@ pub(super) fn write_rules(
     fresh: &Proposal,
     decisions: &[RuleDecision],
 ) {
-    let decided = || fresh.evidence.iter().zip(decisions);
-    if let Some(policy) = &mut spec.istio {
-        for (one, _) in decided().filter(|(_, decision)| **decision == RuleDecision::New) {
-            if let RulePeer::Account(account) = &one.rule {
-                authorization_policy::add_principal(policy, account, one.port);
-            }
+    let decided =
+        || fresh.evidence.iter().zip(decisions).filter(|(_, decision)| decision.is_written());
+    for (learned, _) in decided() {
+        if let (RulePeer::Account(account), Some(body)) =
+            (&learned.rule, BodyMut::of_proposal(spec))
+        {
+            body.add_identity(account, learned.port);
         }
     }
     // If nothing is written, the rules keep their exact form.
-    let Some(policy) =
-        spec.kubernetes.as_mut().filter(|_| decisions.iter().any(RuleDecision::is_written))
-    else {
-        return;
-    };
-    let direction = render::direction(fresh.direction);
-    let mut rules = rule::take_rules(policy, direction);
+    if let Some(body) = BodyMut::of_proposal(spec).filter(|_| decided().next().is_some()) {
+        let direction = render::direction(fresh.direction);
+        body.edit_network_rules(direction, |rules| write_network_rules(rules, decided()));
+    }
+}
+
+fn write_network_rules<'a>(
+    rules: &mut Vec<Rule>,
+    decided: impl Iterator<Item = (&'a Evidence, &'a RuleDecision)>,
+) {
     let mut replaced = BTreeSet::new();
-    for (one, decision) in decided() {
-        let Some(peer) = network_policy::render_peer(&one.rule) else { continue };
+    for (learned, decision) in decided {
+        let Some(peer) = network_policy::render_peer(&learned.rule) else { continue };
         match decision {
             RuleDecision::New => {
-                let port = rule::port(render::protocol(one.protocol), Some(one.port), None);
-                rule::add(&mut rules, peer, port);
+                let port = rule::port(render::protocol(learned.protocol), Some(learned.port), None);
+                rule::add(rules, peer, port);
             }
             RuleDecision::Widened(written) => {
-                if replaced.insert((&one.rule, &one.peer)) {
-                    replace(&mut rules, written, &peer);
+                if replaced.insert((&learned.rule, &learned.peer)) {
+                    replace(rules, written, &peer);
                 }
             }
             RuleDecision::Present | RuleDecision::Refused | RuleDecision::OverLimit => {}
         }
     }
-    rule::put_rules(policy, direction, rules);
 }
 
 /// Replaces the peer `written` with `peer`. Rules that only name `written` are merged into those of

@@ -11,7 +11,7 @@ use netenf_policy::Protocol;
 use rstest::rstest;
 use serde_json::{Value, json};
 
-use crate::backend::network_policy::MAX_PORTS_PER_RULE;
+use crate::backend::rule::MAX_PORTS_PER_RULE;
 use crate::fixture::{evidence, labels, learned};
 
 use super::*;
@@ -277,7 +277,7 @@ fn merges_equal_gaps_suggestions_and_notes() {
 #[test]
 fn does_not_change_a_proposal_of_another_backend() {
     let mut fresh = learned("db:5432 cache:6379");
-    fresh.backend = netenf_learn::Backend::Istio;
+    fresh.backend = crate::backend::capabilities(netenf_api::Backend::Istio);
     let merged = merge(&stored("db:5432"), &fresh, None);
     let conditions = &merged.status.as_ref().unwrap().conditions;
     assert!(conditions.iter().any(|one| one.reason == "OtherBackend"));
@@ -301,7 +301,7 @@ fn replaces_its_own_conditions_and_keeps_the_others() {
     let clean = again(&stored, "db:5432");
     assert_eq!(types(&clean), ["Ready", "Stable", "Truncated"]);
     let mut other = learned("db:5432");
-    other.backend = netenf_learn::Backend::Istio;
+    other.backend = crate::backend::capabilities(netenf_api::Backend::Istio);
     let blocked = merge(&clean, &other, Some(Timestamp::from_seconds(300)));
     assert_eq!(types(&blocked), ["Blocked", "Ready", "Stable", "Truncated"]);
     assert_eq!(types(&again(&blocked, "db:5432")), ["Ready", "Stable", "Truncated"]);

@@ -2,7 +2,7 @@ use rstest::rstest;
 use serde_json::json;
 
 use super::*;
-use crate::lifecycle::InvalidField;
+use crate::backend::InvalidField;
 
 fn policy(mode: &str, body: Value) -> WorkloadNetworkPolicy {
     let mut spec = body;

@@ -5,8 +5,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use netenf_learn::observation::DropReason;
 use netenf_learn::{
-    Backend, Config, Event, Learner, NoObjects, Observation, PodName, Provider, ReportedIdentity,
-    TcpFlags, Transport, Verdict, WorkloadName,
+    Config, Event, Learner, NoObjects, Observation, PodName, Provider, ReportedIdentity, TcpFlags,
+    Transport, Verdict, WorkloadName,
 };
 use rstest::rstest;
 
@@ -126,7 +126,8 @@ fn writes_both_selectors_into_one_peer() {
 
 #[test]
 fn writes_principals_without_their_scheme() {
-    let config = Config { backend: Backend::Istio, ..Config::default() };
+    let config =
+        Config { backend: backend::capabilities(netenf_api::Backend::Istio), ..Config::default() };
     let packet = Observation {
         provider: Provider::Ztunnel,
         event: Event::Connection,
@@ -139,6 +140,23 @@ fn writes_principals_without_their_scheme() {
     let istio = object.spec.istio.unwrap();
     assert_eq!(istio.rules[0].from[0].source.principals, ["cluster.local/ns/shop/sa/web"]);
     assert_eq!(istio.rules[0].to[0].operation.ports, ["5432"]);
+}
+
+#[test]
+fn writes_no_rule_for_a_protocol_that_the_backend_does_not_enforce() {
+    let backend = learn::Capabilities {
+        protocols: &[netenf_policy::Protocol::Udp],
+        ..backend::capabilities(netenf_api::Backend::Istio)
+    };
+    let packet = Observation {
+        provider: Provider::Ztunnel,
+        event: Event::Connection,
+        reporter: Some(learn::Reporter::Destination),
+        ..opened(5432, 1)
+    };
+    let [object] = objects(Config { backend, ..Config::default() }, &[packet]).try_into().unwrap();
+    assert_eq!(object.spec.istio.unwrap().rules, []);
+    assert_eq!(object.status.unwrap().uncovered[0].reason, UncoveredReason::Protocol);
 }
 
 fn condition_of<'a>(

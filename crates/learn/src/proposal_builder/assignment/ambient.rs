@@ -11,7 +11,7 @@ use netenf_policy::{Labels, Protocol};
 
 use super::{Assigner, Side};
 use crate::cluster_lookup::ClusterLookup;
-use crate::config::Backend;
+use crate::config::PeerKind;
 use crate::observation::Direction;
 use crate::proposal::{Peer, RulePeer};
 use crate::proposal_builder::draft::{Draft, RulePort};
@@ -26,7 +26,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             Direction::Ingress => side.subject,
         };
         let is_pod = |id: u32| self.learner.identities[id as usize].identity.namespace().is_some();
-        let is_tunneled = self.learner.config.backend == Backend::Kubernetes
+        let is_tunneled = self.learner.config.backend.peers == PeerKind::Network
             && protocol == Protocol::Tcp
             && port != AMBIENT_TUNNEL_PORT
             && is_pod(side.subject)

@@ -6,7 +6,7 @@ use netenf_policy::Protocol;
 use super::{Assigner, Side};
 use crate::cluster_dns;
 use crate::cluster_lookup::{ClusterLookup, DnsTarget};
-use crate::config::Backend;
+use crate::config::PeerKind;
 use crate::identity::Identity;
 use crate::observation::Direction;
 use crate::proposal::{Peer, RulePeer};
@@ -39,7 +39,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             Direction::Ingress => side.subject,
         };
         let is_pod_port = self.dns.pods.as_ref().is_some_and(|target| target.port == port);
-        self.learner.config.backend == Backend::Kubernetes
+        self.learner.config.backend.protocols.contains(&Protocol::Udp)
             && protocol != Protocol::Sctp
             && (port == cluster_dns::PORT
                 || (is_pod_port && self.dns.has_pods_of(self.learner, &self.groups, server)))
@@ -60,7 +60,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
     /// itself.
     pub(super) fn add_cluster_dns(&self, draft: &mut Draft, subject: u32) {
         let is_dns_itself = self.dns.has_pods_of(self.learner, &self.groups, subject);
-        if is_dns_itself || self.learner.config.backend == Backend::Istio {
+        if is_dns_itself || self.learner.config.backend.peers == PeerKind::Identity {
             return;
         }
         let pods = self.dns.pods.iter().map(|target| (dns_rule(target), target.port));

@@ -10,7 +10,7 @@ use super::outcome::Subject;
 use super::peer_rule::PeerRules;
 use super::{Assigner, Assignment, Side, TrafficEntry, TrafficSummary};
 use crate::cluster_lookup::{AddressOwner, ClusterLookup};
-use crate::config::Backend;
+use crate::config::PeerKind;
 use crate::identity::{Identity, WorkloadSelector};
 use crate::learner::Learner;
 use crate::observation::{Direction, Network};
@@ -234,7 +234,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
     /// Istio's own policies need none: ztunnel allows probes, and these policies have no rules for
     /// addresses.
     fn add_probes(&self, draft: &mut Draft, subject: u32) {
-        if self.learner.config.backend == Backend::Istio {
+        if self.learner.config.backend.peers == PeerKind::Identity {
             return;
         }
         for (port, address, totals) in self.probes.get(&subject).into_iter().flatten() {

@@ -8,7 +8,7 @@ use super::Assigner;
 use super::dns_rule::dns_rule;
 use crate::cluster_dns;
 use crate::cluster_lookup::{ApiServerTarget, ClusterLookup};
-use crate::config::{Backend, ExternalPeers, PeerScope};
+use crate::config::{ExternalPeers, PeerKind, PeerScope};
 use crate::identity::Identity;
 use crate::observation::{Direction, Network};
 use crate::proposal::{Provenance, Reason, RulePeer};
@@ -42,14 +42,13 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         port: Option<RulePort>,
     ) -> PeerRules {
         let identity = &self.learner.identities[peer as usize].identity;
-        if self.learner.config.backend == Backend::Istio {
-            return match identity {
-                Identity::Account(account) => observed(RulePeer::Account(account.clone())),
-                _ => PeerRules::Uncovered(
-                    Reason::Unmanaged,
-                    Some("no mesh identity: the caller is outside the mesh"),
-                ),
-            };
+        let backend = self.learner.config.backend;
+        if backend.peers == PeerKind::Identity && !matches!(identity, Identity::Account(_)) {
+            let note = "no mesh identity: the caller is outside the mesh";
+            return PeerRules::Uncovered(Reason::Unmanaged, Some(note));
+        }
+        if port.is_some_and(|(protocol, _)| !backend.protocols.contains(&protocol)) {
+            return PeerRules::Uncovered(Reason::Protocol, None);
         }
         match identity {
             Identity::Workload(_) | Identity::Pods { .. } | Identity::Pod { .. } => {

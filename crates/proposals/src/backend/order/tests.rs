@@ -1,6 +1,9 @@
+use k8s_openapi::api::networking::v1::NetworkPolicySpec;
+use netenf_api::Direction;
 use proptest::prelude::*;
 
 use super::*;
+use crate::backend::rule::{self, Rule};
 use crate::lifecycle::sample::{kubernetes_rules, proposal};
 
 const SPEC: &str = "
@@ -18,6 +21,23 @@ egress:
     podSelector: {matchLabels: {app: z}}
 - ports: [{protocol: TCP, port: 443}]
 ";
+
+/// Sorts the rules of `policy`, their peers and their ports.
+fn sort_rules(policy: &mut NetworkPolicySpec) {
+    for direction in [Direction::Ingress, Direction::Egress] {
+        let mut rules = rule::take_rules(policy, direction);
+        for rule in &mut rules {
+            rule.peers.sort_by(|left, right| peer_order(left).cmp(&peer_order(right)));
+            rule.ports.sort_by(|left, right| port_order(left).cmp(&port_order(right)));
+        }
+        rules.sort_by(|left, right| rule_order(left).cmp(&rule_order(right)));
+        rule::put_rules(policy, direction, rules);
+    }
+}
+
+fn rule_order(rule: &Rule) -> (Vec<PeerOrder<'_>>, Vec<PortOrder<'_>>) {
+    (rule.peers.iter().map(peer_order).collect(), rule.ports.iter().map(port_order).collect())
+}
 
 #[test]
 fn sorts_rules_peers_and_ports() {

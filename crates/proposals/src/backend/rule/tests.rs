@@ -3,7 +3,7 @@ use proptest::prelude::*;
 use rstest::rstest;
 
 use super::*;
-use crate::backend::network_policy::{MAX_PORTS_PER_RULE, pod_peer};
+use crate::backend::network_policy::pod_peer;
 use crate::lifecycle::{AllowScope, Resource, RuleKey, allow, refuse, sample};
 
 fn peer(name: &str) -> NetworkPolicyPeer {

@@ -4,6 +4,7 @@ use proptest::prelude::*;
 use rstest::rstest;
 
 use super::*;
+use crate::backend::rule::Rule;
 use crate::lifecycle::sample::{istio_proposal, proposal};
 
 /// A proposal for egress. Each rule is `NAMESPACE LABEL PORTS`, and each evidence entry is
@@ -39,14 +40,13 @@ fn object(rules: &[&str], evidence: &[&str]) -> Resource {
         let labels =
             words[1].split_once('=').map(|(key, value)| (key.to_owned(), value.to_owned()));
         Rule {
-            peers: vec![NetworkPolicyPeer {
-                namespace_selector: Some(namespace_selector(words[0])),
-                pod_selector: Some(LabelSelector {
+            peers: vec![pod_peer(
+                words[0],
+                LabelSelector {
                     match_labels: Some(labels.into_iter().collect()),
                     match_expressions: None,
-                }),
-                ip_block: None,
-            }],
+                },
+            )],
             ports: ports
                 .map(|(first, last)| rule::port(netenf_api::Protocol::Tcp, Some(first), last))
                 .collect(),

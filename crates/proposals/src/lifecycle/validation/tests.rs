@@ -3,6 +3,7 @@ use rstest::rstest;
 use serde_json::{Value, json};
 
 use super::*;
+use crate::backend::InvalidField;
 
 fn policy(labels: &Value, backend: &str, body: &Value) -> Resource {
     let document = json!({

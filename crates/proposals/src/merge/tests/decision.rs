@@ -294,7 +294,7 @@ fn keeps_a_rule_with_a_named_port() {
 #[test]
 fn does_not_mark_rules_as_refused_that_the_backend_cannot_express() {
     let mut fresh = learned("");
-    fresh.backend = netenf_learn::Backend::Istio;
+    fresh.backend = crate::backend::capabilities(netenf_api::Backend::Istio);
     let mut probe = evidence("probe:8080");
     probe.rule = RulePeer::Block("169.254.7.127/32".parse().unwrap());
     probe.peer = Peer { address: "169.254.7.127".parse().ok(), ..Peer::default() };

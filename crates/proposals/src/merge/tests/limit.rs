@@ -222,7 +222,7 @@ fn does_not_change_a_policy_if_there_is_nothing_to_list() {
 #[test]
 fn does_not_change_a_policy_of_another_backend() {
     let mut other = learned("db:5432");
-    other.backend = netenf_learn::Backend::Istio;
+    other.backend = crate::backend::capabilities(netenf_api::Backend::Istio);
     let limits = Limits::default();
     let blocked = merge_uncovered(&policy(), &other, &[], &limits, None);
     assert_eq!(blocked.status.as_ref().unwrap().conditions[0].reason, "OtherBackend");

@@ -1,43 +1,40 @@
-//! The spec of a CiliumNetworkPolicy (cilium.io/v2).
+//! The spec of a `CiliumNetworkPolicy` (cilium.io/v2).
 
+use k8s_openapi::api::networking::v1::NetworkPolicyPort;
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use netenf_api::Direction;
-use netenf_proposals::render;
+use netenf_policy::Selector;
 use serde_json::{Value, json};
 
-use super::{chunks, fields};
-use crate::edge::Rule;
-use crate::policy::{Policy, Target};
-use crate::port::Port;
+use super::rule::port_chunks;
+use super::target::{Target, TargetRule};
+use crate::convert;
 
 /// The label that Cilium gives every pod.
 const NAMESPACE: &str = "k8s:io.kubernetes.pod.namespace";
 
-pub(super) fn spec(policy: &Policy<'_>) -> Value {
-    let (rules_field, prefix) = fields(policy.direction);
-    let has_names = policy.allowed.iter().any(|it| matches!(it.target, Target::DomainName(_)));
+pub(super) fn spec(pods: &Selector, direction: Direction, allowed: &[TargetRule<'_>]) -> Value {
+    let (rules_field, prefix) = fields(direction);
+    let has_names = allowed.iter().any(|rule| matches!(rule.target, Target::DomainName(_)));
     let mut rules = Vec::new();
-    for (target, ports) in policy.rules() {
+    for TargetRule { target, ports, dns_ports } in allowed {
         // Cilium learns the addresses of names only from queries that pass its DNS proxy.
-        let is_dns = |port: &Port| {
-            let mut own = policy
-                .allowed
-                .iter()
-                .filter(|it| it.target == *target && it.edge.port == Some(*port));
-            has_names && own.any(|it| it.edge.has_rule(Rule::Dns))
-        };
-        let (dns, others): (Vec<Port>, Vec<Port>) = ports.into_iter().partition(is_dns);
+        let (dns, others): (Vec<_>, Vec<_>) =
+            ports.iter().cloned().partition(|port| has_names && dns_ports.contains(port));
         if !dns.is_empty() {
             let mut rule = rule(prefix, target, &dns);
             rule["toPorts"][0]["rules"] = json!({"dns": [{"matchPattern": "*"}]});
             rules.push(rule);
         }
         if dns.is_empty() || !others.is_empty() {
-            rules.extend(chunks(&others).into_iter().map(|ports| rule(prefix, target, ports)));
+            rules.extend(port_chunks(&others).map(|ports| rule(prefix, target, ports)));
         }
     }
     // In Cilium an empty rule allows nothing, and still isolates the pods.
-    rules.extend(rules.is_empty().then(|| json!({})));
-    json!({"endpointSelector": render::selector(&policy.workload.selector), rules_field: rules})
+    if rules.is_empty() {
+        rules.push(json!({}));
+    }
+    json!({"endpointSelector": convert::selector(pods), rules_field: rules})
 }
 
 pub(super) fn default_deny(directions: &[Direction]) -> Value {
@@ -48,10 +45,10 @@ pub(super) fn default_deny(directions: &[Direction]) -> Value {
     spec
 }
 
-fn rule(prefix: &str, target: &Target, ports: &[Port]) -> Value {
+fn rule(prefix: &str, target: &Target, ports: &[NetworkPolicyPort]) -> Value {
     let (field, peer) = match target {
         Target::Pods(namespace, selector) => {
-            let mut selector = json!(render::selector(selector));
+            let mut selector = json!(convert::selector(selector));
             selector["matchLabels"][NAMESPACE] = json!(namespace);
             ("Endpoints", selector)
         }
@@ -71,11 +68,19 @@ fn rule(prefix: &str, target: &Target, ports: &[Port]) -> Value {
     rule
 }
 
-fn port(port: &Port) -> Value {
-    let mut entry =
-        json!({"protocol": render::protocol(port.protocol), "port": port.first.to_string()});
-    if let Some(end) = port.end() {
-        entry["endPort"] = end.into();
+/// A port as in a NetworkPolicy, with its number as text.
+fn port(port: &NetworkPolicyPort) -> Value {
+    let mut entry = json!(port);
+    if let Some(IntOrString::Int(number)) = port.port {
+        entry["port"] = number.to_string().into();
     }
     entry
+}
+
+/// The field of the rules, and the prefix of the fields of their peers.
+const fn fields(direction: Direction) -> (&'static str, &'static str) {
+    match direction {
+        Direction::Ingress => ("ingress", "from"),
+        Direction::Egress => ("egress", "to"),
+    }
 }

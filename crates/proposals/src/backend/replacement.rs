@@ -2,10 +2,8 @@
 
 use serde_json::Value;
 
-use crate::json::Fields as _;
-
 /// Whether `new` selects other pods or directions than `old`, or lacks one of its rules. Both are
-/// the specs of NetworkPolicies, or of CiliumNetworkPolicies.
+/// the specs of NetworkPolicies, or of `CiliumNetworkPolicies`.
 pub fn removes_rules(old: &Value, new: &Value) -> bool {
     let differs = |field: &&str| old[*field] != new[*field];
     let rules = allowed(new);
@@ -17,19 +15,24 @@ pub fn removes_rules(old: &Value, new: &Value) -> bool {
 fn allowed(spec: &Value) -> Vec<(&'static str, Value, Value)> {
     let mut all = Vec::new();
     for direction in ["ingress", "egress"] {
-        for rule in spec.items(direction) {
+        for rule in items(&spec[direction]) {
             let mut peers = rule.clone();
             if let Some(fields) = peers.as_object_mut() {
                 fields.retain(|name, _| name != "ports" && name != "toPorts");
             }
-            let ports = [rule.all("ports[]"), rule.all("toPorts[].ports[]")].concat();
+            let lists = items(&rule["toPorts"]).iter().chain([rule]);
+            let ports: Vec<&Value> = lists.flat_map(|list| items(&list["ports"])).collect();
             // For Cilium, an empty rule allows nothing.
             let is_empty = spec["endpointSelector"].is_object() && peers == serde_json::json!({});
             if ports.is_empty() && !is_empty {
                 all.push((direction, peers.clone(), Value::Null));
             }
-            all.extend(ports.into_iter().map(|(_, port)| (direction, peers.clone(), port.clone())));
+            all.extend(ports.into_iter().map(|port| (direction, peers.clone(), port.clone())));
         }
     }
     all
+}
+
+fn items(list: &Value) -> &[Value] {
+    list.as_array().map_or(&[], Vec::as_slice)
 }

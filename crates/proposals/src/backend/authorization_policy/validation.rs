@@ -4,9 +4,9 @@ use std::num::NonZeroU16;
 
 use netenf_api::IstioPolicySpec;
 
-use super::{Findings, quoted};
+use crate::backend::findings::{Findings, quoted};
 
-pub(super) fn validate(spec: &IstioPolicySpec, path: &str, findings: &mut Findings) {
+pub(crate) fn validate(spec: &IstioPolicySpec, path: &str, findings: &mut Findings) {
     findings.selector(&format!("{path}.selector"), &spec.selector);
     for (index, rule) in spec.rules.iter().enumerate() {
         let path = format!("{path}.rules[{index}]");

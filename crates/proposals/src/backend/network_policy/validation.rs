@@ -9,11 +9,11 @@ use k8s_openapi::api::networking::v1::{
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use netenf_objects::translation::{is_port_name, parse_cidr};
 
-use super::{Findings, InvalidField, quoted};
+use crate::backend::findings::{Findings, InvalidField, quoted};
 
 const PORT_NUMBER: &str = "a port from 1 to 65535";
 
-pub(super) fn validate(spec: &NetworkPolicySpec, path: &str, findings: &mut Findings) {
+pub(crate) fn validate(spec: &NetworkPolicySpec, path: &str, findings: &mut Findings) {
     if let Some(selector) = &spec.pod_selector {
         findings.selector(&format!("{path}.podSelector"), selector);
     }
@@ -25,10 +25,10 @@ pub(super) fn validate(spec: &NetworkPolicySpec, path: &str, findings: &mut Find
         let path = format!("{path}.egress[{index}]");
         validate_rule(&path, ("to", rule.to.as_ref()), rule.ports.as_ref(), findings);
     }
-    for (index, one) in spec.policy_types.iter().flatten().enumerate() {
-        if !matches!(one.as_str(), "Ingress" | "Egress") || index > 1 {
+    for (index, name) in spec.policy_types.iter().flatten().enumerate() {
+        if !matches!(name.as_str(), "Ingress" | "Egress") || index > 1 {
             let path = format!("{path}.policyTypes[{index}]");
-            findings.error(path, quoted(one), "Ingress, Egress or both, each once");
+            findings.error(path, quoted(name), "Ingress, Egress or both, each once");
         }
     }
 }
