@@ -18,7 +18,9 @@ mod value_type;
 pub use crate::diagnostic::Diagnostic;
 pub use crate::translation::{PolicyDocument, PolicyKind};
 pub use kind::Kind;
-pub use reader::{Detail, Entry, MAX_OBJECT, RawEntry, read_documents, read_objects};
+pub use reader::{
+    Detail, Entry, MAX_OBJECT, RawEntry, from_block_yaml, read_documents, read_objects,
+};
 
 /// The label that Kubernetes sets on every namespace; its value is the namespace's name.
 pub const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";

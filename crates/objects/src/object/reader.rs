@@ -18,6 +18,8 @@ mod unexpected;
 mod value;
 mod yaml;
 
+pub use block::from_block_yaml;
+
 use anchors::Anchors;
 use json::JsonParts;
 use unexpected::Unexpected;

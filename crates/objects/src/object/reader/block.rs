@@ -1,49 +1,107 @@
-//! Parses the used fields of an object in YAML's block style, in which `kubectl` and most tools
-//! write objects.
+//! Parses an object in YAML's block style, in which `kubectl` and most tools write objects.
 //!
 //! Unused fields are skipped by their indentation. This is ten times as fast as the YAML library,
 //! which parses values in any other style, and whole objects that are not understood here.
 
+use std::marker::PhantomData;
 use std::str;
 
-use serde_json::{Map, Value};
+use serde::Deserialize;
+use serde::de::DeserializeSeed;
+use serde::de::value::MapAccessDeserializer;
+use serde_json::Value;
 
-use super::super::fields::Fields;
-use super::value::parse_yaml;
+mod deserializer;
+mod scalar;
 
-/// Words that YAML reads as something else than text, in any letter case.
-const RESERVED: [&str; 11] =
-    ["null", "true", "false", "yes", "no", "on", "off", "y", "n", "nan", "inf"];
+use deserializer::Entries;
+
+/// The deepest column of a mapping or list. It limits the recursion.
+const MAX_INDENT: usize = 256;
+
+/// A strict reader stays below the library's limits of 64 levels, of 1,024 bytes in a key, and of
+/// 250,000 values, each of which has two bytes or more.
+const MAX_STRICT_INDENT: usize = 60;
+const MAX_STRICT_KEY: usize = 1_000;
+const MAX_STRICT_TEXT: usize = 490_000;
+
+/// Parses YAML with the library.
+pub(super) type LibraryParser = fn(&[u8]) -> Option<Value>;
 
 /// Reads a text line by line.
 struct BlockReader<'a> {
-    rest: &'a [u8],
+    text: &'a [u8],
+    /// What is left of the current line; `None` at the end of the text.
+    line: Option<Line<'a>>,
+    /// Where the line after it starts.
+    next_start: usize,
+    /// The keys of the mappings that are being read, the outermost first.
+    keys: Vec<&'a str>,
+    /// Parses the values in other styles.
+    library: LibraryParser,
+    /// Whether to refuse what a type may read differently from the library: fields that the type
+    /// skips, missing values, and keys that may not be text.
+    is_strict: bool,
 }
 
-/// A line of the text.
+/// A line of the text, or its end.
 #[derive(Clone, Copy)]
 struct Line<'a> {
-    /// The number of spaces at its beginning.
+    /// Where the whole line starts in the text.
+    start: usize,
+    /// The column of `content`.
     indent: usize,
     /// The text without indentation and line end.
     content: &'a [u8],
-    /// The whole line.
-    whole: &'a [u8],
 }
 
-/// The used fields of an object; `None` if the text is not understood.
-pub(super) fn parse(text: &[u8], fields: &Fields) -> Option<Value> {
-    let mut reader = BlockReader { rest: text };
-    let first = reader.peek()?;
-    let object = reader.mapping(first.indent, fields)?;
-    reader.peek().is_none().then_some(object)
+/// What a value follows, with its column.
+#[derive(Clone, Copy)]
+enum Parent {
+    Key(usize),
+    Dash(usize),
+}
+
+/// The beginning of a value.
+enum Node<'a> {
+    /// A mapping whose keys are in this column.
+    Mapping(usize),
+    /// A list whose dashes are in this column.
+    List(usize),
+    Text(&'a str),
+    /// Any other value, which was read to its end.
+    Other(Value),
+}
+
+/// Parses a mapping in block style that has only fields of `T`, as the YAML library does if it
+/// takes no number, boolean or null for text. Returns `None` for errors and for unusual texts; then
+/// the library has to decide.
+///
+/// `T` must skip unknown fields with `IgnoredAny`, as derived types without `flatten` do.
+pub fn from_block_yaml<'a, T: Deserialize<'a>>(text: &'a str) -> Option<T> {
+    let is_usual = |byte: u8| matches!(byte, b' '..=b'~' | b'\n');
+    // Without an early exit, the compiler checks many bytes at once.
+    if text.len() > MAX_STRICT_TEXT || !text.bytes().fold(true, |all, byte| all & is_usual(byte)) {
+        return None;
+    }
+    let reader = BlockReader::new(text.as_bytes(), scalar::parse_text_entry);
+    BlockReader { is_strict: true, ..reader }.read(PhantomData)
+}
+
+/// Reads an object with `seed`; `None` if the text is not understood.
+pub(super) fn parse<'a, S: DeserializeSeed<'a>>(
+    text: &'a [u8],
+    seed: S,
+    library: LibraryParser,
+) -> Option<S::Value> {
+    BlockReader::new(text, library).read(seed)
 }
 
 /// The kind of an object.
 pub(super) fn kind(text: &[u8]) -> Option<&str> {
-    let mut reader = BlockReader { rest: text };
-    let indent = reader.peek()?.indent;
-    while let Some(line) = reader.peek() {
+    let mut reader = BlockReader::new(text, |_| None);
+    let indent = reader.line?.indent;
+    while let Some(line) = reader.line {
         if line.indent == indent
             && let Some(("kind", value)) = split_key(line.content)
         {
@@ -51,7 +109,7 @@ pub(super) fn kind(text: &[u8]) -> Option<&str> {
             let value = str::from_utf8(value).ok()?;
             return value.split(" #").next().map(|value| value.trim().trim_matches(quotes));
         }
-        reader.take(&line);
+        reader.advance();
     }
     None
 }
@@ -77,231 +135,123 @@ fn split_key(content: &[u8]) -> Option<(&str, &[u8])> {
     Some((str::from_utf8(key).ok()?, value))
 }
 
-/// A scalar on one line whose type is certain, or an empty collection.
-fn scalar(text: &[u8]) -> Option<Value> {
-    match text {
-        b"{}" => return Some(Value::Object(Map::new())),
-        b"[]" => return Some(Value::Array(Vec::new())),
-        b"true" => return Some(Value::Bool(true)),
-        b"false" => return Some(Value::Bool(false)),
-        [b'"', quoted @ .., b'"'] if !quoted.iter().any(|byte| matches!(byte, b'"' | b'\\')) => {
-            return str::from_utf8(quoted).ok().map(Value::from);
-        }
-        [b'\'', quoted @ .., b'\''] if !quoted.contains(&b'\'') => {
-            return str::from_utf8(quoted).ok().map(Value::from);
-        }
-        _ => {}
-    }
-    let text = str::from_utf8(text).ok()?;
-    let first = text.bytes().next()?;
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"._/-@+=,() ".contains(&byte);
-    // A colon inside a word is part of it.
-    let mut bytes = text.bytes().peekable();
-    while let Some(byte) = bytes.next() {
-        let is_inner_colon = byte == b':' && bytes.peek().is_some_and(u8::is_ascii_alphanumeric);
-        if !is_plain(byte) && !is_inner_colon {
-            return None;
-        }
-    }
-    let is_text = if first.is_ascii_alphabetic() || first == b'/' {
-        !RESERVED.iter().any(|word| word.eq_ignore_ascii_case(text))
-    } else if first.is_ascii_digit() {
-        if text.len() < 16
-            && (text == "0" || first != b'0')
-            && text.bytes().all(|byte| byte.is_ascii_digit())
-        {
-            return text.parse::<u64>().ok().map(Value::from);
-        }
-        is_certainly_text(text)
-    } else {
-        false
-    };
-    is_text.then(|| Value::from(text))
-}
-
-/// Whether a text that begins with a digit is no number and no time: an address, a network, or a
-/// word such as the hash of a pod template.
-fn is_certainly_text(text: &str) -> bool {
-    let is_prefixed =
-        matches!(text.as_bytes(), [b'0', b'x' | b'o' | b'b' | b'X' | b'O' | b'B', ..]);
-    let has_letter = text.bytes().any(|byte| byte.is_ascii_alphabetic() && !b"eE".contains(&byte));
-    let is_address = text.split(['.', '/']).count() >= 4
-        && text.bytes().all(|byte| byte.is_ascii_digit() || b"./".contains(&byte));
-    let is_word = has_letter && text.bytes().all(|byte| byte.is_ascii_alphanumeric());
-    !is_prefixed && (is_address || is_word)
-}
-
-// === impl Line ===
-
 impl<'a> Line<'a> {
-    fn read(text: &'a [u8]) -> Self {
-        let end = memchr::memchr(b'\n', text).map_or(text.len(), |end| end + 1);
-        let whole = &text[..end];
-        let indent = whole.iter().take_while(|byte| **byte == b' ').count();
-        Self { indent, content: whole[indent..].trim_ascii_end(), whole }
-    }
-
     /// Whether it has no data.
     fn is_blank(&self) -> bool {
-        self.content.is_empty() || self.content.starts_with(b"#")
+        matches!(self.content, [] | [b'#', ..])
     }
 
     /// Whether an element of a list begins here.
     fn is_element(&self) -> bool {
-        self.content == b"-" || self.content.starts_with(b"- ")
+        matches!(self.content, [b'-'] | [b'-', b' ', ..])
     }
 
-    /// Whether it continues the value of a key at `indent`. A list may begin in the key's column.
-    fn continues(&self, indent: usize) -> bool {
-        self.is_blank() || self.indent > indent || (self.indent == indent && self.is_element())
+    /// Whether it continues the value of `parent`. A list may begin in the column of its key.
+    fn continues(&self, parent: Parent) -> bool {
+        match parent {
+            Parent::Key(indent) if self.is_element() => self.indent >= indent,
+            Parent::Key(indent) | Parent::Dash(indent) => self.indent > indent,
+        }
+    }
+
+    /// The line from `rest` on, which is the end of its content.
+    fn skip_to(self, rest: &'a [u8]) -> Self {
+        Self { indent: self.indent + self.content.len() - rest.len(), content: rest, ..self }
     }
 }
 
-// === impl BlockReader ===
-
 impl<'a> BlockReader<'a> {
-    /// The next line with data, without taking it.
-    fn peek(&mut self) -> Option<Line<'a>> {
-        while !self.rest.is_empty() {
-            let line = Line::read(self.rest);
+    fn new(text: &'a [u8], library: LibraryParser) -> Self {
+        let keys = Vec::new();
+        let mut reader = Self { text, line: None, next_start: 0, keys, library, is_strict: false };
+        reader.advance();
+        reader
+    }
+
+    /// Reads the whole text, which is a mapping.
+    fn read<S: DeserializeSeed<'a>>(mut self, seed: S) -> Option<S::Value> {
+        let indent = self.line?.indent;
+        let root = MapAccessDeserializer::new(Entries::new(&mut self, indent));
+        seed.deserialize(root).ok().filter(|_| self.line.is_none())
+    }
+
+    /// Moves to the next line with data.
+    fn advance(&mut self) {
+        while let rest @ [_, ..] = &self.text[self.next_start..] {
+            let length = memchr::memchr(b'\n', rest).map_or(rest.len(), |end| end + 1);
+            let indent = rest.iter().take_while(|byte| **byte == b' ').count();
+            let content = rest[indent..length].trim_ascii_end();
+            let line = Line { start: self.next_start, indent, content };
+            self.next_start += length;
             if !line.is_blank() {
-                return Some(line);
-            }
-            self.take(&line);
-        }
-        None
-    }
-
-    fn take(&mut self, line: &Line<'_>) {
-        self.rest = &self.rest[line.whole.len()..];
-    }
-
-    /// Skips the rest of the value of a key at `indent`.
-    fn skip_value(&mut self, indent: usize) {
-        while !self.rest.is_empty() {
-            let line = Line::read(self.rest);
-            if !line.continues(indent) {
+                self.line = Some(line);
                 return;
             }
-            self.take(&line);
+        }
+        self.line = None;
+    }
+
+    /// Skips the lines that continue the value of `parent`.
+    fn skip_value(&mut self, parent: Parent) {
+        while self.line.is_some_and(|line| line.continues(parent)) {
+            self.advance();
         }
     }
 
-    /// The used fields of a mapping whose keys are at `indent`.
-    fn mapping(&mut self, indent: usize, fields: &Fields) -> Option<Value> {
-        let mut map = Map::new();
-        self.entries(indent, fields, &mut map)?;
-        Some(Value::Object(map))
-    }
-
-    fn entries(
-        &mut self,
-        indent: usize,
-        fields: &Fields,
-        map: &mut Map<String, Value>,
-    ) -> Option<()> {
-        while let Some(line) = self.peek() {
-            if line.indent < indent || (line.indent == indent && line.is_element()) {
-                return Some(());
-            }
-            if line.indent > indent {
-                return None;
-            }
-            self.entry(&line, line.content, indent, fields, map)?;
+    /// Reads the key in `line`.
+    fn key(&mut self, line: Line<'a>) -> Option<&'a str> {
+        let (key, value) = split_key(line.content)?;
+        let is_text = || line.content.starts_with(b"\"") || scalar::is_certainly_text(key);
+        if self.is_strict && (key.len() > MAX_STRICT_KEY || !is_text()) {
+            return None;
         }
-        Some(())
+        self.line = Some(line.skip_to(value));
+        self.keys.push(key);
+        Some(key)
     }
 
-    /// Reads the entry of a mapping that begins in `line` with `content`, in the column `indent`.
-    fn entry(
-        &mut self,
-        line: &Line<'a>,
-        content: &'a [u8],
-        indent: usize,
-        fields: &Fields,
-        map: &mut Map<String, Value>,
-    ) -> Option<()> {
-        let (key, value) = split_key(content)?;
-        let start = self.rest;
-        self.take(line);
-        let Some(used) = fields.of(key) else {
-            self.skip_value(indent);
-            return Some(());
+    /// Forgets the keys of a mapping, which begin at the index `first`. `None` if a key stands
+    /// twice, which the YAML library refuses.
+    fn end_mapping(&mut self, first: usize) -> Option<()> {
+        let keys = &mut self.keys[first..];
+        keys.sort_unstable_by_key(|key| (key.len(), *key));
+        let is_unique = keys.windows(2).all(|pair| pair[0] != pair[1]);
+        self.keys.truncate(first);
+        is_unique.then_some(())
+    }
+
+    /// Reads the beginning of the value that follows a key or a dash in the current line.
+    fn node(&mut self, parent: Parent) -> Option<Node<'a>> {
+        let line = self.line?;
+        let max_indent = if self.is_strict { MAX_STRICT_INDENT } else { MAX_INDENT };
+        let collection = |first: Line<'_>| {
+            let node = if first.is_element() { Node::List } else { Node::Mapping };
+            (first.indent <= max_indent).then(|| node(first.indent))
         };
-        let is_nested = value.is_empty() || value.starts_with(b"#");
-        let value = if is_nested {
-            self.nested_value(indent, used)?
-        } else {
-            let is_single = self.peek().is_none_or(|next| next.indent <= indent);
-            match scalar(value).filter(|_| is_single) {
-                Some(value) => value,
-                None => self.other_value(start, (line.whole, content), indent, key)?,
-            }
-        };
-        // The YAML library refuses a key that stands twice.
-        map.insert(key.to_owned(), value).is_none().then_some(())
-    }
-
-    /// The value of a key at `indent` that begins on the next line.
-    fn nested_value(&mut self, indent: usize, fields: &Fields) -> Option<Value> {
-        match self.peek() {
-            Some(line) if line.is_element() && line.indent >= indent => {
-                self.list(line.indent, fields)
-            }
-            Some(line) if line.indent > indent => self.mapping(line.indent, fields),
-            Some(_) | None => Some(Value::Null),
+        if matches!(parent, Parent::Dash(_))
+            && (line.is_element() || split_key(line.content).is_some())
+        {
+            return collection(line);
+        }
+        self.advance();
+        match self.line.filter(|next| next.continues(parent)) {
+            Some(next) if line.is_blank() => collection(next),
+            None if line.is_blank() => (!self.is_strict).then_some(Node::Other(Value::Null)),
+            Some(_) => self.other_value(line, parent),
+            None => scalar::parse(line.content).or_else(|| self.other_value(line, parent)),
         }
     }
 
-    /// A value in any other style, such as a text of several lines. `start` is the text from its
-    /// key's line on.
-    fn other_value(
-        &mut self,
-        start: &'a [u8],
-        (line, content): (&[u8], &[u8]),
-        indent: usize,
-        key: &str,
-    ) -> Option<Value> {
-        self.skip_value(indent);
-        let mut text = start[..start.len() - self.rest.len()].to_vec();
-        // The dash of a list may precede the key.
-        let column = content.as_ptr().addr() - line.as_ptr().addr();
-        text[..column].fill(b' ');
-        match parse_yaml(&text).ok()? {
-            Value::Object(mut object) if object.len() == 1 => object.remove(key),
+    /// A value in any other style, such as a text of several lines, that begins in `first`.
+    fn other_value(&mut self, first: Line<'_>, parent: Parent) -> Option<Node<'a>> {
+        self.skip_value(parent);
+        let end = self.line.map_or(self.text.len(), |next| next.start);
+        let (Parent::Key(indent) | Parent::Dash(indent)) = parent;
+        let value = &self.text[first.start + first.indent..end];
+        let entry = [&b" ".repeat(indent)[..], b"value: ", value].concat();
+        match (self.library)(&entry)? {
+            Value::Object(mut entry) if entry.len() == 1 => entry.remove("value").map(Node::Other),
             _ => None,
         }
-    }
-
-    /// The used fields of a list whose dashes are at `indent`.
-    fn list(&mut self, indent: usize, fields: &Fields) -> Option<Value> {
-        let mut list = Vec::new();
-        while let Some(line) = self.peek().filter(|line| line.indent == indent && line.is_element())
-        {
-            let element = line.content[1..].trim_ascii_start();
-            if element.is_empty() {
-                self.take(&line);
-                list.push(match self.peek() {
-                    Some(next) if next.indent > indent => self.nested_value(indent, fields)?,
-                    Some(_) | None => Value::Null,
-                });
-                continue;
-            }
-            if split_key(element).is_none() {
-                let value = scalar(element)?;
-                self.take(&line);
-                if self.peek().is_some_and(|next| next.indent > indent) {
-                    return None;
-                }
-                list.push(value);
-                continue;
-            }
-            let column = indent + line.content.len() - element.len();
-            let mut map = Map::new();
-            self.entry(&line, element, column, fields, &mut map)?;
-            self.entries(column, fields, &mut map)?;
-            list.push(Value::Object(map));
-        }
-        Some(Value::Array(list))
     }
 }

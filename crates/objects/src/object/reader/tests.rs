@@ -86,7 +86,7 @@ items:
 fn unused_fields_are_not_parsed() {
     let pod = STATE.split("\n- ").find(|item| item.contains("kind: Pod\n")).unwrap();
     let pod = format!("  {pod}");
-    let used = block::parse(pod.as_bytes(), used_fields("Pod", b"")).unwrap().to_string();
+    let used = value::parse_block(pod.as_bytes(), used_fields("Pod", b"")).unwrap().to_string();
     for unused in ["env", "hunter2", "volumes", "last-applied", "managedFields", "tolerations"] {
         assert!(pod.contains(unused) && !used.contains(unused), "{unused}: {used}");
     }
@@ -98,7 +98,10 @@ fn unused_fields_are_not_parsed() {
 #[case::texts(
     "a: registry.example.com/team/web:1.24.0\nb: 0 3 * * *\nc: a b c\nd: /etc/x\ne: a=b,c"
 )]
-#[case::reserved("a: yes\nb: No\nc: null\nd: ~\ne: true\nf: False\ng: y\nh: on\ni: .inf\nj: nan")]
+#[case::reserved(
+    "a: yes\nb: No\nc: null\nd: ~\ne: true\nf: False\ng: y\nh: on\ni: .inf\nj: nan\nk: Infinity"
+)]
+#[case::sentences("a: 3 rules, 0 uncovered\nb: it's [a] {b} *c; \"d\"\nc: 1 e\nd: a :b")]
 #[case::numbers(
     "a: 0\nb: 80\nc: 007\nd: 1.5\ne: 1e3\nf: -1\ng: 0x1f\nh: 123456789012345678901\ni: 1_000\nj: 12:30:45"
 )]
@@ -119,6 +122,7 @@ fn unused_fields_are_not_parsed() {
 #[case::twice("a: 1\na: 2")]
 #[case::tags("a: !!str 1\nb: ! x\nc: '@x'\nd: a@b\ne: 50%\nf: a\tb")]
 #[case::keys("\"a b\": 1\n'c': 2\nd e: 3\n? f\n: 4")]
+#[case::elements("a:\n- - 1\n  - b: 2\n- [c]\n- 1.5\n- &x\n  d: 3\n- # e\n  f: 4")]
 #[case::not_yaml("a: b: c")]
 fn reads_values_as_the_yaml_library_does(#[case] text: &str) {
     for text in [
@@ -126,10 +130,16 @@ fn reads_values_as_the_yaml_library_does(#[case] text: &str) {
         format!("    {}", text.replace('\n', "\n    ")),
         text.replace('\n', "\r\n"),
     ] {
-        if let Some(value) = block::parse(text.as_bytes(), &Fields::All) {
+        if let Some(value) = value::parse_block(text.as_bytes(), &Fields::All) {
             assert_eq!(Ok(value), value::parse_yaml(text.as_bytes()), "{text}");
         }
     }
+}
+
+#[test]
+fn deep_nesting_is_left_to_the_library() {
+    let text = format!("a:\n{}1\n", "- ".repeat(100_000));
+    assert_eq!(value::parse_block(text.as_bytes(), &Fields::All), None);
 }
 
 proptest! {
@@ -144,7 +154,15 @@ proptest! {
     #[test]
     fn reads_any_scalar_as_the_yaml_library_does(text in "[0-9a-zA-Z .:/#'\"_+-]{0,8}") {
         let text = format!("a: {text}\nb:\n- {text}\n");
-        if let Some(value) = block::parse(text.as_bytes(), &Fields::All) {
+        if let Some(value) = value::parse_block(text.as_bytes(), &Fields::All) {
+            prop_assert_eq!(Ok(value), value::parse_yaml(text.as_bytes()), "{}", text);
+        }
+    }
+
+    #[test]
+    fn reads_any_sentence_as_the_yaml_library_does(text in "[0-9a-zA-Z/][ -~]{0,8}") {
+        let text = format!("a: {text}\nb:\n- {text}\n");
+        if let Some(value) = value::parse_block(text.as_bytes(), &Fields::All) {
             prop_assert_eq!(Ok(value), value::parse_yaml(text.as_bytes()), "{}", text);
         }
     }

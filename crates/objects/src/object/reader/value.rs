@@ -30,6 +30,11 @@ struct Head<'a> {
     kind: Option<Cow<'a, str>>,
 }
 
+/// The key of a mapping, which is not copied unless it has escapes.
+#[derive(Deserialize)]
+#[serde(transparent)]
+struct Key<'a>(#[serde(borrow)] Cow<'a, str>);
+
 /// Reads a value without the fields that are not used.
 struct UsedValue<'a>(&'a Fields);
 
@@ -52,9 +57,14 @@ pub(super) fn parse(
                 Detail::Used => used_fields(kind(), text),
                 Detail::Declared => declared_fields(kind()),
             };
-            block::parse(text, fields).map_or_else(|| parse_yaml(text), Ok)
+            parse_block(text, fields).map_or_else(|| parse_yaml(text), Ok)
         }
     }
+}
+
+/// The used fields of an object in block style; `None` if the text is not understood.
+pub(super) fn parse_block(text: &[u8], fields: &Fields) -> Option<Value> {
+    block::parse(text, UsedValue(fields), |value| parse_yaml(value).ok())
 }
 
 fn parse_json(text: &[u8], detail: Detail, list_kind: Option<&str>) -> Result<Value, ParseError> {
@@ -170,7 +180,7 @@ impl<'de> Visitor<'de> for UsedValue<'_> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<Value, A::Error> {
         let mut map = Map::new();
-        while let Some(key) = entries.next_key::<Cow<'_, str>>()? {
+        while let Some(Key(key)) = entries.next_key()? {
             match self.0.of(&key) {
                 Some(fields) => {
                     map.insert(key.into_owned(), entries.next_value_seed(UsedValue(fields))?);
