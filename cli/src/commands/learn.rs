@@ -130,9 +130,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     let index = args.recording.index()?;
     let session = match global.folder() {
-        Some(dir) => {
-            Some(session::Session::open_for_learning(dir, "learn", args.dry_run.is_some())?)
-        }
+        Some(dir) => Some(session::Session::open_for_recording(dir, args.dry_run.is_some())?),
         None => None,
     };
     let configured = |config| args.config(global, config, &index);

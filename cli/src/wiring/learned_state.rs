@@ -53,6 +53,7 @@ pub(crate) struct LearnedState {
     recorded: Vec<(i64, i64)>,
     /// The last reported state of each node.
     pub(crate) nodes: BTreeMap<String, String>,
+    #[serde(deserialize_with = "edge::read_edges")]
     edges: Vec<Edge>,
     #[serde(rename = "unplaced")]
     pub(crate) unassigned: Vec<Unassigned>,

@@ -10,7 +10,8 @@ use netenf_client::ClusterStore;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_store::{
     Batch, Change, Diagnostic, DirStore, Listing, MissingFolder, NewRevision, Resource,
-    ResourceKey, Revision, SavedState, Scope, Severity, Store, StoreError, Verb, Writer,
+    ResourceKey, Revision, SavedState, Scope, Severity, Store, StoreError, UnloadedProposals, Verb,
+    Writer,
 };
 use netenf_workflow::{Level, StoreView as _, UserMessage};
 
@@ -21,6 +22,7 @@ use crate::error::{CommandError, Exit};
 use crate::output::{Reporter, pluralize};
 
 mod agent_answer;
+mod folder_changes;
 mod learn;
 mod plan;
 mod traffic;
@@ -35,6 +37,8 @@ pub(crate) struct Session {
     /// `None` in a dry run on a folder that does not exist.
     store: Option<OpenStore>,
     listing: Listing,
+    /// The proposals that [`Self::open_for_recording`] left out of the listing.
+    unloaded: UnloadedProposals,
     has_all_namespaces: bool,
     edges: OnceCell<Vec<ObservedEdge>>,
     dry_run: Option<DryRun>,
@@ -43,7 +47,6 @@ pub(crate) struct Session {
     written: RefCell<Vec<ResourceKey>>,
 }
 
-#[expect(clippy::large_enum_variant, reason = "a command has one")]
 enum OpenStore {
     Folder(DirStore),
     Cluster(ClusterStore),
@@ -81,14 +84,16 @@ impl Session {
     ) -> Result<Self, CommandError> {
         let Some(cluster) = &global.cluster else {
             let folder = global.required_folder()?;
-            return Self::lock(folder, command, MissingFolder::Refuse, dry_run, &global.reporter);
+            let store = open_folder(folder, command, MissingFolder::Refuse, dry_run)?;
+            return Self::list(OpenStore::Folder(store), Scope::All, &global.reporter)?
+                .for_change(dry_run);
         };
         global.reporter.send(cluster.version_warning().map(|text| Level::Warning.message(text)));
         Ok(Self { dry_run, ..Self::open(global)? })
     }
 
-    /// Opens and locks the folder for learning, and creates it if it is missing. A dry run only
-    /// reads it.
+    /// Opens and locks the folder for new proposals, and creates it if it is missing. A dry run
+    /// only reads it.
     pub(crate) fn open_for_learning(
         dir: &Path,
         command: &str,
@@ -98,31 +103,27 @@ impl Session {
             return Ok(Self::new(None, Listing::default(), Scope::All));
         }
         let dry_run = dry_run.then_some(DryRun::Client);
-        Self::lock(dir, command, MissingFolder::Create, dry_run, &Reporter::default())
+        let store = open_folder(dir, command, MissingFolder::Create, dry_run)?;
+        Self::list(OpenStore::Folder(store), Scope::All, &Reporter::default())?.for_change(dry_run)
     }
 
-    fn lock(
-        dir: &Path,
-        command: &str,
-        missing: MissingFolder,
-        dry_run: Option<DryRun>,
-        reporter: &Reporter,
-    ) -> Result<Self, CommandError> {
-        let store = match dry_run {
-            None => {
-                let command = format!("kubectl netenf {command}");
-                DirStore::lock(dir, Writer { command: &command, wait: Duration::ZERO, missing })?
-            }
-            Some(DryRun::Client) => DirStore::open(dir)?,
-            Some(DryRun::Server) => {
-                return Err(CommandError::usage("--dry-run=server needs a cluster")
-                    .with_hint("use --dry-run=client with --dir"));
-            }
-        };
-        let session =
-            Self { dry_run, ..Self::list(OpenStore::Folder(store), Scope::All, reporter)? };
-        session.require_readable()?;
-        Ok(session)
+    /// Like [`Self::open_for_learning`], with little memory: most proposals are not in the listing,
+    /// because [`Self::learn`] reads them one by one.
+    pub(crate) fn open_for_recording(dir: &Path, dry_run: bool) -> Result<Self, CommandError> {
+        if dry_run && !dir.exists() {
+            return Ok(Self::new(None, Listing::default(), Scope::All));
+        }
+        let dry_run = dry_run.then_some(DryRun::Client);
+        let store = open_folder(dir, "learn", MissingFolder::Create, dry_run)?;
+        let (listing, unloaded) = store.list_without_proposals()?;
+        report_problems(&listing.diagnostics);
+        let session = Self::new(Some(OpenStore::Folder(store)), listing, Scope::All);
+        Self { unloaded, ..session }.for_change(dry_run)
+    }
+
+    fn for_change(self, dry_run: Option<DryRun>) -> Result<Self, CommandError> {
+        self.require_readable()?;
+        Ok(Self { dry_run, ..self })
     }
 
     fn list(store: OpenStore, scope: Scope<'_>, reporter: &Reporter) -> Result<Self, StoreError> {
@@ -136,6 +137,7 @@ impl Session {
         Self {
             store,
             listing,
+            unloaded: UnloadedProposals::new(),
             has_all_namespaces,
             dry_run,
             reporter: Reporter::default(),
@@ -204,12 +206,6 @@ impl Session {
         !self.written.borrow().is_empty()
     }
 
-    /// The folder, unless this is a dry run.
-    fn writable_store(&self) -> Option<&DirStore> {
-        let Some(OpenStore::Folder(store)) = &self.store else { return None };
-        self.dry_run.is_none().then_some(store)
-    }
-
     /// A history record with the current time and user.
     pub(crate) fn history_record(
         verb: Verb,
@@ -234,13 +230,15 @@ impl Session {
     /// names, so one recording would hide what the other one showed.
     pub(crate) fn require_backend(&self, backend: Backend) -> Result<(), CommandError> {
         let objects = self.listing.objects.iter().map(|stored| &stored.object);
-        let others: Vec<_> = objects.filter(|object| object.backend() != backend).collect();
-        let Some(first) = others.first() else { return Ok(()) };
-        let (number, other) = (pluralize(others.len(), "object"), first.backend());
+        let listed = objects.map(|object| (object.key(), object.backend()));
+        let unloaded = self.unloaded.iter().map(|(key, (backend, _))| (key.clone(), *backend));
+        let all = listed.chain(unloaded);
+        let others: Vec<_> = all.filter(|(_, other)| *other != backend).collect();
+        let Some((first, other)) = others.iter().min() else { return Ok(()) };
+        let number = pluralize(others.len(), "object");
         Err(CommandError::negative(format!(
             "cannot use this recording for {backend} policies: \
-             the folder has {number} for {other}, such as {}",
-            first.key()
+             the folder has {number} for {other}, such as {first}"
         ))
         .with_hint("use another folder with --dir"))
     }
@@ -267,6 +265,24 @@ impl OpenStore {
             Self::Folder(store) => store,
             Self::Cluster(store) => store,
         }
+    }
+}
+
+/// Opens a folder for a change, and locks it unless this is a dry run.
+fn open_folder(
+    dir: &Path,
+    command: &str,
+    missing: MissingFolder,
+    dry_run: Option<DryRun>,
+) -> Result<DirStore, CommandError> {
+    match dry_run {
+        None => {
+            let command = format!("kubectl netenf {command}");
+            Ok(DirStore::lock(dir, Writer { command: &command, wait: Duration::ZERO, missing })?)
+        }
+        Some(DryRun::Client) => Ok(DirStore::open(dir)?),
+        Some(DryRun::Server) => Err(CommandError::usage("--dry-run=server needs a cluster")
+            .with_hint("use --dry-run=client with --dir")),
     }
 }
 

@@ -13,7 +13,8 @@
 //! not changed.
 //!
 //! A write goes through these modules: `collect` reads the folder, `plan` decides what each file
-//! will contain, and `execute` writes the files.
+//! will contain, and `execute` writes the files. `staging` does that for one object after the
+//! other.
 
 mod collect;
 mod disk;
@@ -27,23 +28,26 @@ mod plain;
 mod plan;
 mod read;
 mod regular_file;
+mod source;
 mod split;
 mod staging;
 mod walk;
 mod write;
 mod write_target;
 
+use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use netenf_api::Backend;
 use netenf_proposals::lifecycle::ResourceKey;
 
 use crate::error::StoreError;
-use crate::store::{Applied, Batch, History, Listing, SavedState, Scope, Store, Stored};
+use crate::store::{Applied, Batch, History, Listing, SavedState, Scope, Store, Stored, Version};
 use crate::yaml::YamlWriter;
-use collect::ParseCache;
 use disk::Disk;
 use lock::Lock;
+use source::{Extent, ParseCache};
 
 pub use lock::{MissingFolder, Writer};
 pub use plain::PlainFolder;
@@ -63,6 +67,9 @@ pub struct DirStore {
     cache: ParseCache,
     disk: Disk,
 }
+
+/// The backends and versions of the proposals that were left out of a listing.
+pub type UnloadedProposals = BTreeMap<ResourceKey, (Backend, Version)>;
 
 /// The change of one file by a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -107,6 +114,15 @@ impl DirStore {
         &self.root
     }
 
+    /// Lists all objects with little memory. Proposals are checked and then left out of the
+    /// listing, and [`Staging::get`] reads them one by one. Only those stay that share their file,
+    /// have unknown fields, or have the name of a policy.
+    pub fn list_without_proposals(&self) -> Result<(Listing, UnloadedProposals), StoreError> {
+        let collection = collect::collect(self, Extent::UnloadedProposals)?;
+        let unloaded = collection.unloaded();
+        Ok((collection.into_listing(Scope::All), unloaded))
+    }
+
     /// The files of objects that [`Store::apply`] would change, for a dry run or a diff.
     pub fn plan(&self, batch: &Batch) -> Result<Vec<FileChange>, StoreError> {
         let plan = plan::plan(self, batch)?;
@@ -127,19 +143,18 @@ impl DirStore {
 
 impl Store for DirStore {
     fn list(&self, scope: Scope<'_>) -> Result<Listing, StoreError> {
-        Ok(collect::collect(self, None)?.into_listing(scope))
+        Ok(collect::collect(self, Extent::All)?.into_listing(scope))
     }
 
     fn get(&self, key: &ResourceKey) -> Result<Option<Stored>, StoreError> {
         name::check(key)?;
-        collect::collect(self, Some(&key.name))?.into_stored(key)
+        let collection = collect::collect(self, Extent::Containing(&key.name))?;
+        Ok(collection.find(key)?.and_then(|position| collection.stored(position)))
     }
 
     fn apply(&self, batch: &Batch) -> Result<Applied, StoreError> {
-        if self.lock.is_none() {
-            return Err(StoreError::OpenedForReading { location: name::shown(&self.root) });
-        }
-        execute::execute(self, plan::plan(self, batch)?)
+        self.check_locked()?;
+        execute::Writer::new(self).finish(plan::plan(self, batch)?)
     }
 
     fn history(&self, namespace: &str, name: &str) -> Result<History, StoreError> {
@@ -157,6 +172,13 @@ impl Store for DirStore {
 }
 
 impl DirStore {
+    fn check_locked(&self) -> Result<(), StoreError> {
+        match self.lock {
+            Some(_) => Ok(()),
+            None => Err(StoreError::OpenedForReading { location: name::shown(&self.root) }),
+        }
+    }
+
     fn blob_path(&self, name: &str) -> PathBuf {
         self.root.join(STATE).join(format!("{name}.json"))
     }

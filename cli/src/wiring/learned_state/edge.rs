@@ -1,6 +1,7 @@
 //! The stored form of a connection, and its conversion from and to the learner's.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::fmt;
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
@@ -8,7 +9,8 @@ use netenf_api::{PeerRef, Protocol};
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_objects::time::{api_time, earlier, later, observation_time};
 use netenf_proposals::render;
-use serde::{Deserialize, Serialize};
+use serde::de::{SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize};
 
 /// Connections between two endpoints on one port.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -30,11 +32,40 @@ pub(super) struct Edge {
 }
 
 /// An endpoint of an edge, with the labels that policies select by.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct Endpoint {
     pub(super) peer: PeerRef,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) labels: Option<BTreeMap<String, String>>,
+}
+
+/// Reads edges, and lets equal endpoints share their memory.
+pub(super) fn read_edges<'de, D: Deserializer<'de>>(edges: D) -> Result<Vec<Edge>, D::Error> {
+    struct EdgesVisitor;
+
+    impl<'de> Visitor<'de> for EdgesVisitor {
+        type Value = Vec<Edge>;
+
+        fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+            formatter.write_str("a sequence")
+        }
+
+        fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Vec<Edge>, A::Error> {
+            let (mut edges, mut known) = (Vec::new(), HashSet::new());
+            while let Some(mut edge) = items.next_element::<Edge>()? {
+                for endpoint in [&mut edge.source, &mut edge.destination] {
+                    match known.get(endpoint) {
+                        Some(shared) => *endpoint = Arc::clone(shared),
+                        None => drop(known.insert(Arc::clone(endpoint))),
+                    }
+                }
+                edges.push(edge);
+            }
+            Ok(edges)
+        }
+    }
+
+    edges.deserialize_seq(EdgesVisitor)
 }
 
 // === impl Edge ===

@@ -88,6 +88,15 @@ fn adds_the_counts_of_the_same_entry() {
 }
 
 #[test]
+fn equal_endpoints_share_their_memory_after_reading() {
+    let mut state = LearnedState::default();
+    state.add(&result_with(&["a", "b"], 1), &RecordedTime::default());
+    let read: LearnedState = serde_json::from_str(&serde_json::to_string(&state).unwrap()).unwrap();
+    assert_eq!(stored(&read), stored(&state));
+    assert!(Arc::ptr_eq(&read.edges[0].destination, &read.edges[1].destination));
+}
+
+#[test]
 fn the_stored_entries_do_not_depend_on_the_order_of_recordings() {
     let orders = [[["d", "a"], ["c", "b"]], [["c", "b"], ["d", "a"]]].map(|order| {
         let mut state = LearnedState::default();

@@ -13,12 +13,12 @@ use netenf_learn::{Limits, Proposals, Timestamp};
 use netenf_objects::Index;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::merge;
-use netenf_store::{Batch, Change, NewRevision, ResourceKey, Staging, StateChange, Verb, Version};
+use netenf_store::{ResourceKey, Verb};
 use netenf_workflow::Learning;
 
-use super::{STATE, Session, parse_state};
+use super::folder_changes::FolderChanges;
+use super::{Session, parse_state};
 use crate::error::CommandError;
-use crate::wiring::learned_state::LearnedState;
 
 /// How a recording is merged into the folder.
 #[derive(Debug, Clone, Copy)]
@@ -59,19 +59,6 @@ pub(crate) struct ObjectChange {
     pub(crate) verb: &'static str,
 }
 
-/// How many changes are in memory before new objects are written to temporary files.
-const MAX_CHANGES: usize = 64;
-
-/// The changes of the folder. It does not change until all of them are known.
-#[derive(Default)]
-struct Changes<'a> {
-    batch: Batch,
-    /// New objects that are neither in `batch` nor in `staging` yet, as their first revisions.
-    created: Vec<NewRevision>,
-    /// Holds the new objects, if there are many changes.
-    staging: Option<Staging<'a>>,
-}
-
 /// The flows of workloads that already have a policy in the folder.
 struct PromotedFlows {
     /// What learning would propose for them.
@@ -93,7 +80,7 @@ impl Session {
         options: &LearnOptions,
     ) -> Result<(LearningResult, LearnResult), CommandError> {
         let mut result = LearnResult::default();
-        let mut changes = Changes::default();
+        let mut changes = FolderChanges::start(self)?;
         let mut promoted = BTreeMap::new();
         let last = proposals.window().map(|(_, last)| last);
         for proposal in proposals.by_ref() {
@@ -104,8 +91,7 @@ impl Session {
                 limits: options.limits,
                 last_observation: last,
             };
-            self.merge_proposal(&key, learning, options, &mut changes, &mut result);
-            self.stage_new_objects(&mut changes)?;
+            self.merge_proposal(&key, learning, options, &mut changes, &mut result)?;
             if self.listing.find(&key).is_some() {
                 promoted.insert(key, proposal);
             }
@@ -113,7 +99,7 @@ impl Session {
         let mut learned = proposals.finish();
         let violations = self.find_violations(&mut learned, index);
         let flows = PromotedFlows { proposals: promoted, violations, last };
-        self.update_policies(flows, options, &mut changes.batch, &mut result);
+        self.update_policies(flows, options, &mut changes, &mut result)?;
         let stored = self.blob()?;
         let mut state = parse_state(stored.as_ref().filter(|_| !options.fresh))?;
         if options.fresh
@@ -128,48 +114,8 @@ impl Session {
         result.is_first = state.is_empty();
         state.add(&learned, recorded);
         state.add_denials(denials_by_others(&self.listing.objects, &learned));
-        self.apply_changes(changes, &state, expected)?;
+        changes.apply(&state, expected.as_ref())?;
         Ok((learned, result))
-    }
-
-    /// Writes the new objects to temporary files if there are many, so that they need not all be in
-    /// memory. A dry run drops them.
-    fn stage_new_objects<'a>(&'a self, changes: &mut Changes<'a>) -> Result<(), CommandError> {
-        let Changes { batch, created, staging } = changes;
-        let Some(store) = self.writable_store() else {
-            *changes = Changes::default();
-            return Ok(());
-        };
-        let staging = match staging {
-            Some(staging) => staging,
-            None if batch.changes.len() + created.len() < MAX_CHANGES => return Ok(()),
-            None => staging.insert(store.stage()?),
-        };
-        created.drain(..).try_for_each(|record| staging.create(record))?;
-        Ok(())
-    }
-
-    /// Makes all changes together with the new state.
-    fn apply_changes(
-        &self,
-        Changes { mut batch, created, staging }: Changes<'_>,
-        state: &LearnedState,
-        expected: Option<Version>,
-    ) -> Result<(), CommandError> {
-        let failed =
-            |error| CommandError::failed("cannot write the folder's counters").with_cause(error);
-        let Some(mut staging) = staging else {
-            let text = Some(serde_json::to_string(state).map_err(failed)?);
-            batch.states.push(StateChange { name: STATE.to_owned(), text, expected });
-            batch.changes.extend(created.iter().map(|new| Change::Create(new.object.clone())));
-            batch.records.extend(created);
-            return self.apply(&batch);
-        };
-        staging.add_state(STATE, expected.as_ref(), |writer| {
-            serde_json::to_writer(writer, state).map_err(Into::into)
-        })?;
-        staging.apply(&batch)?;
-        Ok(())
     }
 
     /// Adds a proposal to the changes, merged with the stored one if there is one.
@@ -178,40 +124,43 @@ impl Session {
         policy_key: &ResourceKey,
         learning: Learning<'_>,
         options: &LearnOptions,
-        changes: &mut Changes<'_>,
+        changes: &mut FolderChanges<'_>,
         result: &mut LearnResult,
-    ) {
+    ) -> Result<(), CommandError> {
         let key = policy_key.counterpart();
         let policy = self.listing.find(policy_key).and_then(|stored| stored.object.as_policy());
-        let stored = self.listing.find(&key);
-        let old = stored.and_then(|stored| stored.object.as_proposal());
+        let stored = changes.get(&key)?;
+        let old = stored.as_ref().and_then(|stored| stored.object.as_proposal());
         let cleared = old.filter(|_| options.fresh).map(merge::clear_learned);
-        let Some(merged) = learning.proposal(cleared.as_ref().or(old), policy) else { return };
+        let Some(merged) = learning.proposal(cleared.as_ref().or(old), policy) else {
+            return Ok(());
+        };
         let (object, verb) =
             (Resource::from(merged), if old.is_some() { "updated" } else { "created" });
-        let is_changed = stored.is_none_or(|stored| stored.object != object);
+        let is_changed = stored.as_ref().is_none_or(|stored| stored.object != object);
         let verb = if is_changed { verb } else { "unchanged" };
         let record = || {
             let summary = format!("{verb} from a recording");
             Self::history_record(Verb::Learn, &object, summary)
         };
         match stored {
-            None => changes.created.push(record()),
+            None => changes.write(|staging| staging.create(record()))?,
             Some(stored) if is_changed => {
-                if !has_same_spec(&stored.object, &object) {
-                    changes.batch.records.push(record());
+                if !stored.object.has_same_spec(&object) {
+                    changes.write(|staging| staging.record(record()))?;
                 }
-                changes.batch.changes.push(stored.replace(object.clone()));
+                changes.write(|staging| staging.replace(object.clone(), stored.version))?;
             }
             Some(_) => {}
         }
         result.changes.push(ObjectChange { object: key, verb });
         result.totals.proposals += 1;
-        // A policy of the same name lists the same items.
+        // Of a proposal and a policy of the same name, only the policy's items count.
         if let (Some(learned), None) = (learning.learned, policy) {
             result.totals.uncovered += count_open(learned, &object);
         }
         result.proposals.extend(options.returns_proposals.then_some(object));
+        Ok(())
     }
 
     /// Adds violations and uncovered items to the policies of promoted workloads.
@@ -219,9 +168,9 @@ impl Session {
         &self,
         mut flows: PromotedFlows,
         options: &LearnOptions,
-        batch: &mut Batch,
+        changes: &mut FolderChanges<'_>,
         result: &mut LearnResult,
-    ) {
+    ) -> Result<(), CommandError> {
         for stored in &self.listing.objects {
             let Some(policy) = stored.object.as_policy() else { continue };
             let key = stored.object.key();
@@ -239,10 +188,11 @@ impl Session {
                 result.totals.uncovered += count_open(proposal, &object);
             }
             if object != stored.object {
-                batch.changes.push(stored.replace(object));
+                changes.write(|staging| staging.replace(object, stored.version.clone()))?;
                 result.changes.push(ObjectChange { object: key, verb });
             }
         }
+        Ok(())
     }
 }
 
@@ -250,9 +200,4 @@ impl Session {
 fn count_open(proposal: &Proposal, object: &Resource) -> usize {
     let is_open = |id: &str| object.uncovered().iter().any(|one| one.id == id && !one.accepted);
     proposal.uncovered.iter().filter(|item| is_open(&item.id)).count()
-}
-
-/// Whether both are proposals with the same spec.
-fn has_same_spec(old: &Resource, new: &Resource) -> bool {
-    old.as_proposal().map(|old| &old.spec) == new.as_proposal().map(|new| &new.spec)
 }

@@ -1,37 +1,18 @@
 //! Reads all objects of the folder.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use netenf_proposals::lifecycle::{Resource, ResourceKey, ResourceKind, is_leftover};
 
-use super::DirStore;
 use super::name::{self, shown};
-use super::parse::{Content, Document, parse};
+use super::parse::{Content, Document};
+use super::source::{Extent, Source};
+use super::{DirStore, UnloadedProposals};
 use super::{read, walk};
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::error::StoreError;
 use crate::store::{Listing, Scope, Stored, Version};
-use crate::yaml::YamlWriter;
-
-/// Parsed files by the hash of their content, so that an unchanged file is not parsed again.
-#[derive(Debug, Default)]
-pub(super) struct ParseCache(Mutex<Parsed>);
-
-#[derive(Debug, Default)]
-struct Parsed {
-    files: HashMap<Version, Arc<Vec<Document>>>,
-    yaml: YamlWriter,
-}
-
-/// A file that may contain our objects.
-#[derive(Debug, Clone)]
-pub(super) struct Source {
-    pub(super) path: PathBuf,
-    pub(super) version: Version,
-    pub(super) documents: Arc<Vec<Document>>,
-}
 
 /// The position of an object: the index of the file, and of the document in the file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -55,8 +36,9 @@ pub(super) struct Collection {
     pub(super) temporary: Vec<PathBuf>,
 }
 
-/// Reads the folder, or only the files that contain the text `needle`.
-pub(super) fn collect(store: &DirStore, needle: Option<&str>) -> Result<Collection, StoreError> {
+/// Reads the folder.
+pub(super) fn collect(store: &DirStore, extent: Extent<'_>) -> Result<Collection, StoreError> {
+    let needle = if let Extent::Containing(needle) = extent { Some(needle) } else { None };
     let walk = walk::walk(&store.root, &store.real)?;
     let mut collection = Collection { temporary: walk.temporary, ..Collection::default() };
     for diagnostic in walk.diagnostics {
@@ -71,7 +53,9 @@ pub(super) fn collect(store: &DirStore, needle: Option<&str>) -> Result<Collecti
             Ok(Some(text))
                 if needle.is_none_or(|needle| text.contains(needle) || text.contains('\\')) =>
             {
-                collection.add(path, &text, &store.cache);
+                let version = read::version(text.as_bytes());
+                let documents = store.cache.parse(&version, &text, extent);
+                collection.add(Source { path, version, documents });
             }
             Ok(_) => {}
             Err(diagnostic) => match diagnostic.severity {
@@ -83,45 +67,22 @@ pub(super) fn collect(store: &DirStore, needle: Option<&str>) -> Result<Collecti
     if needle.is_none() {
         store.cache.keep(&collection.sources);
     }
+    collection.load_proposals_beside_policies()?;
     Ok(collection)
 }
-
-// === impl ParseCache ===
-
-impl ParseCache {
-    fn parse(&self, version: &Version, text: &str) -> Arc<Vec<Document>> {
-        let mut parsed = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let Parsed { files, yaml } = &mut *parsed;
-        Arc::clone(files.entry(version.clone()).or_insert_with(|| Arc::new(parse(text, yaml))))
-    }
-
-    /// Removes all entries except those of `sources`.
-    fn keep(&self, sources: &[Source]) {
-        let current: HashSet<&Version> = sources.iter().map(|source| &source.version).collect();
-        let mut parsed = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        parsed.files.retain(|version, _| current.contains(version));
-    }
-}
-
-// === impl Collection ===
 
 impl Collection {
     /// The object at `position`.
     pub(super) fn object(&self, position: Position) -> Option<&Resource> {
         match &self.sources[position.source].documents[position.document].content {
             Content::Ours { object, .. } => Some(object),
-            Content::Foreign | Content::Broken(_) => None,
+            Content::Foreign | Content::Unloaded(..) | Content::Broken(_) => None,
         }
     }
 
     /// The file of `position`, with the line if the file has several documents. For messages.
     pub(super) fn location(&self, position: Position) -> String {
-        let source = &self.sources[position.source];
-        let location = shown(&source.path);
-        match source.documents.len() {
-            1 => location,
-            _ => format!("{location}:{}", source.documents[position.document].line),
-        }
+        self.sources[position.source].location(position.document)
     }
 
     /// The position of the object with this key, if it exists.
@@ -154,30 +115,70 @@ impl Collection {
         }
     }
 
-    /// Proposals that an interrupted promotion left behind.
-    pub(super) fn leftovers(&self) -> Vec<(ResourceKey, Position)> {
-        let found = self.objects.iter().filter_map(|(key, positions)| {
-            let [proposal] = positions.as_slice() else { return None };
-            let [policy] = self.objects.get(&key.with_kind(ResourceKind::Policy))?.as_slice()
-            else {
-                return None;
-            };
-            let is_leftover = is_leftover(
-                self.object(*proposal)?.as_proposal()?,
-                self.object(*policy)?.as_policy()?,
-            );
-            is_leftover.then(|| (key.clone(), *proposal))
-        });
-        found.collect()
+    /// The position of an object that is about to change, which must have the `expected` version.
+    pub(super) fn locate_version(
+        &self,
+        key: &ResourceKey,
+        expected: &Version,
+    ) -> Result<Position, StoreError> {
+        let Some(position) = self.locate(key)? else {
+            self.check_broken(key)?;
+            return Err(StoreError::Changed { location: key.to_string() });
+        };
+        let source = &self.sources[position.source];
+        if source.version != *expected {
+            return Err(StoreError::Changed { location: shown(&source.path) });
+        }
+        Ok(position)
     }
 
-    /// The object with this key. Leftover proposals are hidden.
-    pub(super) fn into_stored(self, key: &ResourceKey) -> Result<Option<Stored>, StoreError> {
-        let hidden = self.leftovers().iter().any(|(leftover, _)| leftover == key);
-        match self.locate(key)?.filter(|_| !hidden) {
-            Some(position) => Ok(self.stored(position)),
+    /// Returns an error if writing the object at `position` would remove unknown fields.
+    pub(super) fn check_fields(&self, position: Position) -> Result<(), StoreError> {
+        match &self.sources[position.source].documents[position.document].content {
+            Content::Ours { unknown, .. } if !unknown.is_empty() => {
+                let location = self.location(position);
+                Err(StoreError::UnknownFields { location, fields: unknown.clone() })
+            }
+            Content::Ours { .. }
+            | Content::Foreign
+            | Content::Unloaded(..)
+            | Content::Broken(_) => Ok(()),
+        }
+    }
+
+    /// Proposals that an interrupted promotion left behind.
+    pub(super) fn leftovers(&self) -> Vec<(ResourceKey, Position)> {
+        let keys = self.objects.keys();
+        keys.filter_map(|key| self.leftover(key).map(|position| (key.clone(), position))).collect()
+    }
+
+    /// The position of the object with this key, if an interrupted promotion left it behind.
+    pub(super) fn leftover(&self, key: &ResourceKey) -> Option<Position> {
+        let [position] = **self.objects.get(key)? else { return None };
+        let proposal = self.object(position)?.as_proposal()?;
+        let [policy] = **self.objects.get(&key.with_kind(ResourceKind::Policy))? else {
+            return None;
+        };
+        is_leftover(proposal, self.object(policy)?.as_policy()?).then_some(position)
+    }
+
+    /// The position of the object with this key, as users see the folder: without leftovers.
+    pub(super) fn find(&self, key: &ResourceKey) -> Result<Option<Position>, StoreError> {
+        match self.locate(key)?.filter(|_| self.leftover(key).is_none()) {
+            Some(position) => Ok(Some(position)),
             None => self.check_broken(key).map(|()| None),
         }
+    }
+
+    /// The proposals that are not in memory.
+    pub(super) fn unloaded(&self) -> UnloadedProposals {
+        let unloaded = self.sources.iter().filter_map(|source| {
+            let Content::Unloaded(key, backend) = &source.documents.first()?.content else {
+                return None;
+            };
+            Some((key.clone(), (*backend, source.version.clone())))
+        });
+        unloaded.collect()
     }
 
     /// The objects in `scope`, and all problems.
@@ -210,42 +211,46 @@ impl Collection {
         listing
     }
 
-    fn add(&mut self, path: PathBuf, text: &str, cache: &ParseCache) {
-        let version = read::version(text.as_bytes());
-        let documents = cache.parse(&version, text);
-        let source = self.sources.len();
-        for (index, document) in documents.iter().enumerate() {
-            match &document.content {
-                Content::Foreign => {}
-                Content::Ours { object, .. } => {
-                    let position = Position { source, document: index };
-                    self.objects.entry(object.key()).or_default().push(position);
-                }
+    /// The object at `position`, if it is in memory.
+    pub(super) fn stored(&self, position: Position) -> Option<Stored> {
+        self.sources[position.source].stored(position.document)
+    }
+
+    fn add(&mut self, source: Source) {
+        for (index, document) in source.documents.iter().enumerate() {
+            let key = match &document.content {
+                Content::Foreign => continue,
+                Content::Ours { object, .. } => object.key(),
+                Content::Unloaded(key, _) => key.clone(),
                 Content::Broken(problem) => {
                     let diagnostic = Diagnostic {
                         severity: Severity::Error,
-                        location: shown(&path),
+                        location: shown(&source.path),
                         line: Some(problem.line),
                         cause: problem.cause.clone(),
                         next_step: problem.next_step.clone(),
                         object: None,
                     };
-                    self.broken.push((path.clone(), diagnostic));
+                    self.broken.push((source.path.clone(), diagnostic));
+                    continue;
                 }
-            }
+            };
+            let position = Position { source: self.sources.len(), document: index };
+            self.objects.entry(key).or_default().push(position);
         }
-        self.sources.push(Source { path, version, documents });
+        self.sources.push(source);
     }
 
-    fn stored(&self, position: Position) -> Option<Stored> {
-        let document = &self.sources[position.source].documents[position.document];
-        let Content::Ours { object, unknown } = &document.content else { return None };
-        Some(Stored {
-            object: object.clone(),
-            unknown_fields: unknown.clone(),
-            version: self.sources[position.source].version.clone(),
-            location: self.location(position),
-        })
+    /// Loads the proposals that have the name of a policy, because they may be leftovers.
+    fn load_proposals_beside_policies(&mut self) -> Result<(), StoreError> {
+        for source in &mut self.sources {
+            if let [Document { content: Content::Unloaded(key, _), .. }] = &**source.documents
+                && self.objects.contains_key(&key.with_kind(ResourceKind::Policy))
+            {
+                *source = source.reload()?.1;
+            }
+        }
+        Ok(())
     }
 
     fn duplicate(&self, key: &ResourceKey, positions: &[Position]) -> Vec<Diagnostic> {
@@ -277,7 +282,10 @@ impl Collection {
                 next_step: "remove those fields, or use a newer netenf".to_owned(),
                 object: Some(object.key()),
             }),
-            Content::Ours { .. } | Content::Foreign | Content::Broken(_) => None,
+            Content::Ours { .. }
+            | Content::Foreign
+            | Content::Unloaded(..)
+            | Content::Broken(_) => None,
         });
         diagnostics.collect()
     }

@@ -40,7 +40,7 @@ pub(super) enum SyncMode {
 pub(crate) enum Step {
     /// Creates a folder.
     CreateFolder,
-    /// Writes the new content to a temporary file.
+    /// Writes the new or the old content to a temporary file.
     Write,
     /// Waits until the new content is on the disk.
     Sync,
@@ -145,6 +145,18 @@ impl Disk {
         }
         // Close the file: a large batch would need too many open files.
         Ok(file.into_temp_path())
+    }
+
+    /// Keeps the file `target` under a temporary name in `folder`, from which it can be restored.
+    pub(super) fn back_up(&self, folder: &Path, target: &Path) -> Result<TempPath, StoreError> {
+        let link = |backup: &Path| fs::hard_link(target, backup);
+        if let Ok(backup) = Builder::new().prefix(PREFIX).suffix(SUFFIX).make_in(folder, link) {
+            return Ok(backup.into_temp_path());
+        }
+        // Some file systems have no hard links.
+        let copy = |backup: &mut File| io::copy(&mut File::open(target)?, backup).map(drop);
+        let old = fs::metadata(target).ok();
+        self.stage_with(folder, target, copy, old.as_ref(), SyncMode::PerFile)
     }
 
     /// Renames the temporary file to `target`.

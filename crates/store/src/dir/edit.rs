@@ -68,7 +68,7 @@ fn replace(
     let mut yaml = object_yaml(writer, object)?;
     let old = match &document.content {
         Content::Ours { object: old, .. } => object_yaml(writer, old)?,
-        Content::Foreign | Content::Broken(_) => String::new(),
+        Content::Foreign | Content::Unloaded(..) | Content::Broken(_) => String::new(),
     };
     if old == yaml {
         // The object did not change: keep the formatting.

@@ -8,7 +8,7 @@
 //!
 //! If the process is killed, every file has either its old or its new content, and no object is
 //! lost: a promoted object may exist as proposal and policy, but never as neither. If a step fails,
-//! the steps before it are undone.
+//! the steps before it are undone: until the end, each old file has a second, temporary name.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::fs::{self, File, Metadata};
@@ -26,20 +26,14 @@ use crate::error::StoreError;
 use crate::store::{Applied, Version};
 use crate::yaml::{YamlWriter, revision_and_object_yaml};
 
-/// Writes `plan`.
-pub(super) fn execute(store: &DirStore, plan: Plan) -> Result<Applied, StoreError> {
-    let files = plan.history.len() + plan.objects.len() + plan.blobs.len();
-    Writer::new(store, SyncMode::of(files)).finish(plan)
-}
-
 /// A file whose new content is in a temporary file.
 struct Staged {
     /// The path for messages.
     path: PathBuf,
     /// The path that is written, with links resolved.
     target: PathBuf,
-    /// The current content; `None` if the file does not exist.
-    before: Option<Vec<u8>>,
+    /// The version of the current content; `None` if the file does not exist.
+    before: Option<Version>,
     /// The temporary file; `None` if the file is removed.
     after: Option<TempPath>,
 }
@@ -60,11 +54,12 @@ pub(super) struct Writer<'a> {
     yaml: YamlWriter,
     /// The files that are written before those of the last plan.
     staged: StagedFiles,
-    sync_mode: SyncMode,
+    /// How many files were added so far.
+    files: usize,
     /// The folders that were created.
     folders: HashSet<PathBuf>,
-    /// The files that were written or removed, with the metadata of the old ones.
-    done: Vec<(Staged, Option<Metadata>)>,
+    /// The files that were written or removed, with backups of the old ones.
+    done: Vec<(Staged, Option<TempPath>)>,
     /// The new versions of the files of objects.
     versions: HashMap<PathBuf, Version>,
 }
@@ -72,13 +67,13 @@ pub(super) struct Writer<'a> {
 // === impl Writer ===
 
 impl<'a> Writer<'a> {
-    pub(super) fn new(store: &'a DirStore, sync_mode: SyncMode) -> Self {
+    pub(super) fn new(store: &'a DirStore) -> Self {
         Self {
             disk: &store.disk,
             state: store.real.join(STATE),
             yaml: YamlWriter::default(),
             staged: StagedFiles::default(),
-            sync_mode,
+            files: 0,
             folders: HashSet::new(),
             done: Vec::new(),
             versions: HashMap::new(),
@@ -87,6 +82,7 @@ impl<'a> Writer<'a> {
 
     /// Writes the files of a plan to temporary files. Only one text is in memory at a time.
     pub(super) fn add(&mut self, plan: &mut Plan) -> Result<(), StoreError> {
+        self.files += plan.history.len() + plan.objects.len() + plan.blobs.len();
         let history = self.stage_drafts(mem::take(&mut plan.history))?;
         self.staged.history.extend(history);
         let objects = self.stage_drafts(mem::take(&mut plan.objects))?;
@@ -106,6 +102,7 @@ impl<'a> Writer<'a> {
         revision_file: (PathBuf, PathBuf),
         object_file: (PathBuf, PathBuf),
     ) -> Result<(), StoreError> {
+        self.files += 2;
         let (text, object) = revision_and_object_yaml(&mut self.yaml, revision)?;
         let revision = self.stage(FileWrite::create(revision_file, text)?)?;
         self.staged.history.push(revision);
@@ -118,15 +115,16 @@ impl<'a> Writer<'a> {
     pub(super) fn add_state(
         &mut self,
         (path, target): (PathBuf, PathBuf),
-        before: Option<Vec<u8>>,
+        before: Option<Version>,
         write: impl FnOnce(&mut File) -> io::Result<()>,
     ) -> Result<(), StoreError> {
+        self.files += 1;
         self.create_folders(folder(&target))?;
         let mut staged = Staged { path, target, before, after: None };
         let old = metadata(&staged);
         let folder = self.temporary_folder(&staged.target);
         let temporary =
-            self.disk.stage_with(folder, &staged.target, write, old.as_ref(), self.sync_mode)?;
+            self.disk.stage_with(folder, &staged.target, write, old.as_ref(), self.sync_mode())?;
         staged.after = Some(temporary);
         self.staged.blobs.push(staged);
         Ok(())
@@ -144,6 +142,11 @@ impl<'a> Writer<'a> {
             let _ = fs::remove_file(path);
         }
         Ok(plan.applied)
+    }
+
+    /// The first files of a large batch that is added in parts are synced one by one.
+    fn sync_mode(&self) -> SyncMode {
+        SyncMode::of(self.files)
     }
 
     fn commit_all(&mut self) -> Result<(), StoreError> {
@@ -173,13 +176,14 @@ impl<'a> Writer<'a> {
     /// Writes the new content of a file to a temporary file.
     fn stage(&mut self, write: FileWrite) -> Result<Staged, StoreError> {
         let FileWrite { path, target, before, after } = write;
+        let before = before.as_deref().map(read::version);
         let mut staged = Staged { path, target, before, after: None };
         let Some(text) = after else { return Ok(staged) };
         self.create_folders(folder(&staged.target))?;
         let old = metadata(&staged);
         let (folder, text) = (self.temporary_folder(&staged.target), text.as_bytes());
         let temporary =
-            self.disk.stage(folder, &staged.target, text, old.as_ref(), self.sync_mode)?;
+            self.disk.stage(folder, &staged.target, text, old.as_ref(), self.sync_mode())?;
         staged.after = Some(temporary);
         if !staged.target.starts_with(&self.state) {
             self.versions.insert(staged.path.clone(), read::version(text));
@@ -196,7 +200,7 @@ impl<'a> Writer<'a> {
 
     /// Waits until the temporary files are on the disk, if `stage` did not wait for each.
     fn wait<'b>(&'b self, staged: impl Iterator<Item = &'b Staged>) -> Result<(), StoreError> {
-        match self.sync_mode {
+        match self.sync_mode() {
             SyncMode::PerFile => Ok(()),
             SyncMode::Once => {
                 let folders = staged.map(|file| self.temporary_folder(&file.target)).collect();
@@ -209,15 +213,17 @@ impl<'a> Writer<'a> {
     fn commit(&mut self, staged: Vec<Staged>) -> Result<(), StoreError> {
         let first = self.done.len();
         for mut staged in staged {
-            let old = metadata(&staged);
+            let folder = self.temporary_folder(&staged.target);
+            let backup = staged.before.as_ref().map(|_| self.disk.back_up(folder, &staged.target));
+            let backup = backup.transpose()?;
             match staged.after.take() {
                 Some(temporary) => self.disk.rename(temporary, &staged.target)?,
                 None => self.disk.remove(&staged.target)?,
             }
-            self.done.push((staged, old));
+            self.done.push((staged, backup));
         }
         let changed = self.done[first..].iter().map(|(staged, _)| staged);
-        match self.sync_mode {
+        match self.sync_mode() {
             SyncMode::PerFile => self.disk.sync_folders(self.changed_folders(changed)),
             // Files are renamed within a file system.
             SyncMode::Once => self.wait(changed),
@@ -257,10 +263,14 @@ impl<'a> Writer<'a> {
     }
 
     /// Restores all files after a failure.
-    fn undo(self, cause: StoreError) -> StoreError {
+    fn undo(mut self, cause: StoreError) -> StoreError {
         let mut written = Vec::new();
-        for (write, old) in self.done.iter().rev() {
-            if self.restore(write, old.as_ref()).is_err() {
+        for (write, backup) in self.done.drain(..).rev() {
+            let restored = match backup {
+                Some(backup) => self.disk.rename(backup, &write.target),
+                None => self.disk.remove(&write.target),
+            };
+            if restored.is_err() {
                 written.push(shown(&write.path));
             }
         }
@@ -269,13 +279,6 @@ impl<'a> Writer<'a> {
         } else {
             StoreError::NotRestored { cause: Box::new(cause), written }
         }
-    }
-
-    fn restore(&self, write: &Staged, old: Option<&Metadata>) -> Result<(), StoreError> {
-        let Some(before) = &write.before else { return self.disk.remove(&write.target) };
-        let folder = self.temporary_folder(&write.target);
-        let temporary = self.disk.stage(folder, &write.target, before, old, SyncMode::PerFile)?;
-        self.disk.rename(temporary, &write.target)
     }
 }
 
@@ -300,7 +303,8 @@ fn folder(path: &Path) -> &Path {
 
 /// Checks that the file did not change since it was read: an editor does not take the lock.
 fn check_unchanged(write: &Staged) -> Result<(), StoreError> {
-    if read::optional(&write.target)?.map(read::decoded) == write.before {
+    let content = read::optional(&write.target)?.map(read::decoded);
+    if content.as_deref().map(read::version) == write.before {
         Ok(())
     } else {
         Err(StoreError::Changed { location: shown(&write.path) })

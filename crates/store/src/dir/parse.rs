@@ -1,6 +1,7 @@
 //! Parses the documents of a file.
 
-use netenf_api::{GROUP, VERSION, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
+use netenf_api::{Backend, GROUP, VERSION, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
+use netenf_objects::object::from_block_yaml;
 use netenf_proposals::lifecycle::{Resource, ResourceKey, ResourceKind};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -8,7 +9,7 @@ use serde::de::DeserializeOwned;
 use super::name;
 use super::split::{Span, lines_before, split};
 use crate::yaml::node::Node;
-use crate::yaml::{YamlWriter, object_yaml, tree};
+use crate::yaml::tree;
 
 /// Metadata that an API server sets and that is not stored.
 const SERVER_METADATA: &[&str] =
@@ -37,6 +38,8 @@ pub(super) enum Content {
         /// The paths of fields that this version does not know, and would remove when writing.
         unknown: Vec<String>,
     },
+    /// A proposal without problems that is alone in its file, and was dropped to save memory.
+    Unloaded(ResourceKey, Backend),
     /// One of our objects that cannot be parsed.
     Broken(Problem),
 }
@@ -67,15 +70,15 @@ pub(super) fn mentions_ours(bytes: &[u8]) -> bool {
     memchr::memmem::find(bytes, GROUP.as_bytes()).is_some()
 }
 
-/// Parses the documents of `text`. `yaml` writes them again, to compare the texts.
-pub(super) fn parse(text: &str, yaml: &mut YamlWriter) -> Vec<Document> {
+/// Parses the documents of `text`.
+pub(super) fn parse(text: &str) -> Vec<Document> {
     let documents = split(text).into_iter().map(|span| {
         let body = &text[span.body.clone()];
         let blank = body.len() - body.trim_start().len();
         let line = lines_before(text, span.body.start + blank) + 1;
         let content = if !mentions_ours(body.as_bytes()) {
             Content::Foreign
-        } else if let Some(object) = unedited(body, yaml) {
+        } else if let Some(object) = usual_object(body) {
             Content::Ours { object, unknown: Vec::new() }
         } else {
             content(body, lines_before(text, span.body.start), line).unwrap_or_else(Content::Broken)
@@ -95,16 +98,19 @@ pub(super) fn syntax_error(text: &str) -> Option<(usize, String)> {
     })
 }
 
-/// The object, if the text is exactly as this version writes it. Then it has no unknown fields, and
-/// parsing it once is enough.
-fn unedited(body: &str, yaml: &mut YamlWriter) -> Option<Resource> {
-    let kind = body.lines().nth(1)?.strip_prefix("kind: ")?;
+/// The object, if the text has the style in which objects are written, no unknown fields and no
+/// errors. That needs no YAML library, which is ten times as slow.
+fn usual_object(body: &str) -> Option<Resource> {
+    let head = format!("apiVersion: {GROUP}/{VERSION}\nkind: ");
+    let (kind, fields) = body.strip_prefix(&head)?.split_once('\n')?;
+    if !fields.starts_with("metadata:") {
+        return None;
+    }
     let object = match ResourceKind::of(kind)? {
-        ResourceKind::Proposal => read::<WorkloadNetworkPolicyProposal>(body, 1).ok()?.into(),
-        ResourceKind::Policy => read::<WorkloadNetworkPolicy>(body, 1).ok()?.into(),
+        ResourceKind::Proposal => from_block_yaml::<WorkloadNetworkPolicyProposal>(fields)?.into(),
+        ResourceKind::Policy => from_block_yaml::<WorkloadNetworkPolicy>(fields)?.into(),
     };
-    check_names(&object, 1).ok()?;
-    (object_yaml(yaml, &object).ok()? == body).then_some(object)
+    check_names(&object, 1).ok().map(|()| object)
 }
 
 fn content(body: &str, before: usize, line: usize) -> Result<Content, Problem> {

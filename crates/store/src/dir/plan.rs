@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use netenf_proposals::lifecycle::{NewRevision, Resource, ResourceKey, ResourceKind};
 
@@ -11,7 +10,7 @@ use super::collect::{Collection, Position, collect};
 use super::edit::Edit;
 use super::history::Numbering;
 use super::name::{self, shown};
-use super::parse::Content;
+use super::source::{Extent, Source};
 use super::write::{Draft, FileWrite, NewContent, ObjectFile, Plan};
 use super::write_target::{self, NewObjectFiles};
 use super::{DirStore, history, read};
@@ -20,7 +19,7 @@ use crate::store::{Batch, Change, StateChange, Version};
 
 /// Plans the changes of the files of `store` for `batch`.
 pub(super) fn plan(store: &DirStore, batch: &Batch) -> Result<Plan, StoreError> {
-    plan_with(store, collect(store, None)?, Numbering::new(store), batch)
+    plan_with(store, collect(store, Extent::All)?, Numbering::new(store), batch)
 }
 
 /// Plans the changes for the last part of a batch. The content of the folder and the numbers of the
@@ -40,15 +39,25 @@ pub(super) fn plan_with(
     let mut plan = planner.into_plan(batch)?;
     let records = batch.records.iter().cloned().chain(finished.iter().cloned());
     for record in records {
-        let (revision, (path, target)) = numbering.add(record, &mut plan)?;
-        let after = NewContent::Revision(Box::new(revision));
-        plan.history.push(Draft { path, target, before: None, after });
+        add_revision(&mut numbering, record, &mut plan)?;
     }
     for change in &batch.states {
         plan.blobs.extend(blob(store, change)?);
     }
     plan.applied.finished = finished.iter().map(|record| record.object.key()).collect();
     Ok(plan)
+}
+
+/// Adds the file of a new revision to `plan`.
+pub(super) fn add_revision(
+    numbering: &mut Numbering<'_>,
+    record: NewRevision,
+    plan: &mut Plan,
+) -> Result<(), StoreError> {
+    let (revision, (path, target)) = numbering.add(record, plan)?;
+    let after = NewContent::Revision(Box::new(revision));
+    plan.history.push(Draft { path, target, before: None, after });
+    Ok(())
 }
 
 /// Collects the changes of a batch by file.
@@ -68,16 +77,19 @@ impl Planner<'_> {
         match change {
             Change::Create(object) => self.create(&object.key(), object),
             Change::Replace { object, expected } => {
-                let position = self.expected(&object.key(), expected)?;
-                self.check_fields(position)?;
+                let position = self.collection.locate_version(&object.key(), expected)?;
+                self.collection.check_fields(position)?;
                 self.edit(position, Edit::Replace(Box::new(object.clone())))
             }
             Change::Convert { object, expected } => {
                 self.create(&object.key(), object)?;
-                self.edit(self.expected(&object.key().counterpart(), expected)?, Edit::Remove)
+                self.edit(
+                    self.collection.locate_version(&object.key().counterpart(), expected)?,
+                    Edit::Remove,
+                )
             }
             Change::Delete { key, expected } => {
-                self.edit(self.expected(key, expected)?, Edit::Remove)
+                self.edit(self.collection.locate_version(key, expected)?, Edit::Remove)
             }
         }
     }
@@ -90,42 +102,13 @@ impl Planner<'_> {
                 Ok(())
             }
             // A leftover proposal is hidden from users, so it can be replaced.
-            Some(position) if self.is_leftover(key) => {
+            Some(position) if self.collection.leftover(key).is_some() => {
                 self.edit(position, Edit::Replace(Box::new(object.clone())))
             }
             Some(position) => Err(StoreError::Exists {
                 key: key.clone(),
                 location: self.collection.location(position),
             }),
-        }
-    }
-
-    fn is_leftover(&self, key: &ResourceKey) -> bool {
-        self.collection.leftovers().iter().any(|(leftover, _)| leftover == key)
-    }
-
-    fn expected(&self, key: &ResourceKey, expected: &Version) -> Result<Position, StoreError> {
-        let Some(position) = self.collection.locate(key)? else {
-            self.collection.check_broken(key)?;
-            return Err(StoreError::Changed { location: key.to_string() });
-        };
-        let source = &self.collection.sources[position.source];
-        if source.version != *expected {
-            return Err(StoreError::Changed { location: shown(&source.path) });
-        }
-        Ok(position)
-    }
-
-    fn check_fields(&self, position: Position) -> Result<(), StoreError> {
-        let document = &self.collection.sources[position.source].documents[position.document];
-        match &document.content {
-            Content::Ours { unknown, .. } if !unknown.is_empty() => {
-                Err(StoreError::UnknownFields {
-                    location: self.collection.location(position),
-                    fields: unknown.clone(),
-                })
-            }
-            Content::Ours { .. } | Content::Foreign | Content::Broken(_) => Ok(()),
         }
     }
 
@@ -167,7 +150,7 @@ impl Planner<'_> {
         let mut plan = Plan { obsolete: self.collection.temporary.clone(), ..Plan::default() };
         let mut texts = BTreeMap::new();
         for source in self.edits.keys() {
-            texts.insert(*source, self.text(*source)?);
+            texts.insert(*source, self.collection.sources[*source].reload()?);
         }
         let mut files = NewObjectFiles::new(self.store);
         for object in mem::take(&mut self.creations) {
@@ -176,8 +159,9 @@ impl Planner<'_> {
             let after = NewContent::New { object, old };
             plan.objects.push(Draft { path, target, before: None, after });
         }
-        for (source, text) in texts {
-            plan.objects.push(self.edited(source, text)?);
+        for (index, (text, source)) in texts {
+            let edits = self.edits.remove(&index).unwrap_or_default();
+            plan.objects.push(edited_file(self.store, source, text, edits)?);
         }
         plan.object_files = self.object_files(batch);
         Ok(plan)
@@ -188,7 +172,7 @@ impl Planner<'_> {
     fn replaced<'a>(
         &self,
         key: &ResourceKey,
-        texts: &'a BTreeMap<usize, String>,
+        texts: &'a BTreeMap<usize, (String, Source)>,
     ) -> Option<&'a str> {
         let other = key.counterpart();
         if !self.is_removed(&other) {
@@ -196,26 +180,7 @@ impl Planner<'_> {
         }
         let position = self.collection.locate(&other).ok()??;
         let document = &self.collection.sources[position.source].documents[position.document];
-        texts.get(&position.source)?.get(document.span.whole.clone())
-    }
-
-    fn edited(&mut self, source: usize, text: String) -> Result<Draft, StoreError> {
-        let edits = self.edits.remove(&source).unwrap_or_default();
-        let source = &self.collection.sources[source];
-        Ok(Draft {
-            path: source.path.clone(),
-            target: write_target::for_existing_file(self.store, &source.path)?,
-            before: Some(text.into_bytes()),
-            after: NewContent::Edited { documents: Arc::clone(&source.documents), edits },
-        })
-    }
-
-    /// Reads the text of a file again, which must not have changed since it was parsed.
-    fn text(&self, source: usize) -> Result<String, StoreError> {
-        let source = &self.collection.sources[source];
-        let text = read::text(&source.path).map_err(StoreError::UnreadableObject)?;
-        text.filter(|text| read::version(text.as_bytes()) == source.version)
-            .ok_or_else(|| StoreError::Changed { location: shown(&source.path) })
+        texts.get(&position.source)?.0.get(document.span.whole.clone())
     }
 
     /// The files of the objects that the batch writes.
@@ -232,6 +197,21 @@ impl Planner<'_> {
         });
         files.collect()
     }
+}
+
+/// The file `source`, whose text is `text`, with `edits` of its documents.
+pub(super) fn edited_file(
+    store: &DirStore,
+    source: Source,
+    text: String,
+    edits: Vec<(usize, Edit)>,
+) -> Result<Draft, StoreError> {
+    Ok(Draft {
+        target: write_target::for_existing_file(store, &source.path)?,
+        path: source.path,
+        before: Some(text.into_bytes()),
+        after: NewContent::Edited { documents: source.documents, edits },
+    })
 }
 
 /// The file of the state `name`: the path for messages, the path to write, and the current content,

@@ -1,5 +1,6 @@
 use std::fmt::Write;
 
+use proptest::prelude::*;
 use rstest::rstest;
 
 use super::*;
@@ -19,7 +20,7 @@ spec:
 ";
 
 fn problem_of(text: &str) -> String {
-    match &parse(text, &mut YamlWriter::default())[..] {
+    match &parse(text)[..] {
         [Document { content: Content::Broken(problem), .. }] => {
             format!("{}: {}", problem.line, problem.cause)
         }
@@ -28,7 +29,7 @@ fn problem_of(text: &str) -> String {
 }
 
 fn unknown_of(text: &str) -> Vec<String> {
-    match &parse(text, &mut YamlWriter::default())[..] {
+    match &parse(text)[..] {
         [Document { content: Content::Ours { unknown, .. }, .. }] => unknown.clone(),
         other => panic!("{other:?}"),
     }
@@ -44,7 +45,7 @@ fn unknown_of(text: &str) -> Vec<String> {
 #[case::template("a: {{ .Values.a }}\n")]
 #[case::empty_text("")]
 fn ignores_other_documents(#[case] text: &str) {
-    let documents = parse(text, &mut YamlWriter::default());
+    let documents = parse(text);
     let [Document { content: Content::Foreign, .. }] = &documents[..] else {
         panic!("{documents:?}");
     };
@@ -83,8 +84,7 @@ fn reports_the_line_of_an_error(#[case] from: &str, #[case] to: &str, #[case] ex
 
 #[test]
 fn names_spaces_that_yaml_does_not_accept() {
-    let documents =
-        parse(&PROPOSAL.replacen("name: web", "name:\u{a0}web", 1), &mut YamlWriter::default());
+    let documents = parse(&PROPOSAL.replacen("name: web", "name:\u{a0}web", 1));
     let Content::Broken(problem) = &documents[0].content else { panic!("{documents:?}") };
     assert!(problem.next_step.starts_with("replace its no-break spaces"), "{problem:?}");
 }
@@ -99,7 +99,7 @@ fn reports_lists_of_any_kind() {
 #[test]
 fn counts_lines_from_the_start_of_the_file() {
     let text = format!("a: 1\n---\n# note\n{}", PROPOSAL.replace("kubernetes\n", "[\n"));
-    let documents = parse(&text, &mut YamlWriter::default());
+    let documents = parse(&text);
     assert_eq!(documents[1].line, 3);
     let Content::Broken(problem) = &documents[1].content else { panic!("{documents:?}") };
     assert!(problem.line >= 10, "{problem:?}");
@@ -139,4 +139,185 @@ fn reads_anchors_and_merge_keys() {
     let text =
         PROPOSAL.replace("        app: web", "        <<: &labels {app: web}\n        tier: front");
     assert!(unknown_of(&text).is_empty());
+}
+
+/// A proposal as `learn` writes it, with values of every kind.
+const LEARNED: &str = r#"apiVersion: networkenforcer.kubewarden.io/v1alpha1
+kind: WorkloadNetworkPolicyProposal
+metadata:
+  name: web
+  namespace: shop
+  annotations:
+    note: |
+      two
+      # lines
+spec:
+  backend: kubernetes
+  targetRef:
+    kind: Deployment
+    name: web
+  kubernetes:
+    podSelector: {}
+    egress:
+    - to:
+      - podSelector:
+          matchLabels:
+            app: db
+            version: "1"
+      ports:
+      - protocol: TCP
+        port: 5432
+status:
+  conditions:
+  - type: Stable
+    status: "True"
+    reason: Quiet
+    message: 3 rules, 0 uncovered
+    lastTransitionTime: "2026-09-01T11:03:00Z"
+  rules:
+  - peer:
+      address: "203.0.113.7"
+    port: 5432
+    protocol: TCP
+    provenance: observed
+    refused: true
+    notes:
+    - the pod's node; see svc/db:5432
+    - "a \"quoted\" note"
+"#;
+
+/// A policy with both bodies, and with the peers and selectors that the proposal lacks.
+const PROMOTED: &str = r#"apiVersion: networkenforcer.kubewarden.io/v1alpha1
+kind: WorkloadNetworkPolicy
+metadata:
+  name: web
+  namespace: shop
+spec:
+  mode: monitor
+  backend: istio
+  istio:
+    selector:
+      matchExpressions:
+      - key: app
+        operator: In
+        values:
+        - web
+    rules:
+    - to:
+      - operation:
+          ports:
+          - "8080"
+  kubernetes:
+    ingress:
+    - from:
+      - ipBlock:
+          cidr: 10.0.0.0/8
+status:
+  violationCount: 1
+"#;
+
+/// What the YAML library reads.
+fn read_by_library(text: &str) -> Content {
+    content(text, 0, 1).unwrap_or_else(Content::Broken)
+}
+
+#[rstest]
+#[case::proposal(LEARNED)]
+#[case::policy(PROMOTED)]
+fn a_written_object_needs_no_library(#[case] text: &str) {
+    let object = usual_object(text).unwrap();
+    assert_eq!(Content::Ours { object, unknown: Vec::new() }, read_by_library(text));
+}
+
+#[rstest]
+#[case::long_key(format!("  labels:\n    {}: a\n", "k".repeat(1_100)))]
+#[case::many_values(format!("  finalizers:\n{}", "  - x\n".repeat(260_000)))]
+#[case::deep_nesting(format!("  managedFields:\n  - fieldsV1:\n      {}x\n", "- ".repeat(100)))]
+fn the_limits_of_the_library_hold_for_every_style(#[case] fields: String) {
+    let text = PROPOSAL.replacen("spec:", &format!("{fields}spec:"), 1);
+    assert!(!problem_of(&text).is_empty());
+}
+
+/// Texts that change the meaning of a line, or make it invalid.
+const EDITS: &[&str] = &[
+    "",
+    " ",
+    "  ",
+    "\t",
+    "\r",
+    "\n",
+    "\0",
+    "\u{85}",
+    "-",
+    "- ",
+    "#",
+    " # x",
+    ":",
+    ": ",
+    "\"",
+    "'",
+    "|",
+    "&a ",
+    "*a",
+    "!!str ",
+    "{}",
+    "[]",
+    "[a, b]",
+    "~",
+    "null",
+    "true",
+    "yes",
+    "0",
+    "007",
+    "1.5",
+    "1e3",
+    "0x1f",
+    "-1",
+    "99999999999",
+    "Infinity",
+    "\"80\"",
+    "x",
+    "app",
+    "kind",
+    "name",
+    "port",
+];
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(8_000))]
+
+    /// Replaces the indentation, the key or the value of a line, or adds a copy of it.
+    #[test]
+    fn an_edited_object_is_read_as_the_library_reads_it(
+        original in prop::sample::select(vec![LEARNED, PROMOTED]),
+        line in any::<prop::sample::Index>(),
+        part in 0..7,
+        edit in prop::sample::select(EDITS),
+    ) {
+        let mut lines: Vec<String> = original.lines().map(str::to_owned).collect();
+        let line = line.index(lines.len());
+        let old = &lines[line];
+        let (indent, content) = old.split_at(old.len() - old.trim_start_matches([' ', '-']).len());
+        let (key, value) = content.split_once(':').unwrap_or((content, ""));
+        lines[line] = match part {
+            0 => format!("{edit}{old}"),
+            1 => format!("{old}{edit}"),
+            2 => format!("{indent}{edit}{content}"),
+            3 => format!("{indent}{edit}:{value}"),
+            4 => format!("{indent}{key}: {edit}"),
+            5 => format!("{indent}{edit}"),
+            _ => format!("{old}\n{}{key}: {edit}", " ".repeat(indent.len())),
+        };
+        let text = lines.join("\n") + "\n";
+        if let Some(object) = usual_object(&text) {
+            let read = Content::Ours { object, unknown: Vec::new() };
+            prop_assert_eq!(read, read_by_library(&text), "{}", text);
+        }
+    }
+}
+
+#[test]
+fn a_list_is_not_taken_for_the_fields_of_a_mapping() {
+    let text = LEARNED.replace("kind: Deployment\n    name: web", "- Deployment\n    - web");
+    assert!(!problem_of(&text).is_empty());
 }

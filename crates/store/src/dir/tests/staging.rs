@@ -1,19 +1,21 @@
-//! Batches whose new objects are written to temporary files first.
+//! Batches whose objects are written to temporary files first.
 
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use netenf_proposals::lifecycle::NewRevision;
+use netenf_api::Backend;
+use netenf_proposals::lifecycle::{NewRevision, ResourceKey};
 use rstest::rstest;
 
 use super::crash::{batch, folder};
 use super::obstacles::{Obstacle, create_obstacle, entries};
 use super::support::*;
-use crate::dir::DirStore;
+use crate::dir::{DirStore, Staging};
 use crate::error::StoreError;
-use crate::store::{Applied, Batch, Change, StateChange, Store};
+use crate::store::{Applied, Batch, Change, Scope, StateChange, Store, Stored};
+use crate::yaml::to_neat_yaml;
 
 /// The first revisions of new objects. Two of them have the same name, and one a name with a history.
 fn new_objects() -> Vec<NewRevision> {
@@ -40,17 +42,22 @@ fn apply_plain(store: &DirStore) -> Result<Applied, StoreError> {
     store.apply(&batch)
 }
 
-/// Applies the same changes, with the new objects in temporary files first.
+/// Applies the same changes, with new and changed objects in temporary files first.
 fn apply_staged(store: &DirStore) -> Result<Applied, StoreError> {
     let mut batch = batch(store);
     let states = std::mem::take(&mut batch.states);
     let mut staging = store.stage()?;
     new_objects().into_iter().try_for_each(|new| staging.create(new))?;
+    for change in batch.changes.extract_if(.., |change| matches!(change, Change::Replace { .. })) {
+        let Change::Replace { object, expected } = change else { unreachable!() };
+        staging.replace(object, expected)?;
+    }
+    batch.records.drain(..).try_for_each(|record| staging.record(record))?;
     for StateChange { name, text, expected } in states {
         let text = text.unwrap();
         staging.add_state(&name, expected.as_ref(), |writer| writer.write_all(text.as_bytes()))?;
     }
-    staging.apply(&batch)
+    staging.apply(batch)
 }
 
 fn stored_files(folder: &Folder) -> BTreeMap<String, String> {
@@ -116,7 +123,7 @@ fn a_staged_batch_follows_no_link_out_of_the_folder(#[case] link: Obstacle) {
     let apply = |store: DirStore| {
         let mut staging = store.stage()?;
         new_objects().into_iter().try_for_each(|new| staging.create(new))?;
-        staging.apply(&Batch::default())
+        staging.apply(Batch::default())
     };
     let outside = Folder::new();
     apply(outside.lock()).unwrap();
@@ -141,7 +148,7 @@ fn an_object_cannot_be_created_twice() {
     staging.create(record(object(), "created")).unwrap();
     let error = staging.create(record(object(), "created")).unwrap_err();
     assert!(matches!(error, StoreError::ChangedTwice { .. }), "{error}");
-    let error = staging.apply(&changes([Change::Create(object())])).unwrap_err();
+    let error = staging.apply(changes([Change::Create(object())])).unwrap_err();
     assert!(matches!(error, StoreError::ChangedTwice { .. }), "{error}");
     assert!(folder.objects().is_empty());
 }
@@ -155,9 +162,137 @@ fn an_object_that_exists_cannot_be_created() {
     assert!(matches!(error, StoreError::Exists { .. }), "{error}");
 }
 
+/// A folder with proposals in files of every form.
+fn mixed_folder() -> Folder {
+    let two = [text("shop", "first"), text("shop", "second")].join("---\n");
+    let promoted = to_neat_yaml(&policy("shop", "left").into()).unwrap();
+    Folder::with(&[
+        ("alone.yaml", &text("shop", "alone")),
+        ("commented.yaml", &format!("# reviewed\n{}", text("shop", "commented"))),
+        ("two.yaml", &two),
+        ("unknown.yaml", &format!("{}color: red\n", text("shop", "unknown"))),
+        ("left.proposal.yaml", &text("shop", "left")),
+        ("left.policy.yaml", &promoted),
+    ])
+}
+
+/// Reads a proposal with the version that it has in the folder.
+fn read(store: &DirStore, staging: &mut Staging<'_>, name: &str) -> Stored {
+    let key = ResourceKey::proposal("shop", name);
+    staging.get(&key, Some(&store.get(&key).unwrap().unwrap().version)).unwrap().unwrap()
+}
+
 #[test]
-fn needs_the_lock() {
-    let folder = Folder::new();
-    let error = folder.open().stage().err().unwrap();
-    assert!(matches!(error, StoreError::OpenedForReading { .. }), "{error}");
+fn proposals_that_are_not_listed_are_read_one_by_one() {
+    let folder = mixed_folder();
+    let store = folder.open();
+    let (listing, unloaded) = store.list_without_proposals().unwrap();
+    let keys = ["alone", "commented"].map(|name| ResourceKey::proposal("shop", name));
+    let backends: Vec<_> =
+        unloaded.iter().map(|(key, (backend, _))| (key.clone(), *backend)).collect();
+    assert_eq!(backends, keys.clone().map(|key| (key, Backend::Kubernetes)));
+    let mut staging = store.stage().unwrap();
+    let mut all = store.list(Scope::All).unwrap();
+    assert_eq!((all.objects.len(), all.diagnostics.len()), (6, 2));
+    for stored in &all.objects {
+        assert_eq!(
+            staging.get(&stored.object.key(), Some(&stored.version)).unwrap().as_ref(),
+            Some(stored)
+        );
+    }
+    assert_eq!(staging.get(&ResourceKey::proposal("shop", "left"), None).unwrap(), None);
+    all.objects.retain(|stored| !keys.contains(&stored.object.key()));
+    assert_eq!(listing, all);
+}
+
+#[test]
+fn replacing_objects_one_by_one_writes_the_same_files() {
+    let [plain, staged] = [mixed_folder(), mixed_folder()];
+    let (plain_store, staged_store) = (plain.lock(), staged.lock());
+    let mut staging = staged_store.stage().unwrap();
+    let mut batch = Batch::default();
+    // All are read first, so that the file that was read last is not the next to be replaced.
+    let all = ["alone", "first", "second", "commented"]
+        .map(|name| read(&staged_store, &mut staging, name));
+    for stored in all {
+        batch.changes.push(stored.replace(labelled(&stored, "new")));
+        staging.replace(labelled(&stored, "new"), stored.version).unwrap();
+    }
+    staging.apply(Batch::default()).unwrap();
+    plain_store.apply(&batch).unwrap();
+    assert_eq!(staged.objects(), plain.objects());
+    assert!(staged.read("commented.yaml").starts_with("# reviewed\n"));
+}
+
+#[test]
+fn an_object_with_unknown_fields_is_not_replaced() {
+    let folder = mixed_folder();
+    let store = folder.lock();
+    let mut staging = store.stage().unwrap();
+    let stored = read(&store, &mut staging, "unknown");
+    let error = staging.replace(labelled(&stored, "new"), stored.version).unwrap_err();
+    assert!(matches!(error, StoreError::UnknownFields { .. }), "{error}");
+}
+
+#[rstest]
+#[case::before_the_batch_starts(0)]
+#[case::before_it_is_read(1)]
+#[case::before_it_is_replaced(2)]
+#[case::before_the_batch_is_applied(3)]
+fn a_file_that_a_person_changes_is_not_overwritten(#[case] edit_step: usize) {
+    let folder = mixed_folder();
+    let store = folder.lock();
+    let edited = text("shop", "alone").replace("5432", "5433");
+    let mut expected = folder.objects();
+    expected.insert("alone.yaml".to_owned(), edited.clone());
+    let edit = |step| {
+        if step == edit_step {
+            folder.write("alone.yaml", &edited);
+        }
+    };
+    let key = ResourceKey::proposal("shop", "alone");
+    let (_, listed) = store.list_without_proposals().unwrap().1.remove(&key).unwrap();
+    edit(0);
+    let result = store.stage().and_then(|mut staging| {
+        edit(1);
+        let stored = staging.get(&key, Some(&listed))?.unwrap();
+        edit(2);
+        staging.replace(labelled(&stored, "new"), stored.version)?;
+        edit(3);
+        staging.apply(Batch::default())
+    });
+    assert!(matches!(result, Err(StoreError::Changed { .. })), "{result:?}");
+    assert_eq!(folder.objects(), expected);
+}
+
+#[test]
+fn proposals_must_not_appear_or_vanish_after_the_listing() {
+    let folder = mixed_folder();
+    let store = folder.lock();
+    let [gone, new] = ["alone", "new"].map(|name| ResourceKey::proposal("shop", name));
+    let (_, listed) = store.list_without_proposals().unwrap().1.remove(&gone).unwrap();
+    folder.write("alone.yaml", text("shop", "new"));
+    let mut staging = store.stage().unwrap();
+    let error = staging.get(&gone, Some(&listed)).unwrap_err();
+    assert!(matches!(error, StoreError::Changed { .. }), "{error}");
+    let error = staging.get(&new, None).unwrap_err();
+    assert!(matches!(error, StoreError::Exists { .. }), "{error}");
+}
+
+#[test]
+fn writing_needs_the_lock() {
+    let folder = folder();
+    let store = folder.open();
+    let mut staging = store.stage().unwrap();
+    let stored = read(&store, &mut staging, "web");
+    let new = || record(proposal("shop", "new").into(), "created");
+    for result in [
+        staging.create(new()),
+        staging.record(new()),
+        staging.replace(stored.object, stored.version),
+        staging.add_state("counters", None, |_| Ok(())),
+        staging.apply(Batch::default()).map(drop),
+    ] {
+        assert!(matches!(result, Err(StoreError::OpenedForReading { .. })), "{result:?}");
+    }
 }

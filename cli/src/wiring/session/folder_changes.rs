@@ -1,0 +1,52 @@
+//! The changes that a recording makes in the folder, one object after the other.
+
+use netenf_store::{Batch, ResourceKey, Staging, StoreError, Stored, Version};
+
+use super::{OpenStore, STATE, Session};
+use crate::wiring::learned_state::LearnedState;
+
+/// Reads objects and writes their changes to temporary files, so that they need not all be in
+/// memory. The folder does not change until all changes are known.
+pub(super) struct FolderChanges<'a> {
+    /// `None` in a dry run on a folder that does not exist.
+    staging: Option<Staging<'a>>,
+    session: &'a Session,
+}
+
+impl<'a> FolderChanges<'a> {
+    pub(super) fn start(session: &'a Session) -> Result<Self, StoreError> {
+        let staging = match &session.store {
+            Some(OpenStore::Folder(store)) => Some(store.stage()?),
+            Some(OpenStore::Cluster(_)) | None => None,
+        };
+        Ok(Self { staging, session })
+    }
+
+    /// The stored object with this key, which must not have changed since the session was opened.
+    pub(super) fn get(&mut self, key: &ResourceKey) -> Result<Option<Stored>, StoreError> {
+        let listed = self.session.listing.find(key).map(|stored| &stored.version);
+        let listed = listed.or(self.session.unloaded.get(key).map(|(_, version)| version));
+        self.staging.as_mut().map_or(Ok(None), |staging| staging.get(key, listed))
+    }
+
+    /// Adds a change, unless this is a dry run.
+    pub(super) fn write(
+        &mut self,
+        change: impl FnOnce(&mut Staging<'a>) -> Result<(), StoreError>,
+    ) -> Result<(), StoreError> {
+        self.staging.as_mut().filter(|_| self.session.dry_run.is_none()).map_or(Ok(()), change)
+    }
+
+    /// Makes all changes together with the new state, which replaces the version `expected`.
+    pub(super) fn apply(
+        self,
+        state: &LearnedState,
+        expected: Option<&Version>,
+    ) -> Result<(), StoreError> {
+        let Some(mut staging) = self.staging.filter(|_| self.session.dry_run.is_none()) else {
+            return Ok(());
+        };
+        staging.add_state(STATE, expected, |writer| Ok(serde_json::to_writer(writer, state)?))?;
+        staging.apply(Batch::default()).map(drop)
+    }
+}
