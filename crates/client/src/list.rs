@@ -5,6 +5,8 @@ use kube::core::{ListMeta, Request};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 use serde_json::value::RawValue;
+use tokio::task::JoinSet;
+use tower::BoxError;
 
 use crate::connection::Connection;
 use crate::error::ClientError;
@@ -62,22 +64,45 @@ impl Collection {
         mut add: impl FnMut(&Page<'_>),
     ) -> Result<String, ClientError> {
         let operation = format!("list {}", self.name);
-        let mut parameters = ListParams::default().limit(PAGE_SIZE);
+        let mut answer = self.request_page(connection, None);
         loop {
-            let page = async {
-                let request = self.requests.list(&parameters).map_err(kube::Error::BuildRequest)?;
-                let text = connection.client().request_text(request).await?;
+            let last_version = async {
+                let received = answer.join_next().await.ok_or_else(|| failed("no request"))?;
+                let text = received.map_err(failed)??;
                 let page: Page<'_> =
                     serde_json::from_str(&text).map_err(kube::Error::SerdeError)?;
                 let page = Page { text: &text, ..page };
+                let token = page.metadata.continue_.clone().filter(|token| !token.is_empty());
+                let is_last = token.is_none();
+                if !is_last {
+                    // The API server prepares the next page while this one is parsed.
+                    answer = self.request_page(connection, token);
+                }
                 add(&page);
-                Ok(page.metadata)
+                Ok(is_last.then(|| page.metadata.resource_version.unwrap_or_default()))
             };
-            let metadata = connection.request(&operation, page).await?;
-            parameters.continue_token = metadata.continue_.filter(|token| !token.is_empty());
-            if parameters.continue_token.is_none() {
-                return Ok(metadata.resource_version.unwrap_or_default());
+            if let Some(version) = connection.request(&operation, last_version).await? {
+                return Ok(version);
             }
         }
     }
+
+    /// Requests a page in the background, until the result is dropped.
+    fn request_page(
+        &self,
+        connection: &Connection,
+        continue_token: Option<String>,
+    ) -> JoinSet<kube::Result<String>> {
+        let parameters = ListParams { continue_token, ..ListParams::default().limit(PAGE_SIZE) };
+        let (client, request) = (connection.client(), self.requests.list(&parameters));
+        let mut answer = JoinSet::new();
+        answer.spawn(async move {
+            client.request_text(request.map_err(kube::Error::BuildRequest)?).await
+        });
+        answer
+    }
+}
+
+fn failed(cause: impl Into<BoxError>) -> kube::Error {
+    kube::Error::Service(cause.into())
 }
