@@ -21,6 +21,7 @@ use crate::root;
 
 pub mod derive;
 pub mod engine;
+pub mod folder;
 mod measure;
 pub mod objects;
 

@@ -4,6 +4,7 @@
 //! - `cargo run -p xtask -- bench` measures `kubectl-netenf` and `hubble`.
 //! - `cargo run -p xtask -- bench engine` measures the policy engine.
 //! - `cargo run -p xtask -- bench objects` measures how fast large clusters are read.
+//! - `cargo run -p xtask -- bench folder` measures `learn` and `check` with a large folder.
 //! - `cargo run -p xtask -- bench derive` measures `derive` and np-guard.
 //! - `cargo run -p xtask -- dist BUILD OUT KREW URL TARGET...` packs and checks for `make dist`.
 
@@ -16,6 +17,7 @@ fn main() -> anyhow::Result<()> {
         ["bench"] => xtask::bench::run(),
         ["bench", "engine"] => xtask::bench::engine::run(),
         ["bench", "objects"] => xtask::bench::objects::run(),
+        ["bench", "folder"] => xtask::bench::folder::run(),
         ["bench", "derive"] => xtask::bench::derive::run(),
         ["dist", build, out, krew, url, ref targets @ ..] => {
             let release = xtask::dist::Release::new(out.as_ref(), url, targets)?;
@@ -23,9 +25,9 @@ fn main() -> anyhow::Result<()> {
             release.check()?;
             release.check_with_krew(krew.as_ref())
         }
-        _ => bail!(
-            "usage: cargo run -p xtask -- codegen|bench|bench engine|bench objects|bench derive|dist"
-        ),
+        _ => {
+            bail!("usage: cargo run -p xtask -- codegen|bench [engine|objects|folder|derive]|dist")
+        }
     }
 }
 

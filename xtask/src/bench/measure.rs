@@ -17,6 +17,8 @@ pub(super) struct Measurement {
     pub(super) wall: f64,
     /// The seconds of processor time in user mode.
     pub(super) user: f64,
+    /// The seconds of processor time in the kernel.
+    pub(super) system: f64,
     /// The peak memory, in MB.
     pub(super) peak: f64,
 }
@@ -70,7 +72,7 @@ pub(super) fn run_with_pipe(
 /// Adds GNU time and `program` to the command `launcher`.
 fn with_time(mut launcher: Command, program: &Path) -> anyhow::Result<Command> {
     ensure!(program.is_file(), "{} not found", program.display());
-    launcher.args(["/usr/bin/time", "--format", "%e %U %M"]).arg(program);
+    launcher.args(["/usr/bin/time", "--format", "%e %U %S %M"]).arg(program);
     Ok(launcher)
 }
 
@@ -88,8 +90,10 @@ fn finish(child: Child, program: &Path) -> anyhow::Result<Measurement> {
         .collect::<Result<_, _>>()
         .with_context(|| format!("the output of GNU time is not numbers: {errors}"))?;
     match figures[..] {
-        [wall, user, peak] => Ok(Measurement { wall, user, peak: peak * 1024.0 / 1e6 }),
-        _ => Err(anyhow::anyhow!("the output of GNU time is not three numbers: {errors}")),
+        [wall, user, system, peak] => {
+            Ok(Measurement { wall, user, system, peak: peak * 1024.0 / 1e6 })
+        }
+        _ => Err(anyhow::anyhow!("the output of GNU time is not four numbers: {errors}")),
     }
 }
 
@@ -103,6 +107,7 @@ pub(super) fn median(runs: &[Measurement]) -> Measurement {
     Measurement {
         wall: median(|run| run.wall),
         user: median(|run| run.user),
+        system: median(|run| run.system),
         peak: median(|run| run.peak),
     }
 }
