@@ -170,6 +170,8 @@ bench: toolchain ## Benchmarks beside their peers; see docs/performance.md
 	$(CARGO) run --locked --quiet -p xtask -- bench
 	$(CARGO) run --locked --quiet -p xtask -- bench engine
 	$(CARGO) run --locked --quiet -p xtask -- bench objects
+	$(CARGO) run --locked --quiet -p xtask -- bench folder
+	$(CARGO) run --locked --quiet -p xtask -- bench verdicts
 	$(MAKE) bench-agent
 	$(MAKE) bench-sources
 

@@ -24,6 +24,7 @@ pub mod engine;
 pub mod folder;
 mod measure;
 pub mod objects;
+pub mod verdicts;
 
 /// The measuring tools, and their Debian packages.
 const TOOLS: [(&str, &str); 3] =

@@ -5,6 +5,7 @@
 //! - `cargo run -p xtask -- bench engine` measures the policy engine.
 //! - `cargo run -p xtask -- bench objects` measures how fast large clusters are read.
 //! - `cargo run -p xtask -- bench folder` measures `learn` and `check` with a large folder.
+//! - `cargo run -p xtask -- bench verdicts` measures `violations` and the preflight.
 //! - `cargo run -p xtask -- bench derive` measures `derive` and np-guard.
 //! - `cargo run -p xtask -- dist BUILD OUT KREW URL TARGET...` packs and checks for `make dist`.
 
@@ -17,6 +18,7 @@ fn main() -> anyhow::Result<()> {
         ["bench"] => xtask::bench::run(),
         ["bench", "engine"] => xtask::bench::engine::run(),
         ["bench", "objects"] => xtask::bench::objects::run(),
+        ["bench", "verdicts"] => xtask::bench::verdicts::run(),
         ["bench", "folder"] => xtask::bench::folder::run(),
         ["bench", "derive"] => xtask::bench::derive::run(),
         ["dist", build, out, krew, url, ref targets @ ..] => {
@@ -26,7 +28,9 @@ fn main() -> anyhow::Result<()> {
             release.check_with_krew(krew.as_ref())
         }
         _ => {
-            bail!("usage: cargo run -p xtask -- codegen|bench [engine|objects|folder|derive]|dist")
+            bail!(
+                "usage: cargo run -p xtask -- codegen|bench [engine|objects|folder|verdicts|derive]|dist"
+            )
         }
     }
 }
