@@ -7,7 +7,6 @@
 mod drop_reason;
 mod endpoint;
 mod enums;
-mod fast_path;
 mod flow;
 mod packet_line;
 #[cfg(feature = "live")]
@@ -20,8 +19,7 @@ use netenf_learn::{LostEvents, NodeState, NodeStatus, PolicyRef, ReportedIdentit
 
 use self::endpoint::CachedEndpoint;
 use self::enums::LostOrigin;
-use self::fast_path::{EndpointFinder, Line, ShortLine};
-use self::packet_line::{Details, PacketLine};
+use self::packet_line::{Details, EndpointFinder, PacketLine};
 use self::wire::{Lost, Response, Status};
 use crate::cache::{Cache, Interner};
 use crate::proto_json::Text;
@@ -70,7 +68,6 @@ pub(crate) struct Decoder {
     /// The identity of an endpoint that the flow leaves out.
     unknown_identity: Arc<ReportedIdentity>,
     endpoint_finder: EndpointFinder,
-    short_line: ShortLine,
 }
 
 // === impl Decoder ===
@@ -86,30 +83,17 @@ impl Decode for Decoder {
         if let Some(flow) = packet.as_ref().and_then(|packet| self.decode_packet(packet)) {
             return Ok(Some(Record::Flow(flow)));
         }
-        if let Some(record) = self.decode_short(line) {
-            if let (Some(packet), Record::Flow(flow)) = (&packet, &record) {
-                self.remember_details(packet, flow);
-            }
-            return Ok(Some(record));
+        let record = self.decode_line(error::text(line)?)?;
+        if let (Some(packet), Some(Record::Flow(flow))) = (&packet, &record) {
+            self.remember_details(packet, flow);
         }
-        self.decode_line(Line::whole(error::text(line)?))
+        Ok(record)
     }
 }
 
 impl Decoder {
-    /// Decodes a line without parsing its cached endpoints. `None` if it has none, or if it cannot
-    /// be decoded: the error must describe the whole line.
-    fn decode_short(&mut self, line: &[u8]) -> Option<Record> {
-        let mut short_line = std::mem::take(&mut self.short_line);
-        let record = short_line
-            .build(line, &self.endpoint_finder, &self.endpoints)
-            .and_then(|line| self.decode_line(line).ok().flatten());
-        self.short_line = short_line;
-        record
-    }
-
-    fn decode_line(&mut self, line: Line<'_>) -> Result<Option<Record>, DecodeError> {
-        let response: Response<'_> = error::parse(line.text)?;
+    fn decode_line(&mut self, line: &str) -> Result<Option<Record>, DecodeError> {
+        let response: Response<'_> = error::parse(line)?;
         if let Some(flow) = response.flow.as_ref().filter(|flow| flow.has_content()) {
             return self.flow(flow, Some(&response), line).map(Record::Flow).map(Some);
         }
@@ -120,12 +104,12 @@ impl Decoder {
             return Ok(Some(Record::NodeStatus(self.status(status, &response))));
         }
         if response.is_flow() {
-            return self.flow(&error::parse(line.text)?, None, line).map(Record::Flow).map(Some);
+            return self.flow(&error::parse(line)?, None, line).map(Record::Flow).map(Some);
         }
         if response.is_agent_event() {
             return Ok(None);
         }
-        Err(DecodeError::wrong_format(&FORMAT, line.text.as_bytes()))
+        Err(DecodeError::wrong_format(&FORMAT, line.as_bytes()))
     }
 
     fn lost(&mut self, lost: &Lost, response: &Response<'_>) -> LostEvents {

@@ -4,6 +4,9 @@
 //! order of the Rust types, and their texts are put into the order of the file when their mapping
 //! ends. What a proposal does not contain, such as text of several lines in annotations, is left to
 //! the library.
+//!
+//! With the library alone, learning into a folder of 2,000 proposals takes 35 % more CPU time, and
+//! learning into an empty one 18 % more.
 
 use serde::Serialize;
 

@@ -10,7 +10,6 @@ use serde_json::value::RawValue;
 
 use super::endpoint::CachedEndpoint;
 use super::enums::{FlowType, L7Type};
-use super::fast_path::Line;
 use super::packet_line::{Details, PacketLine};
 use super::wire::{self, Flow, Layer4, Response};
 use super::{Decoder, drop_reason, endpoint};
@@ -93,7 +92,7 @@ impl Decoder {
         &mut self,
         flow: &Flow<'_>,
         response: Option<&Response<'_>>,
-        line: Line<'_>,
+        line: &str,
     ) -> Result<Observation, DecodeError> {
         let verdict = flow.verdict.map_or(Verdict::Unknown, |verdict| verdict.0);
         let event = event(flow, verdict);
@@ -139,18 +138,15 @@ impl Decoder {
         raw: Option<&RawValue>,
         address: Option<Address>,
         resolved_names: Option<&Vec<Text<'_>>>,
-        line: Line<'_>,
+        line: &str,
     ) -> Result<Endpoint, DecodeError> {
         let Self { endpoints, names, unknown_identity, .. } = self;
         let (identity, mut domains) = match raw {
             None => (Arc::clone(unknown_identity), Vec::new()),
             Some(raw) => {
-                let cached = match line.removed_endpoint(raw) {
-                    Some(cached) => cached.clone(),
-                    None => endpoints.try_get_or_insert_with(raw.get().as_bytes(), || {
-                        parse_part(raw, line.text).map(|wire| endpoint::parse(&wire, names))
-                    })?,
-                };
+                let cached = endpoints.try_get_or_insert_with(raw.get().as_bytes(), || {
+                    parse_part(raw, line).map(|wire| endpoint::parse(&wire, names))
+                })?;
                 (cached.identity, cached.domains)
             }
         };
@@ -208,7 +204,7 @@ impl Decoder {
     fn denied_by(
         &mut self,
         flow: &Flow<'_>,
-        line: Line<'_>,
+        line: &str,
     ) -> Result<Option<Arc<PolicyRef>>, DecodeError> {
         let Self { policies, names, .. } = self;
         for raw in [flow.egress_denied_by, flow.ingress_denied_by].into_iter().flatten() {
@@ -227,7 +223,7 @@ impl Decoder {
         &mut self,
         flow: &Flow<'_>,
         reply: Option<bool>,
-        line: Line<'_>,
+        line: &str,
     ) -> Result<Option<Arc<ServiceRef>>, DecodeError> {
         let Self { services, names, .. } = self;
         let raw = match reply {
@@ -260,11 +256,11 @@ pub(super) fn add_names(names: &mut Vec<Arc<str>>, new: impl Iterator<Item = Arc
 fn cached<'a, W: serde::Deserialize<'a>, V>(
     cache: &mut Cache<Option<Arc<V>>>,
     raw: &'a RawValue,
-    line: Line<'_>,
+    line: &str,
     build: impl FnOnce(W) -> Option<V>,
 ) -> Result<Option<Arc<V>>, DecodeError> {
     cache.try_get_or_insert_with(raw.get().as_bytes(), || {
-        parse_part(raw, line.text).map(|wire| build(wire).map(Arc::new))
+        parse_part(raw, line).map(|wire| build(wire).map(Arc::new))
     })
 }
 

@@ -9,7 +9,6 @@ use netenf_proto::observer::get_flows_response::ResponseTypes;
 use prost::Message as _;
 use serde::de::IgnoredAny;
 
-use super::fast_path::Line;
 use super::flow::{add_names, policy_ref, service_ref};
 use super::{Decoder, endpoint, wire};
 use crate::error::excerpt;
@@ -78,7 +77,7 @@ impl Decoder {
         flow: &flow::Flow,
         response: &wire::Response<'_>,
     ) -> Result<Observation, DecodeError> {
-        let mut observation = self.flow(&packet_fields(flow)?, Some(response), Line::whole(""))?;
+        let mut observation = self.flow(&packet_fields(flow)?, Some(response), "")?;
         self.identify(&mut observation.source, flow.source.as_ref());
         self.identify(&mut observation.destination, flow.destination.as_ref());
         let mut policies = flow.egress_denied_by.iter().chain(&flow.ingress_denied_by);
