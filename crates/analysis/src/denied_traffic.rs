@@ -39,15 +39,29 @@ pub fn find_denied(
     (evaluate(stored, policies, &traffic.index, &traffic.edges), conflicts)
 }
 
-/// The `stored` policies in monitor mode that would allow some of `denied`, if they protected
+/// The `stored` policies in monitor mode that are not among `objects`.
+pub fn other_monitoring<'a>(stored: &'a [Stored], objects: &[&Resource]) -> Vec<&'a Resource> {
+    let keys: BTreeSet<ResourceKey> = objects.iter().map(|object| object.key()).collect();
+    let all = stored.iter().map(|stored| &stored.object);
+    all.filter(|object| object.mode() == Some(Mode::Monitor) && !keys.contains(&object.key()))
+        .collect()
+}
+
+/// Those of the [`other_monitoring`] policies that would allow some of `denied`, if they protected
 /// together with `objects`.
 pub fn find_allowing(
     stored: &[Stored],
-    objects: &[&Resource],
+    (objects, monitoring): (&[&Resource], &[&Resource]),
     index: &Index,
     denied: &[DeniedTraffic],
 ) -> Vec<ResourceKey> {
     if denied.is_empty() {
+        return Vec::new();
+    }
+    let mut candidates = monitoring.to_vec();
+    candidates.retain(|object| selects_subject(object, denied));
+    // Each evaluation compiles all policies.
+    if candidates.is_empty() {
         return Vec::new();
     }
     let edges: Vec<ObservedEdge> = denied.iter().map(|traffic| traffic.edge.clone()).collect();
@@ -57,14 +71,9 @@ pub fn find_allowing(
     };
     let policies = || objects.iter().filter_map(|object| protecting(object));
     let before = count_denied(policies().collect());
-    let monitoring = stored.iter().map(|stored| &stored.object).filter(|object| {
-        object.mode() == Some(Mode::Monitor)
-            && objects.iter().all(|other| other.key() != object.key())
-            && selects_subject(object, denied)
-    });
     let allows =
         |object: &&Resource| count_denied(policies().chain(protecting(object)).collect()) < before;
-    monitoring.filter(allows).map(Resource::key).collect()
+    candidates.into_iter().filter(allows).map(Resource::key).collect()
 }
 
 /// For each policy of `after`, the number of recorded connections that it denies, and did not deny
