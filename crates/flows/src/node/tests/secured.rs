@@ -82,8 +82,12 @@ async fn uses_new_certificates_without_a_restart() {
     server.report(&old, Some(old.client(None))).await.unwrap();
     // Invalid files are ignored.
     std::fs::write(server.folder.path().join("tls.key"), "being written").unwrap();
-    tokio::time::sleep(netenf_tls::CHECK_INTERVAL).await;
-    server.report(&old, Some(old.client(None))).await.unwrap();
+    let written = std::time::Instant::now();
+    let mut is_checked = false;
+    while !is_checked {
+        is_checked = written.elapsed() >= netenf_tls::CHECK_INTERVAL;
+        server.report(&old, Some(old.client(None))).await.unwrap();
+    }
     new.write_server(server.folder.path());
     let rotated = async {
         while server.report(&new, Some(new.client(None))).await.is_err() {
