@@ -332,7 +332,8 @@ impl PendingChanges {
 // === impl Flush ===
 
 impl Flush {
-    fn time(self) -> Instant {
+    /// When the flush began.
+    pub(crate) fn time(self) -> Instant {
         match self {
             Self::Periodic(now) => now,
             Self::Final => Instant::now(),

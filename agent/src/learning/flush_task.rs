@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 use std::sync::{Arc, RwLock};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use netenf_api::Violation;
 use netenf_flows::Receipt;
@@ -18,6 +18,10 @@ use crate::pending_changes::Flush;
 use crate::saved_counts::SavedCounts;
 use crate::violations::{ViolationTracker, monitored_policies};
 
+/// How long an attempt may wait for the report of its answer. A stored item stays, so a closed port
+/// must not be written as unanswered between the reports of the attempt and of the reset.
+pub(super) const ANSWER_DELAY: Duration = Duration::from_secs(5);
+
 /// A flush that was started. It needs no more access to the learner.
 pub(super) struct FlushTask {
     pub(super) learning: Arc<Learning>,
@@ -28,6 +32,8 @@ pub(super) struct FlushTask {
     pub(super) flush: Flush,
     /// Whether the counts that wait are saved.
     pub(super) saves_counts: bool,
+    /// Whether answers to the latest attempts may still be reported.
+    pub(super) expects_answers: bool,
 }
 
 /// What the next flush needs of a finished one.
@@ -36,6 +42,8 @@ pub(super) struct FinishedFlush {
     pub(super) receipts: Vec<Receipt>,
     /// The counts that no object holds, if they are saved.
     pub(super) counts: Option<SavedCounts>,
+    /// Whether an attempt was left for a later flush.
+    pub(super) has_waiting_attempts: bool,
 }
 
 // === impl FlushTask ===
@@ -44,8 +52,17 @@ impl FlushTask {
     /// Adds the learned proposals and violations to the pending changes, and queues those that have
     /// to be written.
     pub(super) fn run(self) -> FinishedFlush {
-        let Self { learning, mut snapshot, mut violations, receipts, flush, saves_counts } = self;
+        let Self {
+            learning,
+            mut snapshot,
+            mut violations,
+            receipts,
+            flush,
+            saves_counts,
+            expects_answers,
+        } = self;
         let started = Instant::now();
+        let has_waiting_attempts = expects_answers && snapshot.wait_for_answers(ANSWER_DELAY);
         let limits = learning.config.limits;
         let (mut changed, mut waiting) = (Vec::new(), Vec::new());
         let mut proposals = snapshot.proposals();
@@ -76,7 +93,8 @@ impl FlushTask {
         learning.metrics.set_learned(learning.source.name(), &funnel, edges, proposals);
         learning.metrics.observe_flush(started.elapsed());
         let counts = SavedCounts { collected: now(), until, is_final: false, objects: waiting };
-        FinishedFlush { violations, receipts, counts: saves_counts.then_some(counts) }
+        let counts = saves_counts.then_some(counts);
+        FinishedFlush { violations, receipts, counts, has_waiting_attempts }
     }
 }
 

@@ -13,7 +13,7 @@ use netenf_objects::Index;
 use netenf_proto::netenf::v1::Provider;
 
 use super::Learning;
-use super::flush_task::{FinishedFlush, FlushTask, evaluate, key_of};
+use super::flush_task::{ANSWER_DELAY, FinishedFlush, FlushTask, evaluate, key_of};
 use super::missing_agents::{MissingAgents, nodes_without_report};
 use super::overlap::Overlap;
 use crate::clock::now;
@@ -35,6 +35,10 @@ pub(super) struct Term {
     pub(super) resume: Resume,
     /// Whether a record arrived since the last flush.
     pub(super) has_news: bool,
+    /// The time of the last flush with new records.
+    news_flushed: Instant,
+    /// Whether the last flush left attempts that waited for their answers.
+    has_waiting_attempts: bool,
     /// `None` once a server repeats no more flows, and for other sources.
     overlap: Option<Overlap>,
     /// Receipts of node agents' reports that arrived since the last flush.
@@ -71,6 +75,8 @@ impl Term {
                 .map(Overlap::new),
             resume,
             has_news: false,
+            news_flushed: Instant::now(),
+            has_waiting_attempts: false,
             received: Vec::new(),
             flushed: VecDeque::new(),
             violations_released: Instant::now(),
@@ -197,12 +203,18 @@ impl Term {
         if self.is_catching_up() {
             return None;
         }
+        if has_news {
+            self.news_flushed = flush.time();
+        }
+        let expects_answers =
+            !has_ended && flush.time().duration_since(self.news_flushed) < ANSWER_DELAY;
+        has_news |= self.has_waiting_attempts && !expects_answers;
         self.has_new_counts |= has_news;
         let saves_counts = self.has_new_counts
             && self.learning.count_store.is_some()
             && self.counts_collected.elapsed() >= self.learning.status_interval;
         if has_news || saves_counts {
-            return Some(self.flush_task(flush, saves_counts));
+            return Some(FlushTask { expects_answers, ..self.flush_task(flush, saves_counts) });
         }
         let receipts = mem::take(&mut self.received);
         self.record_flushed(receipts);
@@ -241,6 +253,7 @@ impl Term {
     /// Takes over what the next flush needs, and acknowledges the reports that are written.
     pub(super) fn finish_flush(&mut self, finished: FinishedFlush) {
         self.violations = finished.violations;
+        self.has_waiting_attempts = finished.has_waiting_attempts;
         if let Some(counts) = finished.counts {
             let flushes = self.learning.cache.lock().pending.flushes();
             self.counts = Some((flushes, counts));
@@ -282,6 +295,7 @@ impl Term {
             receipts: mem::take(&mut self.received),
             flush,
             saves_counts,
+            expects_answers: false,
         }
     }
 

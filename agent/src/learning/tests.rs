@@ -24,6 +24,7 @@ use crate::reconciler::{Plan, plan_learned};
 use crate::source::{Client, Recording, Server};
 use crate::test_flow::opened_connection;
 
+mod answers;
 mod deleted_workload;
 
 const SOURCE: &str = "replay:/recording";

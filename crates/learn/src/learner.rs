@@ -246,7 +246,14 @@ fn count_context<'a>(
     (icmp_errors, answered_pairs): (&'a IcmpErrors, &'a HashSet<u64, RandomState>),
 ) -> CountContext<'a> {
     let (answer_timeout, limit) = (to_nanos(config.answer_timeout), config.limits.edges);
-    CountContext { edges, answer_timeout, icmp_errors, answered_pairs, limit }
+    CountContext {
+        edges,
+        answer_timeout,
+        waiting_since: i64::MAX,
+        icmp_errors,
+        answered_pairs,
+        limit,
+    }
 }
 
 fn to_nanos(duration: Duration) -> i64 {

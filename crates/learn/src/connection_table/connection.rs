@@ -283,6 +283,11 @@ impl Connection {
         (self.port[side] == 0).then(|| attempt_pair_hash(self.addresses, self.protocol))
     }
 
+    /// When `side` first opened the connection.
+    pub(crate) fn opened(&self, side: usize) -> i64 {
+        self.opened[side]
+    }
+
     /// The result of the attempt that `side` made.
     pub(crate) fn attempt_result(
         &self,

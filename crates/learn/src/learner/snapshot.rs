@@ -1,8 +1,10 @@
 //! What a learner knows at one time, from which proposals are built while it continues to learn.
 
-use super::Learner;
+use std::time::Duration;
+
+use super::{Learner, count_context};
 use crate::cluster_lookup::ClusterLookup;
-use crate::totals::Map;
+use crate::totals::{CountContext, Map};
 
 /// Everything that a learner observed until the snapshot was taken.
 ///
@@ -49,6 +51,21 @@ impl<D: ClusterLookup + Clone> Learner<D> {
 // === impl Snapshot ===
 
 impl<D: ClusterLookup> Snapshot<D> {
+    /// Does not report attempts of the last `time` as unanswered, since a live source may report
+    /// their answers later. Returns whether any attempt waits like this.
+    pub fn wait_for_answers(&mut self, time: Duration) -> bool {
+        let learner = &mut self.0;
+        let Some(newest) = learner.last_observed else { return false };
+        let answers = (&learner.icmp_errors, &learner.answered_pairs);
+        let context = CountContext {
+            waiting_since: newest.minus(time).0,
+            ..count_context(&learner.config, &learner.edges, answers)
+        };
+        let totals = &mut learner.connection_totals;
+        learner.connections.drain(|connection| totals.add(connection, &context));
+        totals.attempts.iter().any(|attempts| attempts.waiting > 0)
+    }
+
     /// The learner of that time. All its connections are closed.
     pub(crate) fn learner(&mut self) -> &Learner<D> {
         self.0.close_connections();

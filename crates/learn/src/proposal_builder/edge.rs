@@ -54,7 +54,7 @@ pub(super) enum EdgeState {
     Working,
     /// Nobody answered, although answers would have been reported.
     Unanswered,
-    /// Every attempt was refused or denied.
+    /// Every attempt was refused or denied, or still waits for its answer.
     Refused,
 }
 
@@ -124,7 +124,8 @@ pub(super) fn merge<D: ClusterLookup>(
 impl MergedEdges {
     /// Whether the edge's connections work.
     pub(super) fn state<D: ClusterLookup>(&self, edge: &Edge, learner: &Learner<D>) -> EdgeState {
-        let AttemptCounts { answered, maybe_answered, repeated, silent, .. } = edge.attempts;
+        let AttemptCounts { answered, maybe_answered, repeated, silent, waiting, .. } =
+            edge.attempts;
         // A node that reports answers would have reported the answer to an attempt that it saw.
         let would_report_answers = || {
             let mut members = self.members(edge, learner);
@@ -133,7 +134,8 @@ impl MergedEdges {
                 totals.reporting_nodes.has_any(|node| answers(node).contains(totals.key.protocol))
             })
         };
-        if answered > 0 || edge.inferred.is_some() || (silent > 0 && !would_report_answers()) {
+        let lacks_answer = silent > 0 || waiting > 0;
+        if answered > 0 || edge.inferred.is_some() || (lacks_answer && !would_report_answers()) {
             EdgeState::Working
         } else if silent > 0 || repeated > 0 || maybe_answered > 0 {
             EdgeState::Unanswered
@@ -253,8 +255,9 @@ impl Edge {
 
     /// Whether at least one attempt was not refused.
     fn may_work(&self) -> bool {
-        let AttemptCounts { answered, maybe_answered, repeated, silent, .. } = self.attempts;
-        answered > 0 || maybe_answered > 0 || repeated > 0 || silent > 0
+        let AttemptCounts { answered, maybe_answered, repeated, silent, waiting, .. } =
+            self.attempts;
+        answered > 0 || maybe_answered > 0 || repeated > 0 || silent > 0 || waiting > 0
     }
 
     /// The number of connections to which the learned edge `key` belongs.
@@ -274,6 +277,7 @@ impl Edge {
         own.refused = own.refused.saturating_add(attempts.refused);
         own.repeated = own.repeated.saturating_add(attempts.repeated);
         own.silent = own.silent.saturating_add(attempts.silent);
+        own.waiting = own.waiting.saturating_add(attempts.waiting);
         own.direct |= attempts.direct;
     }
 

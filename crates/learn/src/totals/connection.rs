@@ -33,6 +33,8 @@ pub(crate) struct AttemptCounts {
     pub(crate) refused: u32,
     pub(crate) repeated: u32,
     pub(crate) silent: u32,
+    /// Attempts whose answer may not be reported yet.
+    pub(crate) waiting: u32,
     /// Packets of unknown direction that belong to the edge.
     pub(crate) ambiguous_packets: u64,
     /// Whether any client connected without a service.
@@ -76,6 +78,8 @@ pub(crate) struct CountContext<'a> {
     pub(crate) edges: &'a SharedVec<EdgeTotals>,
     /// The time within which an answer counts, in nanoseconds.
     pub(crate) answer_timeout: i64,
+    /// Attempts after this time still wait for their answer.
+    pub(crate) waiting_since: i64,
     /// ICMP errors, which also answer attempts.
     pub(crate) icmp_errors: &'a IcmpErrors,
     /// Endpoints between which an answer without the server's port was reported.
@@ -122,6 +126,9 @@ impl ConnectionTotals {
                 _ if maybe_answered => &mut attempts.maybe_answered,
                 AttemptResult::Refused => &mut attempts.refused,
                 AttemptResult::Repeated => &mut attempts.repeated,
+                AttemptResult::Silent if connection.opened(opener) > context.waiting_since => {
+                    &mut attempts.waiting
+                }
                 AttemptResult::Silent => &mut attempts.silent,
             };
             *results = results.saturating_add(1);
