@@ -144,6 +144,7 @@ beside_nodes() {
     run_tests '/collector$' '' --test-threads=4
   fi
   if has cluster oldest; then run_tests '/chart$' '' --test-threads=3; fi
+  if has kernel; then run_tests '^kernel ' '' --test-threads=2; fi
 }
 
 with_api_servers() {
@@ -153,19 +154,14 @@ with_api_servers() {
   run_tests '/cluster$' '' --test-threads=8 --skip control_plane_lifetime::
 }
 
-beside_api_servers() {
-  if has kernel; then run_tests '^kernel ' '' --test-threads=2; fi
-  if has fuzz; then step "fuzz run" bash fuzz/run.sh fresh -runs=5000 -seed=1; fi
-}
-
 # The two largest suites at once are no faster on two cores, and miss their time limits.
 test_all() {
   trap stop EXIT
   run_lanes with_nodes beside_nodes
-  run_lanes with_api_servers beside_api_servers
+  with_api_servers
 }
 
-lint_and_build_fuzzers() {
+lint_and_fuzz() {
   # Compilers have no time limit, so they get only the CPU time that the tests leave.
   local idle=(nice -n 19)
   if has lint; then
@@ -176,7 +172,10 @@ lint_and_build_fuzzers() {
     step "lint doc" "${idle[@]}" env RUSTDOCFLAGS="-D warnings" \
       cargo doc "${workspace[@]}" --no-deps --lib --bins --example=recording
   fi
-  if has fuzz; then step "fuzz build" "${idle[@]}" bash fuzz/run.sh build; fi
+  if has fuzz; then
+    step "fuzz build" "${idle[@]}" bash fuzz/run.sh build
+    step "fuzz run" nice -n 10 bash fuzz/run.sh fresh -runs=5000 -seed=1
+  fi
 }
 
 summarize() {
@@ -201,6 +200,6 @@ flock --nonblock 8 || fail "another run uses $logs; wait for it"
 rm -f "$logs"/*
 trap 'stop; show_unfinished_steps' EXIT
 run_lanes fetch_peers build_tests
-if [[ ! -e $logs/failed ]]; then run_lanes lint_and_build_fuzzers test_all; fi
+if [[ ! -e $logs/failed ]]; then run_lanes lint_and_fuzz test_all; fi
 summarize
 [[ ! -e $logs/failed ]]
