@@ -38,12 +38,6 @@ impl<V> Default for Cache<V> {
 }
 
 impl<V: Clone> Cache<V> {
-    /// The value of `key`, if it is cached.
-    #[inline]
-    pub(crate) fn get(&self, key: &[u8]) -> Option<V> {
-        self.values.get(key).cloned()
-    }
-
     /// The value of `key`, built if it is not cached.
     pub(crate) fn get_or_insert_with(&mut self, key: &[u8], build: impl FnOnce() -> V) -> V {
         let Ok(value) = self.try_get_or_insert_with(key, || Ok::<_, Infallible>(build()));

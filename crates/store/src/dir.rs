@@ -44,7 +44,6 @@ use netenf_proposals::lifecycle::ResourceKey;
 
 use crate::error::StoreError;
 use crate::store::{Applied, Batch, History, Listing, SavedState, Scope, Store, Stored, Version};
-use crate::yaml::YamlWriter;
 use disk::Disk;
 use lock::Lock;
 use source::{Extent, ParseCache};
@@ -126,9 +125,8 @@ impl DirStore {
     /// The files of objects that [`Store::apply`] would change, for a dry run or a diff.
     pub fn plan(&self, batch: &Batch) -> Result<Vec<FileChange>, StoreError> {
         let plan = plan::plan(self, batch)?;
-        let mut yaml = YamlWriter::default();
-        plan.history.into_iter().try_for_each(|draft| draft.render(&mut yaml).map(drop))?;
-        let writes = plan.objects.into_iter().map(|draft| draft.render(&mut yaml));
+        plan.history.into_iter().try_for_each(|draft| draft.render().map(drop))?;
+        let writes = plan.objects.into_iter().map(write::Draft::render);
         let writes: Vec<_> = writes.filter_map(Result::transpose).collect::<Result<_, _>>()?;
         let (written, removed): (Vec<_>, Vec<_>) =
             writes.into_iter().partition(|write| write.after.is_some());

@@ -1,14 +1,12 @@
 //! Hubble, the flow source of Cilium: `GetFlowsResponse` and single flows as proto JSON.
 //!
 //! The same endpoints appear on nearly every line. Each is parsed once and then found in a cache by
-//! its text, so a line costs little more than the fields that differ from flow to flow. Lines about
-//! packets need no JSON parser at all (`packet_line`).
+//! its text, so a line costs little more than the fields that differ from flow to flow.
 
 mod drop_reason;
 mod endpoint;
 mod enums;
 mod flow;
-mod packet_line;
 #[cfg(feature = "live")]
 mod protobuf;
 mod wire;
@@ -19,7 +17,6 @@ use netenf_learn::{LostEvents, NodeState, NodeStatus, PolicyRef, ReportedIdentit
 
 use self::endpoint::CachedEndpoint;
 use self::enums::LostOrigin;
-use self::packet_line::{Details, EndpointFinder, PacketLine};
 use self::wire::{Lost, Response, Status};
 use crate::cache::{Cache, Interner};
 use crate::proto_json::Text;
@@ -61,13 +58,11 @@ const FLOW_FIELDS: &[&str] = &["verdict", "IP", "l4", "Type", "event_type", "eve
 #[derive(Debug, Default)]
 pub(crate) struct Decoder {
     endpoints: Cache<CachedEndpoint>,
-    details: Cache<Arc<Details>>,
     services: Cache<Option<Arc<ServiceRef>>>,
     policies: Cache<Option<Arc<PolicyRef>>>,
     names: Interner,
     /// The identity of an endpoint that the flow leaves out.
     unknown_identity: Arc<ReportedIdentity>,
-    endpoint_finder: EndpointFinder,
 }
 
 // === impl Decoder ===
@@ -79,20 +74,7 @@ impl Decode for Decoder {
         if !FORMAT.has_object(line)? {
             return Ok(None);
         }
-        let packet = PacketLine::parse(line, &self.endpoint_finder);
-        if let Some(flow) = packet.as_ref().and_then(|packet| self.decode_packet(packet)) {
-            return Ok(Some(Record::Flow(flow)));
-        }
-        let record = self.decode_line(error::text(line)?)?;
-        if let (Some(packet), Some(Record::Flow(flow))) = (&packet, &record) {
-            self.remember_details(packet, flow);
-        }
-        Ok(record)
-    }
-}
-
-impl Decoder {
-    fn decode_line(&mut self, line: &str) -> Result<Option<Record>, DecodeError> {
+        let line = error::text(line)?;
         let response: Response<'_> = error::parse(line)?;
         if let Some(flow) = response.flow.as_ref().filter(|flow| flow.has_content()) {
             return self.flow(flow, Some(&response), line).map(Record::Flow).map(Some);
@@ -111,7 +93,9 @@ impl Decoder {
         }
         Err(DecodeError::wrong_format(&FORMAT, line.as_bytes()))
     }
+}
 
+impl Decoder {
     fn lost(&mut self, lost: &Lost, response: &Response<'_>) -> LostEvents {
         LostEvents {
             count: lost.num_events_lost.map_or(0, |count| count.0),

@@ -5,7 +5,7 @@ use netenf_proposals::lifecycle::Resource;
 use super::parse::{Content, Document};
 use crate::comment::keep_comments;
 use crate::error::StoreError;
-use crate::yaml::{YamlWriter, object_yaml};
+use crate::yaml::to_neat_yaml;
 
 /// A change of a document.
 #[derive(Debug, Clone, PartialEq)]
@@ -17,12 +17,8 @@ pub(super) enum Edit {
 }
 
 /// The text of a new file, with the comments of `old`.
-pub(super) fn new_text(
-    yaml: &mut YamlWriter,
-    object: &Resource,
-    old: Option<&str>,
-) -> Result<String, StoreError> {
-    let text = object_yaml(yaml, object)?;
+pub(super) fn new_text(object: &Resource, old: Option<&str>) -> Result<String, StoreError> {
+    let text = to_neat_yaml(object)?;
     Ok(match old {
         Some(old) => keep_comments(&old.replace("\r\n", "\n"), &text),
         None => text,
@@ -32,7 +28,6 @@ pub(super) fn new_text(
 /// Applies `edits` to a file, each with the index of its document. Returns `None` if no document is
 /// left.
 pub(super) fn edited(
-    yaml: &mut YamlWriter,
     text: &str,
     documents: &[Document],
     edits: &[(usize, Edit)],
@@ -44,7 +39,7 @@ pub(super) fn edited(
     for (position, edit) in ordered.into_iter().rev() {
         let Some(document) = documents.get(*position) else { continue };
         match edit {
-            Edit::Replace(object) => replace(yaml, &mut new, text, document, object)?,
+            Edit::Replace(object) => replace(&mut new, text, document, object)?,
             Edit::Remove => new.replace_range(document.span.whole.clone(), ""),
         }
     }
@@ -59,23 +54,22 @@ pub(super) fn edited(
 }
 
 fn replace(
-    writer: &mut YamlWriter,
     new: &mut String,
     text: &str,
     document: &Document,
     object: &Resource,
 ) -> Result<(), StoreError> {
-    let mut yaml = object_yaml(writer, object)?;
-    let old = match &document.content {
-        Content::Ours { object: old, .. } => object_yaml(writer, old)?,
-        Content::Foreign | Content::Unloaded(..) | Content::Broken(_) => String::new(),
-    };
-    if old == yaml {
+    let mut yaml = to_neat_yaml(object)?;
+    // Other counts are the usual change, and much faster to find than another text.
+    if let Content::Ours { object: old, .. } = &document.content
+        && (old.evidence(), old.uncovered()) == (object.evidence(), object.uncovered())
+        && to_neat_yaml(old)? == yaml
+    {
         // The object did not change: keep the formatting.
         return Ok(());
     }
     let body = &text[document.span.body.clone()];
-    if body != old {
+    if body.contains('#') {
         yaml = keep_comments(&body.replace("\r\n", "\n"), &yaml);
     }
     let before = &text[..document.span.body.start];

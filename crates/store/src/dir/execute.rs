@@ -24,7 +24,7 @@ use super::write::{Draft, FileWrite, ObjectFile, Plan};
 use super::{DirStore, STATE, read};
 use crate::error::StoreError;
 use crate::store::{Applied, Version};
-use crate::yaml::{YamlWriter, revision_and_object_yaml};
+use crate::yaml::revision_and_object_yaml;
 
 /// A file whose new content is in a temporary file.
 struct Staged {
@@ -51,7 +51,6 @@ pub(super) struct Writer<'a> {
     disk: &'a Disk,
     /// The folder of the state.
     state: PathBuf,
-    yaml: YamlWriter,
     /// The files that are written before those of the last plan.
     staged: StagedFiles,
     /// How many files were added so far.
@@ -71,7 +70,6 @@ impl<'a> Writer<'a> {
         Self {
             disk: &store.disk,
             state: store.real.join(STATE),
-            yaml: YamlWriter::default(),
             staged: StagedFiles::default(),
             files: 0,
             folders: HashSet::new(),
@@ -103,7 +101,7 @@ impl<'a> Writer<'a> {
         object_file: (PathBuf, PathBuf),
     ) -> Result<(), StoreError> {
         self.files += 2;
-        let (text, object) = revision_and_object_yaml(&mut self.yaml, revision)?;
+        let (text, object) = revision_and_object_yaml(revision)?;
         let revision = self.stage(FileWrite::create(revision_file, text)?)?;
         self.staged.history.push(revision);
         let object = self.stage(FileWrite::create(object_file, object)?)?;
@@ -167,7 +165,7 @@ impl<'a> Writer<'a> {
     fn stage_drafts(&mut self, drafts: Vec<Draft>) -> Result<Vec<Staged>, StoreError> {
         let mut staged = Vec::with_capacity(drafts.len());
         for draft in drafts {
-            let Some(write) = draft.render(&mut self.yaml)? else { continue };
+            let Some(write) = draft.render()? else { continue };
             staged.push(self.stage(write)?);
         }
         Ok(staged)

@@ -11,7 +11,7 @@ use super::parse::Document;
 use super::{FileChange, read};
 use crate::error::StoreError;
 use crate::store::{Applied, Version};
-use crate::yaml::{YamlWriter, revision_yaml};
+use crate::yaml::revision_yaml;
 
 /// All files that a batch changes.
 #[derive(Debug, Default)]
@@ -81,15 +81,15 @@ pub(super) struct FileWrite {
 
 impl Draft {
     /// Renders the text. Returns `None` if the file does not change.
-    pub(super) fn render(self, yaml: &mut YamlWriter) -> Result<Option<FileWrite>, StoreError> {
+    pub(super) fn render(self) -> Result<Option<FileWrite>, StoreError> {
         let Self { path, target, before, after } = self;
         let after = match after {
-            NewContent::New { object, old } => Some(new_text(yaml, &object, old.as_deref())?),
+            NewContent::New { object, old } => Some(new_text(&object, old.as_deref())?),
             NewContent::Edited { documents, edits } => {
                 let text = String::from_utf8_lossy(before.as_deref().unwrap_or_default());
-                edited(yaml, &text, &documents, &edits)?
+                edited(&text, &documents, &edits)?
             }
-            NewContent::Revision(revision) => Some(revision_yaml(yaml, &revision)?),
+            NewContent::Revision(revision) => Some(revision_yaml(&revision)?),
         };
         let write = FileWrite { path, target, before, after };
         write.check_size(read::MAX_FILE)?;

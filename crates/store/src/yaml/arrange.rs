@@ -27,7 +27,7 @@ fn arrange_below(key: &str, node: Node) -> Node {
 fn arrange_entries(key: &str, entries: Vec<(String, Node)>) -> Vec<(String, Node)> {
     let mut arranged: Vec<(String, Node)> = entries
         .into_iter()
-        .filter(|(name, _)| is_written(key, name))
+        .filter(|(name, _)| key != "metadata" || METADATA.contains(&name.as_str()))
         // Keys of labels and annotations are not fields, even if they have the name of one.
         .map(|(name, value)| {
             let value = if has_free_keys(key) { value } else { arrange_below(&name, value) };
@@ -37,22 +37,14 @@ fn arrange_entries(key: &str, entries: Vec<(String, Node)>) -> Vec<(String, Node
         .collect();
     // The sort is stable: keys that `order` does not list keep the order of the Rust types.
     let order = order(key);
-    arranged.sort_by_key(|(name, _)| rank(order, name));
+    arranged.sort_by_key(|(name, _)| {
+        order.iter().position(|known| known == name).unwrap_or(order.len())
+    });
     arranged
 }
 
-/// Whether the entry `name` in the value of `key` is written at all.
-pub(super) fn is_written(key: &str, name: &str) -> bool {
-    key != "metadata" || METADATA.contains(&name)
-}
-
-/// The place of the entry `name` in a mapping with this order.
-pub(super) fn rank(order: &[&str], name: &str) -> usize {
-    order.iter().position(|known| *known == name).unwrap_or(order.len())
-}
-
 /// The usual order of the keys in the value of `key`.
-pub(super) fn order(key: &str) -> &'static [&'static str] {
+fn order(key: &str) -> &'static [&'static str] {
     match key {
         "" | "object" => ROOT,
         "metadata" => METADATA,
@@ -67,7 +59,7 @@ pub(super) fn order(key: &str) -> &'static [&'static str] {
 }
 
 /// Whether the value of `key` can have any keys.
-pub(super) fn has_free_keys(key: &str) -> bool {
+fn has_free_keys(key: &str) -> bool {
     matches!(key, "labels" | "annotations" | "matchLabels")
 }
 

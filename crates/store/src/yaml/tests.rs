@@ -1,5 +1,6 @@
 use insta::assert_snapshot;
 use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
+use rstest::rstest;
 
 use super::*;
 
@@ -160,4 +161,15 @@ fn a_label_can_have_the_name_of_a_field() {
         proposal(&text).metadata().labels,
         "{written}"
     );
+}
+
+/// kubectl reads YAML 1.1, in which these are booleans, numbers, null and times without quotes.
+#[rstest]
+fn text_that_looks_like_another_type_is_quoted(
+    #[values("no", "On", "y", "1e3", "0o7", "017", "1_000", "~", "2026-09-01T10:00:00Z")]
+    text: &str,
+) {
+    let labelled = PROPOSAL.replace("labels: {}", &format!("labels: {{'{text}': '{text}'}}"));
+    let written = to_neat_yaml(&proposal(&labelled)).unwrap();
+    assert!(written.contains(&format!("\n    \"{text}\": \"{text}\"\n")), "{written}");
 }

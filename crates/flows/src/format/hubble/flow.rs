@@ -8,9 +8,7 @@ use netenf_learn::{
 };
 use serde_json::value::RawValue;
 
-use super::endpoint::CachedEndpoint;
 use super::enums::{FlowType, L7Type};
-use super::packet_line::{Details, PacketLine};
 use super::wire::{self, Flow, Layer4, Response};
 use super::{Decoder, drop_reason, endpoint};
 use crate::DecodeError;
@@ -29,64 +27,6 @@ struct TransportLayer {
 }
 
 impl Decoder {
-    /// Converts a packet whose endpoints and details are cached.
-    #[inline]
-    pub(super) fn decode_packet(&self, line: &PacketLine<'_>) -> Option<Observation> {
-        let details = self.details.get(line.details)?;
-        let [source, destination] = line.endpoints;
-        let source = self.endpoints.get(source)?;
-        let destination = self.endpoints.get(destination)?;
-        if details.verdict != line.verdict {
-            return None;
-        }
-        let endpoint = |cached: CachedEndpoint, side: usize| {
-            let mut names = cached.domains;
-            add_names(&mut names, details.names[side].iter().cloned());
-            Endpoint { identity: cached.identity, address: Some(line.addresses[side]), names }
-        };
-        Some(Observation {
-            time: Some(line.time),
-            node: details.node.clone(),
-            transport: line.transport.clone(),
-            source_port: line.ports[0],
-            destination_port: line.ports[1],
-            verdict: line.verdict,
-            drop_reason: details.drop_reason.clone(),
-            reply: details.reply,
-            direction: details.direction,
-            denied_by: details.denied_by.clone(),
-            service: details.service.clone(),
-            connections: details.connections,
-            ..Observation::new(
-                Provider::Hubble,
-                details.event,
-                endpoint(source, 0),
-                endpoint(destination, 1),
-            )
-        })
-    }
-
-    /// Caches the details of a packet that was parsed as JSON. Requests have details of their own.
-    pub(super) fn remember_details(&mut self, line: &PacketLine<'_>, flow: &Observation) {
-        if matches!(flow.event, Event::Request | Event::Response) {
-            return;
-        }
-        let text = [b"{\"flow\":{\"source\":0", line.details, b"}"].concat();
-        let Ok(Response { flow: Some(fields), .. }) = serde_json::from_slice(&text) else { return };
-        let Flow { time, verdict, ip, l4, destination, l7, .. } = &fields;
-        if time.is_some() || verdict.is_some() || ip.is_some() || l4.is_some() {
-            return;
-        }
-        if destination.is_some() || l7.is_some() {
-            return;
-        }
-        let names = [&fields.source_names, &fields.destination_names].map(|names| {
-            names.iter().flatten().map(|name| self.names.intern(name.as_str())).collect()
-        });
-        let details = Arc::new(Details::new(flow, names));
-        self.details.get_or_insert_with(line.details, || details);
-    }
-
     /// Converts `flow`, which is a field of `response` or stands alone.
     pub(super) fn flow(
         &mut self,

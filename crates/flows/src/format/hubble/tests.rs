@@ -7,7 +7,7 @@ use netenf_learn::{
 };
 use rstest::rstest;
 
-use super::{Decoder, PacketLine};
+use super::Decoder;
 use crate::{Decode, DecodeError, Record};
 
 fn record(line: &str) -> Option<Record> {
@@ -488,73 +488,4 @@ fn equal_endpoints_share_their_identity() {
     assert!(Arc::ptr_eq(&first.source.identity, &second.destination.identity));
     assert!(Arc::ptr_eq(&first.destination.identity, &second.source.identity));
     assert!(Arc::ptr_eq(&first.node.unwrap(), &second.node.unwrap()));
-}
-
-const SOURCE: &str = r#"{"pod_name":"web-x","namespace":"shop"}"#;
-const DESTINATION: &str = r#"{"identity":9,"labels":["fqdn:a.example"]}"#;
-const BEGINNING: &str = r#""uuid":"b4553688-13df-48b7-aa52-0cde2100bfc2","verdict":"FORWARDED","ethernet":{"source":"02:00:00:00:00:01","destination":"02:00:00:00:00:02"},"IP":{"source":"10.0.0.1","destination":"10.0.0.2","ipVersion":"IPv4"},"l4":{"TCP":{"source_port":40000,"destination_port":80,"flags":{"SYN":true}}}"#;
-const DETAILS: &str = r#""Type":"L3_L4","node_name":"n1","destination_names":["b.example","a.example"],"event_type":{"type":4},"is_reply":false"#;
-
-/// A packet as Hubble writes it.
-fn packet(beginning: &str, details: &str) -> String {
-    const TIME: &str = r#""time":"2026-11-30T01:54:03.690729757Z""#;
-    format!(
-        r#"{{"flow":{{{TIME},{beginning},"source":{SOURCE},"destination":{DESTINATION},{details}}},"node_name":"n1",{TIME}}}"#
-    )
-}
-
-/// A decoder that has cached everything in these lines that it can.
-fn warm_decoder(lines: &[&str]) -> Decoder {
-    let mut decoder = Decoder::default();
-    for line in lines.iter().chain(lines) {
-        decoder.decode(line.as_bytes()).unwrap();
-    }
-    decoder
-}
-
-#[test]
-fn a_packet_with_cached_parts_needs_no_json_parser() {
-    let known = packet(BEGINNING, DETAILS);
-    let decoder = warm_decoder(&[&known]);
-    let line = PacketLine::parse(known.as_bytes(), &decoder.endpoint_finder).unwrap();
-    assert_eq!(decoder.decode_packet(&line).map(Record::Flow), record(&known));
-}
-
-#[rstest]
-#[case::other_flags("\"SYN\":true", "\"SYN\":true,\"ACK\":true")]
-#[case::flag_twice("\"SYN\":true", "\"SYN\":true,\"SYN\":true")]
-#[case::no_flags(",\"flags\":{\"SYN\":true}", "")]
-#[case::port(":80", ":443")]
-#[case::port_too_high(":80", ":65536")]
-#[case::port_with_leading_zero(":80", ":080")]
-#[case::port_with_point(":80", ":80.0")]
-#[case::udp(
-    "\"TCP\":{\"source_port\":40000,\"destination_port\":80,\"flags\":{\"SYN\":true}",
-    "\"UDP\":{\"source_port\":40000,\"destination_port\":53"
-)]
-#[case::ipv6("10.0.0.1", "2001:db8::1")]
-#[case::no_address("10.0.0.1", "10.0.0.256")]
-#[case::other_verdict("FORWARDED", "DROPPED")]
-#[case::uuid_with_an_escape("b4553688", "b4\\u0035688")]
-#[case::broken_uuid("b4553688", "b4\"53688")]
-#[case::verdict_twice("\"Type\"", "\"verdict\":\"DROPPED\",\"Type\"")]
-#[case::other_details("n1", "n2")]
-#[case::other_time(
-    "},\"node_name\":\"n1\",\"time\":\"2026",
-    "},\"node_name\":\"n1\",\"time\":\"2027"
-)]
-#[case::no_time(
-    "},\"node_name\":\"n1\",\"time\":\"2026",
-    "},\"node_name\":\"n1\",\"time\":\"x2026"
-)]
-#[case::number_in_a_name("\"b.example\"", "5")]
-fn a_changed_packet_is_decoded_like_a_new_one(#[case] old: &str, #[case] new: &str) {
-    let known = packet(BEGINNING, DETAILS);
-    let changed = known.replace(old, new);
-    assert_ne!(changed, known);
-    let mut decoder = warm_decoder(&[&known]);
-    for _ in 0..3 {
-        let fresh = Decoder::default().decode(changed.as_bytes());
-        assert_eq!(decoder.decode(changed.as_bytes()), fresh, "{changed}");
-    }
 }

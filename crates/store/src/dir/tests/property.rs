@@ -20,9 +20,7 @@ use proptest::sample::select;
 
 use super::support::*;
 use crate::store::{Change, Scope, Store};
-use crate::yaml::{
-    YamlWriter, from_tree, object_yaml, revision_and_object_yaml, revision_yaml, to_neat_yaml,
-};
+use crate::yaml::{revision_and_object_yaml, revision_yaml, to_neat_yaml};
 
 /// Text that has a special meaning in YAML.
 fn tricky() -> impl Strategy<Value = String> {
@@ -272,21 +270,11 @@ proptest! {
         prop_assert!(folder.objects().is_empty());
     }
 
-    /// One writer writes all objects, and remembers texts of earlier ones.
     #[test]
-    fn objects_are_written_as_the_library_writes_their_tree(
-        objects in prop::collection::vec(object(), 1..5),
-    ) {
-        let mut writer = YamlWriter::default();
-        for object in objects {
-            let text = object_yaml(&mut writer, &object).unwrap();
-            prop_assert_eq!(text, from_tree(&object).unwrap());
-            let revision = record(object, "created").numbered(1);
-            let text = revision_yaml(&mut writer, &revision).unwrap();
-            prop_assert_eq!(&text, &from_tree(&revision).unwrap());
-            let both = revision_and_object_yaml(&mut writer, &revision).unwrap();
-            prop_assert_eq!(both, (text, object_yaml(&mut writer, &revision.object).unwrap()));
-        }
+    fn a_new_object_has_the_same_text_with_its_revision_as_alone(object in object()) {
+        let revision = record(object, "created").numbered(1);
+        let alone = (revision_yaml(&revision).unwrap(), to_neat_yaml(&revision.object).unwrap());
+        prop_assert_eq!(revision_and_object_yaml(&revision).unwrap(), alone);
     }
 
     #[test]
