@@ -79,7 +79,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         Verdict::Denied => Exit::Negative,
         Verdict::Unknown => Exit::Failed,
     };
-    Ok(policies.fail_if_unreadable(exit))
+    let exit = policies.fail_if_unreadable(exit);
+    // The process ends here, and freeing thousands of policies would take a tenth of its time.
+    std::mem::forget(policies);
+    Ok(exit)
 }
 
 /// Parses `ENDPOINT:PORT[/PROTOCOL]`.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use clap::ValueEnum;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_analysis::denied_traffic::monitored_policy;
 use netenf_analysis::endpoint;
 use netenf_analysis::suggestion::similar_names;
 use netenf_learn::proposal::{LearningResult, Proposal};
@@ -21,7 +22,7 @@ use crate::error::{CommandError, Exit};
 use crate::output::{self, BufferedPrinter, escaped, print, report};
 use crate::wiring::recording::{ReadRecording, Recording};
 use crate::wiring::recording_report;
-use crate::wiring::session::{self, LearnOptions, LearnTotals};
+use crate::wiring::session::{self, Contents, LearnOptions, LearnTotals, Session};
 
 mod cluster;
 mod hints;
@@ -31,10 +32,10 @@ mod hints;
 /// In a cluster the agent learns all the time. This command shows its source, what it skipped and
 /// what it proposes; --watch and --for follow it.
 ///
-/// With --input-file it reads recordings of Hubble (hubble observe -o json), Goldmane or ztunnel. For each workload and
-/// direction it proposes a policy that allows only the connections that were seen. Connections that
-/// no rule can express are listed as uncovered. With --dir the proposals are merged into a folder;
-/// without it they are printed and nothing is stored.
+/// With --input-file it reads recordings of Hubble (hubble observe -o json), Goldmane, ztunnel or
+/// the node agent. For each workload and direction it proposes a policy that allows only the
+/// connections that were seen. Connections that no rule can express are listed as uncovered. With
+/// --dir the proposals are merged into a folder; without it they are printed and nothing is stored.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Print proposals from a recording; nothing is stored
@@ -129,10 +130,11 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         return cluster::run(global, args);
     }
     let index = args.recording.index()?;
-    let session = match global.folder() {
-        Some(dir) => Some(session::Session::open_for_recording(dir, args.dry_run.is_some())?),
-        None => None,
-    };
+    let mut policies = Vec::new();
+    let mut keep_policy = |object: &Resource| policies.extend(monitored_policy(object));
+    let contents = Contents::Visited(&mut keep_policy);
+    let open = |dir| Session::open_or_create(dir, "learn", args.dry_run.is_some(), contents);
+    let session = global.folder().map(open).transpose()?;
     let configured = |config| args.config(global, config, &index);
     let ReadRecording { mut learner, summary, recorded } =
         args.recording.learn(session.as_ref(), &index, configured)?;
@@ -147,7 +149,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
                 limits: args.limits(),
                 returns_proposals: args.output == Some(Format::Yaml),
             };
-            let (outcome, learned) = session.learn(proposals, &recorded, &index, &options)?;
+            let (outcome, learned) =
+                session.learn(proposals, policies, &recorded, &index, &options)?;
             print(&args.changes_text(&outcome, &learned, namespaced)?)?;
             (outcome, learned.totals, learned.earlier_window, learned.is_first)
         }

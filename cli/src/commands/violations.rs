@@ -3,6 +3,7 @@
 use clap::ValueEnum;
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_analysis::denied_traffic::monitored_policies;
 use netenf_analysis::violation_list::{self, ListedViolation};
 use netenf_api::{Direction, Mode, Violation, ViolationReason};
 use netenf_store::Stored;
@@ -148,14 +149,15 @@ impl Args {
             self.recording.learn(Some(session), &index, Ok)?;
         learner.close_connections();
         let mut outcome = learner.result();
+        let policies = monitored_policies(session.objects());
         let entries = violation_list::recorded_violations(
             objects,
-            session.find_violations(&mut outcome, &index),
+            session.find_violations(&policies, &mut outcome, &index),
         );
         recording_report::report_funnel(&outcome.funnel, &summary);
         recording_report::warn_missing_owners(&index);
         recording_report::warn_unknown_workloads(&outcome, &index);
-        Ok((entries, violation_list::denials_by_others(session.objects(), &outcome)))
+        Ok((entries, violation_list::denials_by_others(&policies, &outcome)))
     }
 
     /// The message if nothing is listed, with the next command if one helps.

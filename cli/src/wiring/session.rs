@@ -10,7 +10,7 @@ use netenf_client::ClusterStore;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_store::{
     Batch, Change, Diagnostic, DirStore, Listing, MissingFolder, NewRevision, Resource,
-    ResourceKey, Revision, SavedState, Scope, Severity, Store, StoreError, UnloadedProposals, Verb,
+    ResourceKey, Revision, SavedState, Scope, Severity, Store, StoreError, UnloadedObjects, Verb,
     Writer,
 };
 use netenf_workflow::{Level, StoreView as _, UserMessage};
@@ -37,14 +37,22 @@ pub(crate) struct Session {
     /// `None` in a dry run on a folder that does not exist.
     store: Option<OpenStore>,
     listing: Listing,
-    /// The proposals that [`Self::open_for_recording`] left out of the listing.
-    unloaded: UnloadedProposals,
+    /// The objects that [`Contents::Visited`] left out of the listing.
+    unloaded: UnloadedObjects,
     has_all_namespaces: bool,
     edges: OnceCell<Vec<ObservedEdge>>,
     dry_run: Option<DryRun>,
     reporter: Reporter,
     /// The objects for which the agent's answer is awaited.
     written: RefCell<Vec<ResourceKey>>,
+}
+
+/// How the objects of a folder are read.
+pub(crate) enum Contents<'a> {
+    /// All are in the listing.
+    Listed,
+    /// Each is passed to the function. Most are not in the listing, to save memory.
+    Visited(&'a mut dyn FnMut(&Resource)),
 }
 
 enum OpenStore {
@@ -94,28 +102,21 @@ impl Session {
 
     /// Opens and locks the folder for new proposals, and creates it if it is missing. A dry run
     /// only reads it.
-    pub(crate) fn open_for_learning(
+    pub(crate) fn open_or_create(
         dir: &Path,
         command: &str,
         dry_run: bool,
+        contents: Contents<'_>,
     ) -> Result<Self, CommandError> {
         if dry_run && !dir.exists() {
             return Ok(Self::new(None, Listing::default(), Scope::All));
         }
         let dry_run = dry_run.then_some(DryRun::Client);
         let store = open_folder(dir, command, MissingFolder::Create, dry_run)?;
-        Self::list(OpenStore::Folder(store), Scope::All, &Reporter::default())?.for_change(dry_run)
-    }
-
-    /// Like [`Self::open_for_learning`], with little memory: most proposals are not in the listing,
-    /// because [`Self::learn`] reads them one by one.
-    pub(crate) fn open_for_recording(dir: &Path, dry_run: bool) -> Result<Self, CommandError> {
-        if dry_run && !dir.exists() {
-            return Ok(Self::new(None, Listing::default(), Scope::All));
-        }
-        let dry_run = dry_run.then_some(DryRun::Client);
-        let store = open_folder(dir, "learn", MissingFolder::Create, dry_run)?;
-        let (listing, unloaded) = store.list_without_proposals()?;
+        let (listing, unloaded) = match contents {
+            Contents::Listed => (store.list(Scope::All)?, UnloadedObjects::new()),
+            Contents::Visited(visit) => store.list_unloaded(visit)?,
+        };
         report_problems(&listing.diagnostics);
         let session = Self::new(Some(OpenStore::Folder(store)), listing, Scope::All);
         Self { unloaded, ..session }.for_change(dry_run)
@@ -137,7 +138,7 @@ impl Session {
         Self {
             store,
             listing,
-            unloaded: UnloadedProposals::new(),
+            unloaded: UnloadedObjects::new(),
             has_all_namespaces,
             dry_run,
             reporter: Reporter::default(),

@@ -1,3 +1,5 @@
+use std::os::unix::fs::MetadataExt as _;
+
 use crate::environment::{Environment, repository};
 
 const DEMO: &str = "learn --input-file flows.jsonl --cluster-state state.yaml";
@@ -223,6 +225,19 @@ fn fresh_equals_learning_once() {
     assert_ne!(environment.run_ok("get --dir policies -o yaml"), once);
     environment.run_ok(&format!("{DEMO} --dir policies --fresh"));
     assert_eq!(environment.run_ok("get --dir policies -o yaml"), once);
+}
+
+#[test]
+fn an_unchanged_state_is_not_written_again() {
+    let environment = Environment::with_proposals();
+    let state = environment.path("policies/.netenf/learned.json");
+    let learn = |flags: &str| {
+        environment.run_ok(&format!("{DEMO} --dir policies {flags}"));
+        state.metadata().unwrap().ino()
+    };
+    let first = learn("--fresh");
+    assert_eq!(learn("--fresh"), first);
+    assert_ne!(learn(""), first);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Learning again keeps a user's changes to proposals, and adds new observations to policies.
 
+use rstest::rstest;
 use serde_json::{Value, json};
 
 use crate::environment::Environment;
@@ -196,4 +197,28 @@ fn a_proposal_beside_a_hand_written_policy_continues_to_learn() {
     let second = environment.run_ok("get wnpp/deployment-web-egress --dir policies -o json");
     assert_ne!(object("wnpp")["status"], proposal["status"], "--fresh resets its evidence");
     assert_eq!(first, second, "counts do not add up with --fresh");
+}
+
+/// The policy lists the item too, or does not because it allows the connection.
+#[rstest]
+#[case::in_both(json!([]))]
+#[case::only_in_the_proposal(json!([{"to": [{"ipBlock": {"cidr": "0.0.0.0/0"}}]}]))]
+fn uncovered_items_beside_a_hand_written_policy_count_once(#[case] rules: Value) {
+    let environment = Environment::with_proposals();
+    let uncovered = || {
+        let report = environment.run(DEMO).stderr;
+        let totals = report.lines().find(|line| line.contains(" uncovered item")).unwrap();
+        totals.rsplit(", ").next().unwrap().to_owned()
+    };
+    let expected = uncovered();
+    let proposal = object(&environment);
+    let mut policy = json!({
+        "apiVersion": proposal["apiVersion"],
+        "kind": "WorkloadNetworkPolicy",
+        "metadata": {"name": "deployment-web-egress", "namespace": "shop"},
+        "spec": proposal["spec"],
+    });
+    policy["spec"]["kubernetes"]["egress"] = rules;
+    environment.write("policies/shop/own.yaml", policy.to_string());
+    assert_eq!(uncovered(), expected);
 }

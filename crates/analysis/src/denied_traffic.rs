@@ -12,17 +12,14 @@ use crate::recorded_traffic::RecordedTraffic;
 
 /// The policies among the stored objects, ready to be evaluated.
 pub fn monitored_policies(stored: &[Stored]) -> Vec<MonitoredPolicy> {
-    let monitored = |object: &Resource| {
-        let key = object.key();
-        MonitoredPolicy::new(
-            key.kind.as_str(),
-            &key.namespace,
-            &key.name,
-            &object.as_policy()?.spec,
-        )
+    stored.iter().filter_map(|stored| monitored_policy(&stored.object)).collect()
+}
+
+/// The object ready to be evaluated, if it is a policy.
+pub fn monitored_policy(object: &Resource) -> Option<MonitoredPolicy> {
+    let key = object.key();
+    MonitoredPolicy::new(key.kind.as_str(), &key.namespace, &key.name, &object.as_policy()?.spec)
         .map(|policy| policy.with_evidence(object.evidence()))
-    };
-    stored.iter().filter_map(|stored| monitored(&stored.object)).collect()
 }
 
 /// Finds the connections that `objects` would deny if all of them protected, together with the

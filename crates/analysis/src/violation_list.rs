@@ -8,9 +8,8 @@ use netenf_learn::proposal::LearningResult;
 use netenf_objects::{Diagnostic, Index};
 use netenf_proposals::lifecycle::{ResourceKey, Stored};
 
-use crate::denied_traffic::monitored_policies;
 use crate::endpoint::EndpointPattern;
-use crate::monitor;
+use crate::monitor::{self, MonitoredPolicy};
 
 /// A violation and its policy.
 #[derive(Debug, Clone)]
@@ -95,36 +94,32 @@ pub fn recorded_violations<'a>(
     entries
 }
 
-/// Finds the connections that the `stored` policies deny together, or that the source reports as
+/// Finds the connections that `policies` deny together, or that the source reports as
 /// denied by them, and counts them as violations in the funnel of `learned`. Also returns a warning
 /// for each policy of the cluster with the same name.
 pub fn evaluate(
-    stored: &[Stored],
+    policies: &[MonitoredPolicy],
     learned: &mut LearningResult,
     index: &Index,
 ) -> (BTreeMap<ResourceKey, Vec<Violation>>, Vec<Diagnostic>) {
-    let policies = monitored_policies(stored);
     let modes: BTreeMap<ResourceKey, Mode> = policies
         .iter()
         .map(|policy| (ResourceKey::policy(&*policy.namespace, &*policy.name), policy.mode))
         .collect();
     let mut violations: BTreeMap<ResourceKey, Vec<Violation>> = BTreeMap::new();
-    for denied in &monitor::find_violations(index, &policies, learned) {
+    for denied in &monitor::find_violations(index, policies, learned) {
         let key = ResourceKey::policy(&*denied.policy.0, &*denied.policy.1);
         if let Some(&mode) = modes.get(&key) {
             violations.entry(key).or_default().extend(monitor::to_violation(denied, mode));
         }
     }
-    (violations, monitor::name_conflicts(index, &policies).collect())
+    (violations, monitor::name_conflicts(index, policies).collect())
 }
 
-/// The connections that the source of a recording reports as denied by other policies than the
-/// `stored` ones, the latest first.
-pub fn denials_by_others(stored: &[Stored], learned: &LearningResult) -> Vec<Violation> {
-    monitor::merge_violations(monitor::denials_by_others(
-        &monitored_policies(stored),
-        &learned.denials,
-    ))
+/// The connections that the source of a recording reports as denied by other policies than
+/// `policies`, the latest first.
+pub fn denials_by_others(policies: &[MonitoredPolicy], learned: &LearningResult) -> Vec<Violation> {
+    monitor::merge_violations(monitor::denials_by_others(policies, &learned.denials))
 }
 
 /// The policy that denied the connections, as `KIND/NAMESPACE/NAME`.

@@ -1,12 +1,12 @@
 //! Lists objects page by page.
 
+use futures_util::FutureExt as _;
+use futures_util::future::RemoteHandle;
 use kube::api::ListParams;
 use kube::core::{ListMeta, Request};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 use serde_json::value::RawValue;
-use tokio::task::JoinSet;
-use tower::BoxError;
 
 use crate::connection::Connection;
 use crate::error::ClientError;
@@ -67,8 +67,7 @@ impl Collection {
         let mut answer = self.request_page(connection, None);
         loop {
             let last_version = async {
-                let received = answer.join_next().await.ok_or_else(|| failed("no request"))?;
-                let text = received.map_err(failed)??;
+                let text = (&mut answer).await?;
                 let page: Page<'_> =
                     serde_json::from_str(&text).map_err(kube::Error::SerdeError)?;
                 let page = Page { text: &text, ..page };
@@ -92,17 +91,16 @@ impl Collection {
         &self,
         connection: &Connection,
         continue_token: Option<String>,
-    ) -> JoinSet<kube::Result<String>> {
+    ) -> RemoteHandle<kube::Result<String>> {
         let parameters = ListParams { continue_token, ..ListParams::default().limit(PAGE_SIZE) };
         let (client, request) = (connection.client(), self.requests.list(&parameters));
-        let mut answer = JoinSet::new();
-        answer.spawn(async move {
-            client.request_text(request.map_err(kube::Error::BuildRequest)?).await
-        });
+        let send =
+            async move { client.request_text(request.map_err(kube::Error::BuildRequest)?).await };
+        let (task, answer) = send.remote_handle();
+        connection.runtime().spawn(task);
         answer
     }
 }
 
-fn failed(cause: impl Into<BoxError>) -> kube::Error {
-    kube::Error::Service(cause.into())
-}
+#[cfg(test)]
+mod tests;

@@ -57,6 +57,11 @@ enum Place {
 
 /// Cleans a whole text, except for its spaces, which may belong to values.
 pub(super) fn clean_text(text: Cow<'_, [u8]>) -> Cow<'_, [u8]> {
+    // Fences and comments come before the text, so most files need not be copied.
+    let starts_with_text = text.first().is_some_and(u8::is_ascii_alphabetic);
+    if starts_with_text && memchr::memchr2(ESCAPE, b'\r', &text).is_none() {
+        return text;
+    }
     let mut reader = CleanText::new(Cursor::new(&text));
     reader.cleaner.keeps_spaces = true;
     let mut clean = Vec::new();

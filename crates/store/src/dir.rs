@@ -40,7 +40,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use netenf_api::Backend;
-use netenf_proposals::lifecycle::ResourceKey;
+use netenf_proposals::lifecycle::{Resource, ResourceKey};
 
 use crate::error::StoreError;
 use crate::store::{Applied, Batch, History, Listing, SavedState, Scope, Store, Stored, Version};
@@ -67,8 +67,8 @@ pub struct DirStore {
     disk: Disk,
 }
 
-/// The backends and versions of the proposals that were left out of a listing.
-pub type UnloadedProposals = BTreeMap<ResourceKey, (Backend, Version)>;
+/// The backends and versions of the objects that were left out of a listing.
+pub type UnloadedObjects = BTreeMap<ResourceKey, (Backend, Version)>;
 
 /// The change of one file by a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -113,11 +113,16 @@ impl DirStore {
         &self.root
     }
 
-    /// Lists all objects with little memory. Proposals are checked and then left out of the
-    /// listing, and [`Staging::get`] reads them one by one. Only those stay that share their file,
-    /// have unknown fields, or have the name of a policy.
-    pub fn list_without_proposals(&self) -> Result<(Listing, UnloadedProposals), StoreError> {
-        let collection = collect::collect(self, Extent::UnloadedProposals)?;
+    /// Lists all objects with little memory. Each is checked, passed to `visit`, and then left out
+    /// of the listing, and [`Staging::get`] reads them one by one. Only those stay that share their
+    /// file, have unknown fields, or have the name of an object of the other kind.
+    pub fn list_unloaded(
+        &self,
+        mut visit: impl FnMut(&Resource),
+    ) -> Result<(Listing, UnloadedObjects), StoreError> {
+        // Files in the cache would not be visited.
+        self.cache.keep(&[]);
+        let collection = collect::collect_visiting(self, Extent::Unloaded, &mut visit)?;
         let unloaded = collection.unloaded();
         Ok((collection.into_listing(Scope::All), unloaded))
     }

@@ -24,9 +24,7 @@ mod yaml;
 
 pub use comment::keep_comments;
 pub use diagnostic::{Diagnostic, Severity};
-pub use dir::{
-    DirStore, FileChange, MissingFolder, PlainFolder, Staging, UnloadedProposals, Writer,
-};
+pub use dir::{DirStore, FileChange, MissingFolder, PlainFolder, Staging, UnloadedObjects, Writer};
 pub use error::StoreError;
 pub use netenf_proposals::lifecycle::{
     NewRevision, Resource, ResourceKey, ResourceKind, Revision, Verb,

@@ -1,5 +1,7 @@
 //! Merges learned traffic into the objects of a workload, for a folder and for the agent alike.
 
+use std::collections::BTreeMap;
+
 use netenf_analysis::monitor::record_violations;
 use netenf_api::{Violation, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_learn::proposal::Proposal;
@@ -36,6 +38,11 @@ impl Learning<'_> {
             (Some(stored), Some(policy)) if is_leftover(stored, policy) => None,
             (Some(stored), _) => Some(merge(stored, learned, &self.limits, self.last_observation)),
         }
+    }
+
+    /// The part of `learned` that [`Self::policy`] reads: a policy gets no rules from learning.
+    pub fn for_policy(learned: Proposal) -> Proposal {
+        Proposal { rules: BTreeMap::new(), evidence: Vec::new(), ..learned }
     }
 
     /// The `stored` policy with new violations and uncovered items. Its rules belong to the user.

@@ -33,7 +33,8 @@ pub enum Level {
 }
 
 /// Why a request is refused.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
 pub struct RequestError {
     /// The object and the cause.
     pub message: String,

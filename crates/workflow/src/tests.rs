@@ -393,3 +393,10 @@ fn plans_a_confirmation(#[case] mode: Mode, #[case] limit: Option<i64>, #[case] 
     let store = MemoryStore::with([object]);
     assert_eq!(described(confirm(&store, &store.all())), expected);
 }
+
+#[test]
+fn a_refused_request_is_an_error_without_its_hint() {
+    let error: Box<dyn std::error::Error> =
+        crate::RequestError::new("no policy", "list them").into();
+    assert_eq!(error.to_string(), "no policy");
+}

@@ -1,5 +1,8 @@
 //! The changes that a recording makes in the folder, one object after the other.
 
+use std::collections::BTreeSet;
+
+use netenf_proposals::lifecycle::ResourceKind;
 use netenf_store::{Batch, ResourceKey, Staging, StoreError, Stored, Version};
 
 use super::{OpenStore, STATE, Session};
@@ -20,6 +23,13 @@ impl<'a> FolderChanges<'a> {
             Some(OpenStore::Cluster(_)) | None => None,
         };
         Ok(Self { staging, session })
+    }
+
+    /// The keys of the policies in the folder.
+    pub(super) fn policy_keys(&self) -> BTreeSet<ResourceKey> {
+        let listed = self.session.listing.objects.iter().map(|stored| stored.object.key());
+        let all = listed.chain(self.session.unloaded.keys().cloned());
+        all.filter(|key| key.kind == ResourceKind::Policy).collect()
     }
 
     /// The stored object with this key, which must not have changed since the session was opened.

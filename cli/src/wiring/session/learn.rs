@@ -1,9 +1,10 @@
 //! Merges what a recording shows into the proposals and policies of the folder.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_analysis::preflight::RecordedTime;
 use netenf_analysis::violation_list::denials_by_others;
 use netenf_api::Violation;
@@ -41,6 +42,8 @@ pub(crate) struct LearnResult {
     pub(crate) earlier_window: Option<(Time, Time)>,
     /// Whether the folder has no other recordings.
     pub(crate) is_first: bool,
+    /// The uncovered items in the totals: the policy of their workload, and their id.
+    counted: BTreeSet<(ResourceKey, String)>,
 }
 
 /// The number of objects that a recording is about.
@@ -61,8 +64,8 @@ pub(crate) struct ObjectChange {
 
 /// The flows of workloads that already have a policy in the folder.
 struct PromotedFlows {
-    /// What learning would propose for them.
-    proposals: BTreeMap<ResourceKey, Proposal>,
+    /// Each policy, with what was learned about its workload.
+    proposals: BTreeMap<ResourceKey, Option<Box<Proposal>>>,
     violations: BTreeMap<ResourceKey, Vec<Violation>>,
     last: Option<Timestamp>,
 }
@@ -71,17 +74,19 @@ struct PromotedFlows {
 
 impl Session {
     /// Merges `proposals` of flows from the time `recorded` into the folder, and records violations
-    /// of its policies.
+    /// of its `policies`.
     pub(crate) fn learn(
         &self,
         mut proposals: Proposals<'_, Arc<Index>>,
+        mut policies: Vec<MonitoredPolicy>,
         recorded: &RecordedTime,
         index: &Index,
         options: &LearnOptions,
     ) -> Result<(LearningResult, LearnResult), CommandError> {
         let mut result = LearnResult::default();
         let mut changes = FolderChanges::start(self)?;
-        let mut promoted = BTreeMap::new();
+        let mut promoted: BTreeMap<_, _> =
+            changes.policy_keys().into_iter().map(|key| (key, None)).collect();
         let last = proposals.window().map(|(_, last)| last);
         for proposal in proposals.by_ref() {
             let name = policy_name(&proposal.subject, proposal.direction);
@@ -91,15 +96,24 @@ impl Session {
                 limits: options.limits,
                 last_observation: last,
             };
-            self.merge_proposal(&key, learning, options, &mut changes, &mut result)?;
-            if self.listing.find(&key).is_some() {
-                promoted.insert(key, proposal);
+            // A policy is in the listing if a proposal has its name. Otherwise none is created.
+            if !self.unloaded.contains_key(&key) {
+                self.merge_proposal(&key, learning, options, &mut changes, &mut result)?;
+            }
+            if let Some(for_policy) = promoted.get_mut(&key) {
+                *for_policy = Some(Box::new(Learning::for_policy(proposal)));
             }
         }
         let mut learned = proposals.finish();
-        let violations = self.find_violations(&mut learned, index);
+        // The result must not depend on the names of the files.
+        policies.sort_by(|left, right| {
+            (&left.namespace, &left.name).cmp(&(&right.namespace, &right.name))
+        });
+        let violations = self.find_violations(&policies, &mut learned, index);
+        let denials = denials_by_others(&policies, &learned);
+        drop(policies);
         let flows = PromotedFlows { proposals: promoted, violations, last };
-        self.update_policies(flows, options, &mut changes, &mut result)?;
+        Self::update_policies(flows, options, &mut changes, &mut result)?;
         let stored = self.blob()?;
         let mut state = parse_state(stored.as_ref().filter(|_| !options.fresh))?;
         if options.fresh
@@ -113,7 +127,7 @@ impl Session {
         result.earlier_window = state.first.clone().zip(state.last.clone());
         result.is_first = state.is_empty();
         state.add(&learned, recorded);
-        state.add_denials(denials_by_others(&self.listing.objects, &learned));
+        state.add_denials(denials);
         changes.apply(&state, expected.as_ref())?;
         Ok((learned, result))
     }
@@ -155,9 +169,8 @@ impl Session {
         }
         result.changes.push(ObjectChange { object: key, verb });
         result.totals.proposals += 1;
-        // Of a proposal and a policy of the same name, only the policy's items count.
-        if let (Some(learned), None) = (learning.learned, policy) {
-            result.totals.uncovered += count_open(learned, &object);
+        if let Some(learned) = learning.learned {
+            result.count_uncovered(policy_key, learned, &object);
         }
         result.proposals.extend(options.returns_proposals.then_some(object));
         Ok(())
@@ -165,17 +178,19 @@ impl Session {
 
     /// Adds violations and uncovered items to the policies of promoted workloads.
     fn update_policies(
-        &self,
         mut flows: PromotedFlows,
         options: &LearnOptions,
         changes: &mut FolderChanges<'_>,
         result: &mut LearnResult,
     ) -> Result<(), CommandError> {
-        for stored in &self.listing.objects {
-            let Some(policy) = stored.object.as_policy() else { continue };
-            let key = stored.object.key();
+        for (key, proposal) in flows.proposals {
             let violations = flows.violations.remove(&key).unwrap_or_default();
-            let proposal = flows.proposals.get(&key);
+            let proposal = proposal.as_deref();
+            if proposal.is_none() && violations.is_empty() {
+                continue;
+            }
+            let Some(stored) = changes.get(&key)? else { continue };
+            let Some(policy) = stored.object.as_policy() else { continue };
             let verb = if violations.is_empty() { "updated" } else { "has violations" };
             let learning = Learning {
                 learned: proposal,
@@ -185,10 +200,10 @@ impl Session {
             let object = Resource::from(learning.policy(policy, violations));
             if let Some(proposal) = proposal {
                 result.totals.policies += 1;
-                result.totals.uncovered += count_open(proposal, &object);
+                result.count_uncovered(&key, proposal, &object);
             }
             if object != stored.object {
-                changes.write(|staging| staging.replace(object, stored.version.clone()))?;
+                changes.write(|staging| staging.replace(object, stored.version))?;
                 result.changes.push(ObjectChange { object: key, verb });
             }
         }
@@ -196,8 +211,15 @@ impl Session {
     }
 }
 
-/// The number of uncovered items of `proposal` that `object` lists and that are not accepted.
-fn count_open(proposal: &Proposal, object: &Resource) -> usize {
-    let is_open = |id: &str| object.uncovered().iter().any(|one| one.id == id && !one.accepted);
-    proposal.uncovered.iter().filter(|item| is_open(&item.id)).count()
+// === impl LearnResult ===
+
+impl LearnResult {
+    /// Counts the uncovered items of `learned` that `object` lists and that are not accepted. An item
+    /// counts once if both `policy` and the proposal of the same name list it.
+    fn count_uncovered(&mut self, policy: &ResourceKey, learned: &Proposal, object: &Resource) {
+        let is_learned = |id: &str| learned.uncovered.iter().any(|item| item.id == id);
+        let open = object.uncovered().iter().filter(|item| !item.accepted && is_learned(&item.id));
+        self.counted.extend(open.map(|item| (policy.clone(), item.id.clone())));
+        self.totals.uncovered = self.counted.len();
+    }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::violation_list;
 use netenf_api::Violation;
@@ -31,14 +32,14 @@ impl Session {
         Ok(RecordedTraffic::of_cluster(&self.listing.objects, index, None).edges)
     }
 
-    /// The violations of each policy in a recording, which are counted in the funnel of `learned`.
+    /// The violations of each of `policies` in a recording, which are counted in the funnel of `learned`.
     pub(crate) fn find_violations(
         &self,
+        policies: &[MonitoredPolicy],
         learned: &mut LearningResult,
         index: &Index,
     ) -> BTreeMap<ResourceKey, Vec<Violation>> {
-        let (violations, conflicts) =
-            violation_list::evaluate(&self.listing.objects, learned, index);
+        let (violations, conflicts) = violation_list::evaluate(policies, learned, index);
         self.reporter.send(UserMessage::of_diagnostics(conflicts.iter()));
         violations
     }

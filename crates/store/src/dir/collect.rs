@@ -8,7 +8,7 @@ use netenf_proposals::lifecycle::{Resource, ResourceKey, ResourceKind, is_leftov
 use super::name::{self, shown};
 use super::parse::{Content, Document};
 use super::source::{Extent, Source};
-use super::{DirStore, UnloadedProposals};
+use super::{DirStore, UnloadedObjects};
 use super::{read, walk};
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::error::StoreError;
@@ -38,6 +38,15 @@ pub(super) struct Collection {
 
 /// Reads the folder.
 pub(super) fn collect(store: &DirStore, extent: Extent<'_>) -> Result<Collection, StoreError> {
+    collect_visiting(store, extent, &mut |_| {})
+}
+
+/// Reads the folder, and passes each object that is parsed to `visit`.
+pub(super) fn collect_visiting(
+    store: &DirStore,
+    extent: Extent<'_>,
+    visit: &mut dyn FnMut(&Resource),
+) -> Result<Collection, StoreError> {
     let needle = if let Extent::Containing(needle) = extent { Some(needle) } else { None };
     let walk = walk::walk(&store.root, &store.real)?;
     let mut collection = Collection { temporary: walk.temporary, ..Collection::default() };
@@ -54,7 +63,7 @@ pub(super) fn collect(store: &DirStore, extent: Extent<'_>) -> Result<Collection
                 if needle.is_none_or(|needle| text.contains(needle) || text.contains('\\')) =>
             {
                 let version = read::version(text.as_bytes());
-                let documents = store.cache.parse(&version, &text, extent);
+                let documents = store.cache.parse(&version, &text, extent, visit);
                 collection.add(Source { path, version, documents });
             }
             Ok(_) => {}
@@ -67,7 +76,7 @@ pub(super) fn collect(store: &DirStore, extent: Extent<'_>) -> Result<Collection
     if needle.is_none() {
         store.cache.keep(&collection.sources);
     }
-    collection.load_proposals_beside_policies()?;
+    collection.load_namesakes()?;
     Ok(collection)
 }
 
@@ -170,8 +179,8 @@ impl Collection {
         }
     }
 
-    /// The proposals that are not in memory.
-    pub(super) fn unloaded(&self) -> UnloadedProposals {
+    /// The objects that are not in memory.
+    pub(super) fn unloaded(&self) -> UnloadedObjects {
         let unloaded = self.sources.iter().filter_map(|source| {
             let Content::Unloaded(key, backend) = &source.documents.first()?.content else {
                 return None;
@@ -241,11 +250,11 @@ impl Collection {
         self.sources.push(source);
     }
 
-    /// Loads the proposals that have the name of a policy, because they may be leftovers.
-    fn load_proposals_beside_policies(&mut self) -> Result<(), StoreError> {
+    /// Loads the proposals and policies with the same name, because the proposal may be a leftover.
+    fn load_namesakes(&mut self) -> Result<(), StoreError> {
         for source in &mut self.sources {
             if let [Document { content: Content::Unloaded(key, _), .. }] = &**source.documents
-                && self.objects.contains_key(&key.with_kind(ResourceKind::Policy))
+                && self.objects.contains_key(&key.counterpart())
             {
                 *source = source.reload()?.1;
             }

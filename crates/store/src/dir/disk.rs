@@ -20,6 +20,8 @@ const SUFFIX: &str = ".tmp";
 pub(super) struct Disk {
     #[cfg(test)]
     hook: Option<Hook>,
+    #[cfg(test)]
+    pub(super) lacks_hard_links: bool,
 }
 
 /// Called before each step of a test.
@@ -86,7 +88,7 @@ impl Step {
 impl Disk {
     #[cfg(test)]
     pub(super) fn with_hook(hook: Hook) -> Self {
-        Self { hook: Some(hook) }
+        Self { hook: Some(hook), ..Self::default() }
     }
 
     /// Creates `folder` and its missing parents, unless they are `known` to exist. Returns the created
@@ -149,7 +151,13 @@ impl Disk {
 
     /// Keeps the file `target` under a temporary name in `folder`, from which it can be restored.
     pub(super) fn back_up(&self, folder: &Path, target: &Path) -> Result<TempPath, StoreError> {
-        let link = |backup: &Path| fs::hard_link(target, backup);
+        let link = |backup: &Path| {
+            #[cfg(test)]
+            if self.lacks_hard_links {
+                return Err(io::ErrorKind::Unsupported.into());
+            }
+            fs::hard_link(target, backup)
+        };
         if let Ok(backup) = Builder::new().prefix(PREFIX).suffix(SUFFIX).make_in(folder, link) {
             return Ok(backup.into_temp_path());
         }

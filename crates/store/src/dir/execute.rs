@@ -123,8 +123,12 @@ impl<'a> Writer<'a> {
         let folder = self.temporary_folder(&staged.target);
         let temporary =
             self.disk.stage_with(folder, &staged.target, write, old.as_ref(), self.sync_mode())?;
-        staged.after = Some(temporary);
-        self.staged.blobs.push(staged);
+        let is_unchanged = old.is_some()
+            && read::optional(&temporary)?.as_deref().map(read::version) == staged.before;
+        if !is_unchanged {
+            staged.after = Some(temporary);
+            self.staged.blobs.push(staged);
+        }
         Ok(())
     }
 

@@ -38,7 +38,7 @@ pub(super) enum Content {
         /// The paths of fields that this version does not know, and would remove when writing.
         unknown: Vec<String>,
     },
-    /// A proposal without problems that is alone in its file, and was dropped to save memory.
+    /// An object without problems that is alone in its file, and was dropped to save memory.
     Unloaded(ResourceKey, Backend),
     /// One of our objects that cannot be parsed.
     Broken(Problem),

@@ -22,8 +22,8 @@ pub(super) enum Extent<'a> {
     All,
     /// Only the files that contain this text.
     Containing(&'a str),
-    /// All files, but proposals become [`Content::Unloaded`] where that is possible.
-    UnloadedProposals,
+    /// All files, but objects become [`Content::Unloaded`] where that is possible.
+    Unloaded,
 }
 
 /// A file that may contain our objects.
@@ -35,19 +35,26 @@ pub(super) struct Source {
 }
 
 impl ParseCache {
-    /// The documents of `text`, whose hash is `version`.
+    /// The documents of `text`, whose hash is `version`. If it is not cached, `visit` gets each of
+    /// its objects.
     pub(super) fn parse(
         &self,
         version: &Version,
         text: &str,
         extent: Extent<'_>,
+        visit: &mut dyn FnMut(&Resource),
     ) -> Arc<Vec<Document>> {
         let mut files = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let unloads = extent == Extent::UnloadedProposals;
+        let unloads = extent == Extent::Unloaded;
         if let Some(known) = files.get(version).filter(|known| unloads || !is_unloaded(known)) {
             return Arc::clone(known);
         }
         let mut documents = parse(text);
+        for document in &documents {
+            if let Content::Ours { object, .. } = &document.content {
+                visit(object);
+            }
+        }
         if unloads {
             unload(&mut documents);
         }
@@ -79,7 +86,7 @@ impl Source {
         Ok((text, loaded))
     }
 
-    /// Whether its proposal is not in memory.
+    /// Whether its object is not in memory.
     pub(super) fn is_unloaded(&self) -> bool {
         is_unloaded(&self.documents)
     }
@@ -107,13 +114,13 @@ impl Source {
     }
 }
 
-/// Drops the object of a file that has only a proposal without problems.
+/// Drops the object of a file that has only one, without problems.
 fn unload(documents: &mut [Document]) {
     if let [Document { content, .. }] = documents
-        && let Content::Ours { object: proposal @ Resource::Proposal(_), unknown } = content
+        && let Content::Ours { object, unknown } = content
         && unknown.is_empty()
     {
-        *content = Content::Unloaded(proposal.key(), proposal.backend());
+        *content = Content::Unloaded(object.key(), object.backend());
     }
 }
 

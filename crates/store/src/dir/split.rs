@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use memchr::memmem;
+
 /// The position of a document and of its content.
 ///
 /// ```text
@@ -27,7 +29,7 @@ pub(super) fn split(text: &str) -> Vec<Span> {
     // The text above the first marker is a document, or only directives and comments.
     let mut is_prefix = true;
     let mut end_of_body = None;
-    for (start, line) in lines(text) {
+    for (start, line) in marker_candidates(text) {
         if is_marker(line, "...") {
             end_of_body.get_or_insert(start);
         } else if is_marker(line, "---") {
@@ -51,12 +53,17 @@ pub(super) fn lines_before(text: &str, position: usize) -> usize {
     memchr::memchr_iter(b'\n', &text.as_bytes()[..position]).count()
 }
 
-fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
-    let mut start = 0;
-    text.split_inclusive('\n').map(move |line| {
-        let line_start = start;
-        start += line.len();
-        (line_start, line)
+/// The lines with three dashes or three dots, each with its position. Most files have none.
+fn marker_candidates(text: &str) -> impl Iterator<Item = (usize, &str)> {
+    let found = ["---", "..."].iter().flat_map(|marker| memmem::find_iter(text.as_bytes(), marker));
+    let mut positions: Vec<usize> = found.collect();
+    positions.sort_unstable();
+    let mut end = 0;
+    positions.into_iter().filter_map(move |position| {
+        let start = end + text.get(end..position)?.rfind('\n').map_or(0, |newline| newline + 1);
+        let line = text[start..].split_inclusive('\n').next()?;
+        end = start + line.len();
+        Some((start, line))
     })
 }
 

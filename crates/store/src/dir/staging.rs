@@ -40,7 +40,7 @@ impl DirStore {
     pub fn stage(&self) -> Result<Staging<'_>, StoreError> {
         Ok(Staging {
             store: self,
-            collection: collect(self, Extent::UnloadedProposals)?,
+            collection: collect(self, Extent::Unloaded)?,
             files: NewObjectFiles::new(self),
             numbering: Numbering::new(self),
             writer: Writer::new(self),
@@ -117,7 +117,7 @@ impl Staging<'_> {
     }
 
     /// Writes the state `name` to a temporary file, with the content that `write` writes. `expected`
-    /// is the version that was read; `None` if the state did not exist.
+    /// is the version that was read; `None` if the state did not exist. An equal file is not replaced.
     pub fn add_state(
         &mut self,
         name: &str,

@@ -67,15 +67,22 @@ fn large(store: &DirStore) -> Batch {
 }
 
 #[rstest]
-#[case::sync_each_file(batch)]
-#[case::sync_all_files(large)]
-fn a_failed_step_restores_all_files(#[case] batch: fn(&DirStore) -> Batch) {
+#[case::sync_each_file(batch, false)]
+#[case::sync_all_files(large, false)]
+#[case::without_hard_links(batch, true)]
+fn a_failed_step_restores_all_files(
+    #[case] batch: fn(&DirStore) -> Batch,
+    #[case] lacks_hard_links: bool,
+) {
     for fatal in 0.. {
         let folder = folder();
+        let private = folder.join("shop/api.proposal.yaml");
+        std::fs::set_permissions(&private, std::fs::Permissions::from_mode(0o600)).unwrap();
         let before = stored_files(&folder);
         let mut store = folder.lock();
         let batch = batch(&store);
         store.set_hook(before_step(fatal, || Err(io::ErrorKind::StorageFull.into())));
+        store.disk.lacks_hard_links = lacks_hard_links;
         match store.apply(&batch) {
             Ok(_) => {
                 assert!(fatal > 15, "only {fatal} steps");
@@ -85,6 +92,7 @@ fn a_failed_step_restores_all_files(#[case] batch: fn(&DirStore) -> Batch) {
                 assert!(matches!(error, StoreError::Write { .. }), "step {fatal}: {error}");
                 assert_eq!(stored_files(&folder), before, "step {fatal}: {error}");
                 assert!(!folder.join("new").exists(), "step {fatal}");
+                assert_eq!(private.metadata().unwrap().mode() & 0o777, 0o600, "step {fatal}");
             }
         }
     }

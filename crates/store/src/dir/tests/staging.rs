@@ -183,17 +183,19 @@ fn read(store: &DirStore, staging: &mut Staging<'_>, name: &str) -> Stored {
 }
 
 #[test]
-fn proposals_that_are_not_listed_are_read_one_by_one() {
+fn objects_that_are_not_listed_are_read_one_by_one() {
     let folder = mixed_folder();
+    folder.write("promoted.yaml", to_neat_yaml(&policy("shop", "promoted").into()).unwrap());
     let store = folder.open();
-    let (listing, unloaded) = store.list_without_proposals().unwrap();
-    let keys = ["alone", "commented"].map(|name| ResourceKey::proposal("shop", name));
+    let (listing, unloaded) = store.list_unloaded(|_| {}).unwrap();
+    let [alone, commented] = ["alone", "commented"].map(|name| ResourceKey::proposal("shop", name));
+    let keys = [alone, commented, ResourceKey::policy("shop", "promoted")];
     let backends: Vec<_> =
         unloaded.iter().map(|(key, (backend, _))| (key.clone(), *backend)).collect();
     assert_eq!(backends, keys.clone().map(|key| (key, Backend::Kubernetes)));
     let mut staging = store.stage().unwrap();
     let mut all = store.list(Scope::All).unwrap();
-    assert_eq!((all.objects.len(), all.diagnostics.len()), (6, 2));
+    assert_eq!((all.objects.len(), all.diagnostics.len()), (7, 2));
     for stored in &all.objects {
         assert_eq!(
             staging.get(&stored.object.key(), Some(&stored.version)).unwrap().as_ref(),
@@ -203,6 +205,18 @@ fn proposals_that_are_not_listed_are_read_one_by_one() {
     assert_eq!(staging.get(&ResourceKey::proposal("shop", "left"), None).unwrap(), None);
     all.objects.retain(|stored| !keys.contains(&stored.object.key()));
     assert_eq!(listing, all);
+}
+
+#[test]
+fn each_listing_visits_every_object() {
+    let folder = mixed_folder();
+    let store = folder.open();
+    for _ in 0..2 {
+        let mut names = Vec::new();
+        store.list_unloaded(|object| names.push(object.key().name)).unwrap();
+        names.sort();
+        assert_eq!(names, ["alone", "commented", "first", "left", "left", "second", "unknown"]);
+    }
 }
 
 #[test]
@@ -251,7 +265,7 @@ fn a_file_that_a_person_changes_is_not_overwritten(#[case] edit_step: usize) {
         }
     };
     let key = ResourceKey::proposal("shop", "alone");
-    let (_, listed) = store.list_without_proposals().unwrap().1.remove(&key).unwrap();
+    let (_, listed) = store.list_unloaded(|_| {}).unwrap().1.remove(&key).unwrap();
     edit(0);
     let result = store.stage().and_then(|mut staging| {
         edit(1);
@@ -270,7 +284,7 @@ fn proposals_must_not_appear_or_vanish_after_the_listing() {
     let folder = mixed_folder();
     let store = folder.lock();
     let [gone, new] = ["alone", "new"].map(|name| ResourceKey::proposal("shop", name));
-    let (_, listed) = store.list_without_proposals().unwrap().1.remove(&gone).unwrap();
+    let (_, listed) = store.list_unloaded(|_| {}).unwrap().1.remove(&gone).unwrap();
     folder.write("alone.yaml", text("shop", "new"));
     let mut staging = store.stage().unwrap();
     let error = staging.get(&gone, Some(&listed)).unwrap_err();
