@@ -152,7 +152,7 @@ score: toolchain ## Compare derived policies with hand-written ones, beside np-g
 fuzz: ## Fuzz every parser for ten minutes each, or for SECONDS_EACH
 	bash fuzz/run.sh continue -max_total_time=$${SECONDS_EACH:-600}
 
-generate: ## Write all generated files: CRDs, protocol bindings, completions, command reference
+generate: ## Write all generated files: CRDs, RBAC rules, protocol bindings, completions, command reference
 	$(CARGO) run --locked --quiet -p xtask -- codegen
 	$(CARGO) build --locked --quiet -p kubectl-netenf
 	$(CARGO) run --locked --quiet -p kubectl-netenf -- reference > docs/reference/commands.md

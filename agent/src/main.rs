@@ -34,8 +34,6 @@ mod node_agent;
 mod object_cache;
 mod object_key;
 mod pending_changes;
-#[cfg(test)]
-mod rbac_tests;
 mod readiness;
 mod reconciler;
 mod resume;

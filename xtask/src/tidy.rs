@@ -98,7 +98,7 @@ pub const ALLOWED: [(&str, &[&str]); 26] = [
             "netenf-workflow",
         ],
     ),
-    ("xtask", &["netenf-api", "netenf-testkit"]),
+    ("xtask", &["netenf-api", "netenf-cluster", "netenf-objects", "netenf-testkit"]),
 ];
 
 /// Third-party crates that a crate must not depend on: they bring I/O, clocks or formats that it does not need.

@@ -43,10 +43,7 @@ rules:
 - {apiGroups: [batch], resources: [cronjobs, jobs], verbs: [list]}
 - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list]}
 - {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [list]}
-- {apiGroups: [policy.networking.k8s.io], resources: [adminnetworkpolicies, baselineadminnetworkpolicies, clusternetworkpolicies], verbs: [list]}
-- {apiGroups: [security.istio.io], resources: [authorizationpolicies], verbs: [list]}
-- {apiGroups: [cilium.io], resources: [ciliumclusterwidenetworkpolicies, ciliumnetworkpolicies], verbs: [list]}
-- {apiGroups: [crd.projectcalico.org], resources: [globalnetworkpolicies, networkpolicies], verbs: [list]}
+{{ .Files.Get "generated/policy-reader-rules.yaml" | fromYamlArray | toYaml }}
 - {apiGroups: [networkenforcer.kubewarden.io], resources: [flowsources, workloadnetworkpolicies, workloadnetworkpolicyproposals], verbs: [list]}
 {{- $policy := list . "promotion-rights" }}
 {{- $hint := print "ask for the ClusterRole " (include "netenf.name" (list . "promoter")) }}

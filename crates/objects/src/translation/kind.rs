@@ -1,6 +1,7 @@
 //! The table of the kinds of policies that other projects define.
 //!
 //! The plugin lists all of them. The agent watches those that have a translation.
+//! `make generate` writes the RBAC rules for both.
 
 use std::fmt;
 
