@@ -253,7 +253,11 @@ pub fn name_conflicts(
     index: &Index,
     monitored_policies: &[MonitoredPolicy],
 ) -> impl Iterator<Item = Diagnostic> {
-    index.conflicts(monitored_policies.iter().map(|policy| &policy.model)).into_iter()
+    index.conflicts(models(monitored_policies)).into_iter()
+}
+
+fn models(policies: &[MonitoredPolicy]) -> impl Iterator<Item = &Arc<Policy>> + Clone {
+    policies.iter().map(|policy| &policy.model)
 }
 
 /// The traffic that each of `monitored_policies` denies, or would deny in protect mode.

@@ -94,10 +94,8 @@ impl Reachability {
     pub fn new<'a>(policies: impl IntoIterator<Item = &'a Arc<Policy>>) -> Self {
         let policies: Vec<Arc<Policy>> = policies.into_iter().cloned().collect();
         let blocks: BTreeSet<_> = policies.iter().flat_map(|policy| policy.blocks()).collect();
-        let mut engine = Engine::default();
-        engine.set_policies(&policies);
         Self {
-            engine: Arc::new(engine),
+            engine: Arc::new(Engine::of_policies(policies.iter().cloned())),
             domains: DomainCache::default(),
             world: address_range::split_at_blocks(&blocks),
             names_ipv6: blocks.iter().any(|block| block.addr().is_ipv6()),

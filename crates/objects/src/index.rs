@@ -5,6 +5,7 @@
 //! again. **Deleting an object removes everything that came from it**: the index always equals, map
 //! by map, a new index of the remaining objects. Only deleted pods, and the owners of deleted
 //! controllers, are kept for five minutes, so that flows that arrive late can still be resolved.
+//! The names of the policies that changed last are kept too, for [`Index::policy_changes`].
 //!
 //! Owners are followed through `ownerReferences` to the topmost one, from a `ReplicaSet` to its
 //! Deployment or from a Job to its `CronJob`, and never guessed from names. An owner of an unknown
@@ -27,6 +28,7 @@ use crate::translation::UnsupportedPolicy;
 
 mod ambient;
 mod apply;
+mod change_log;
 mod cluster_dns;
 mod cluster_lookup;
 mod cluster_model;
@@ -48,6 +50,7 @@ mod small_set;
 mod workload;
 
 pub use apply::ObjectNames;
+pub use change_log::Revision;
 use deleted_pod::DeletedPods;
 pub use enforcement::Enforcement;
 use istio::IstioObjects;
@@ -96,6 +99,7 @@ pub struct Index {
     /// Ports and addresses of the API server by the object that lists them.
     api_server: BTreeMap<KindAndName, Vec<PortsAndAddresses>>,
     policies: BTreeMap<PolicyObject, policy::IndexedPolicy>,
+    changed_policies: change_log::ChangeLog,
     /// Network plugins by the object that shows them.
     detected_plugins: BTreeMap<(Kind, ObjectKey), DetectedPlugin>,
     /// Which pods and nodes these plugins match by address; `None` if none enforces policies.

@@ -119,6 +119,16 @@ impl Engine {
         engine
     }
 
+    /// Compiles these policies, without any pods.
+    pub fn of_policies(policies: impl IntoIterator<Item = Arc<Policy>>) -> Self {
+        let mut engine = Self::default();
+        for policy in policies {
+            engine.apply_policy(policy);
+        }
+        engine.compile();
+        engine
+    }
+
     /// The cluster that the policies apply to.
     pub fn cluster(&self) -> &Cluster {
         &self.cluster
@@ -191,26 +201,6 @@ impl Engine {
         if self.cluster.policies.remove(object).is_some() {
             self.replace(object, None);
         }
-    }
-
-    /// Whether the engine has exactly these policies, each of which is of another object.
-    pub fn has_policies(&self, policies: &[Arc<Policy>]) -> bool {
-        let known = &self.cluster.policies;
-        known.len() == policies.len()
-            && policies.iter().all(|policy| known.get(&policy.object) == Some(policy))
-    }
-
-    /// Applies the differences to these policies, and compiles them.
-    pub fn set_policies(&mut self, policies: &[Arc<Policy>]) {
-        let kept: BTreeSet<&PolicyObject> = policies.iter().map(|policy| &policy.object).collect();
-        let removed = self.policies.keys().filter(|object| !kept.contains(object));
-        for object in removed.cloned().collect::<Vec<_>>() {
-            self.delete_policy(&object);
-        }
-        for policy in policies {
-            self.apply_policy(policy.clone());
-        }
-        self.compile();
     }
 
     /// Adds the addresses of a DNS answer that was received at `now`.

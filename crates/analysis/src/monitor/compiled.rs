@@ -1,23 +1,28 @@
 //! Our policies and those of the cluster, compiled together.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem;
 use std::ops::Deref;
 use std::sync::Arc;
 
 use ipnet::IpNet;
-use netenf_objects::index::Index;
+use netenf_objects::index::{Index, Revision};
 use netenf_policy::address_range::{self, AddressRange};
-use netenf_policy::{Engine, Policy};
+use netenf_policy::{Engine, Policy, PolicyObject};
 
-use super::MonitoredPolicy;
+use super::{MonitoredPolicy, models};
 
 /// Finds the traffic that monitored policies deny. Its cost for a connection does not grow with the
 /// number of policies, and copies share the compiled ones.
+///
+/// It holds no pods, namespaces or nodes: each evaluation reads them from the index.
 #[derive(Debug, Clone, Default)]
 pub struct Monitor {
     monitored: Arc<[MonitoredPolicy]>,
     /// The positions in `monitored`, sorted by namespace and name.
     by_name: Arc<[usize]>,
+    /// The state of the index that `compiled` has.
+    revision: Revision,
     pub(super) compiled: Arc<CompiledPolicies>,
 }
 
@@ -41,22 +46,42 @@ impl Monitor {
         monitor
     }
 
-    /// Applies what changed in `monitored` and in the policies of the cluster. If `index` is a lock
-    /// guard, it is released before anything is compiled.
+    /// Applies what changed in `monitored` and in the policies of the cluster. `index` must be the
+    /// same in each call. If it is a lock guard, it is released before anything is compiled.
     pub fn update(&mut self, index: impl Deref<Target = Index>, monitored: &[MonitoredPolicy]) {
-        let policies = index.policies_with(monitored.iter().map(|policy| &policy.model));
+        let before = mem::replace(&mut self.monitored, monitored.into());
+        let since = mem::replace(&mut self.revision, index.revision());
+        let changes = index.policy_changes(since, models(&before), models(monitored));
+        let changes = changes.ok_or_else(|| index.policies_with(models(monitored)));
         drop(index);
+        match changes {
+            Ok(changes) => self.apply(changes),
+            Err(all) => self.compiled = Arc::new(CompiledPolicies::new(Engine::of_policies(all))),
+        }
         let mut by_name: Vec<usize> = (0..monitored.len()).collect();
         by_name.sort_by_key(|position| monitored[*position].model.object.key());
         self.by_name = by_name.into();
-        self.monitored = monitored.into();
-        if self.compiled.engine.has_policies(&policies) {
+    }
+
+    fn apply(&mut self, mut changes: BTreeMap<PolicyObject, Option<Arc<Policy>>>) {
+        let known = &self.compiled.engine.cluster().policies;
+        changes.retain(|object, policy| known.get(object) != policy.as_ref());
+        if changes.is_empty() {
             return;
         }
-        // A copy that is still in use keeps its engine.
-        let previous = Arc::into_inner(std::mem::take(&mut self.compiled));
-        let engine = previous.map(|compiled| compiled.engine).unwrap_or_default();
-        self.compiled = Arc::new(CompiledPolicies::new(engine, &policies));
+        let mut engine = match Arc::try_unwrap(mem::take(&mut self.compiled)) {
+            Ok(compiled) => compiled.engine,
+            // A copy that is still in use keeps its engine.
+            Err(shared) => Engine::new(shared.engine.cluster().clone()),
+        };
+        for (object, policy) in changes {
+            match policy {
+                Some(policy) => engine.apply_policy(policy),
+                None => engine.delete_policy(&object),
+            }
+        }
+        engine.compile();
+        self.compiled = Arc::new(CompiledPolicies::new(engine));
     }
 
     /// The monitored policies.
@@ -88,19 +113,19 @@ impl Monitor {
 }
 
 impl CompiledPolicies {
-    fn new(mut engine: Engine, policies: &[Arc<Policy>]) -> Self {
-        engine.set_policies(policies);
-        let blocks: BTreeSet<IpNet> = policies.iter().flat_map(|policy| policy.blocks()).collect();
+    fn new(engine: Engine) -> Self {
+        let policies = || engine.cluster().policies.values();
+        let blocks: BTreeSet<IpNet> = policies().flat_map(|policy| policy.blocks()).collect();
         let ranges = address_range::split_at_blocks(&blocks);
-        let mut peers = policies.iter().flat_map(|policy| policy.all_peers());
-        let has_domains = peers.any(|peer| !peer.domains().is_empty());
+        let has_domains =
+            policies().flat_map(|policy| policy.all_peers()).any(|peer| !peer.domains().is_empty());
         Self { engine, unlisted: unlisted(&ranges, &blocks), ranges, has_domains }
     }
 }
 
 impl Default for CompiledPolicies {
     fn default() -> Self {
-        Self::new(Engine::default(), &[])
+        Self::new(Engine::default())
     }
 }
 

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use netenf_analysis::monitor;
-use netenf_analysis::monitor::{Monitor, MonitoredPolicy};
+use netenf_analysis::monitor::{ConnectionAttempt, Monitor, MonitoredPolicy};
 use netenf_api::WorkloadNetworkPolicySpec;
-use netenf_learn::ClusterLookup as _;
 use netenf_learn::proposal::{LearningResult, ObservedEdge, ObservedEndpoint, Peer};
-use netenf_objects::{Index, object};
+use netenf_learn::{ClusterLookup as _, Timestamp};
+use netenf_objects::{Index, Object, object};
 use netenf_policy::{Cluster, Direction, Packet, Protocol, Transport};
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -141,28 +141,116 @@ proptest! {
     }
 }
 
+/// A state of a cluster, and what happens to the monitor in it.
+#[derive(Debug, Clone)]
+struct State {
+    world: World,
+    /// Policies of others, and namespaces.
+    documents: Vec<Value>,
+    ours: Vec<MonitoredPolicy>,
+    is_copied: bool,
+    /// Whether more policies changed on the way to it than the index remembers.
+    is_far: bool,
+}
+
+prop_compose! {
+    fn state()(
+        world in world(),
+        mut documents in policies(),
+        labeled in 0..3usize,
+        ours in prop::option::weighted(0.7, network_policy()),
+        mut native in network_policy(),
+        has_native in any::<bool>(),
+        is_copied in any::<bool>(),
+        is_far in prop::bool::weighted(0.1),
+    ) -> State {
+        if has_native {
+            native["metadata"]["name"] = json!(OURS);
+            native["metadata"]["labels"] = json!({netenf_api::metadata::EXPORTED_LABEL: "true"});
+            documents.push(native);
+        }
+        let mut documents: Vec<Value> = documents.iter().map(by_team).collect();
+        documents.push(json!({
+            "apiVersion": "v1", "kind": "Namespace",
+            "metadata": {"name": format!("space-{labeled}"), "labels": {"team": "a"}},
+        }));
+        let ours = ours.iter().map(|policy| monitored_policy(OURS, &by_team(policy))).collect();
+        State { world, documents, ours, is_copied, is_far }
+    }
+}
+
+/// The policy with a label that namespaces gain and lose, instead of the name of one.
+fn by_team(policy: &Value) -> Value {
+    let text =
+        policy.to_string().replace(r#""kubernetes.io/metadata.name":"space-0""#, r#""team":"a""#);
+    serde_json::from_str(&text).unwrap()
+}
+
+fn parse(document: &Value) -> Object {
+    let (mut objects, diagnostics) = object::parse_objects("test", &document.to_string());
+    assert_eq!(diagnostics, [], "{document}");
+    objects.remove(0)
+}
+
+/// Changes the index from the objects `before` to those `after`, as watches do.
+fn change(index: &mut Index, before: &[Object], after: &[Object], is_far: bool) {
+    for old in before {
+        if !after.iter().any(|new| (new.kind(), new.key()) == (old.kind(), old.key())) {
+            index.delete(old, Timestamp(0));
+        }
+    }
+    for object in after {
+        index.apply(object.clone());
+    }
+    if is_far {
+        let revision = index.revision();
+        let policy = parse(&json!({
+            "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "brief"},
+        }));
+        while index.policy_changes(revision, [], []).is_some() {
+            for _ in 0..200 {
+                index.apply(policy.clone());
+                index.delete(&policy, Timestamp(0));
+            }
+        }
+    }
+    index.remove_expired(Timestamp::from_seconds(3_600));
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(48))]
 
-    /// A copy of the monitor that was made in between keeps its results.
+    /// Policies, pods and namespaces change. A copy of the monitor that was made in between keeps
+    /// its results.
     #[test]
     fn a_monitor_that_followed_changes_equals_a_new_one(
-        world in world(),
-        states in proptest::collection::vec((policies(), network_policy(), any::<bool>()), 2..5),
+        states in proptest::collection::vec(state(), 2..6),
     ) {
-        let members = || world.members.iter().filter(|member| !member.host_network);
-        let mut followed = Monitor::default();
+        let (mut followed, mut changed, mut before) = (Monitor::default(), Index::default(), Vec::new());
         let mut copies = Vec::new();
-        for (policies, ours, is_copied) in &states {
-            let index = reaching::index(&world, policies);
-            let ours = [monitored_policy(OURS, ours)];
-            followed.update(&index, &ours);
+        for State { world, documents, ours, is_copied, is_far } in &states {
+            let mut objects = world.objects();
+            objects.extend(documents.iter().map(parse));
+            change(&mut changed, &before, &objects, *is_far);
+            followed.update(&changed, ours);
+            let index = Index::of(objects.clone());
+            before = objects;
+
+            let members = || world.members.iter().filter(|member| !member.host_network);
             let pairs = members().flat_map(|source| members().map(move |destination| [source, destination]));
             let edges = pairs.flat_map(|endpoints| PORTS.map(|port| edge(&index, endpoints, port)));
             let edges: Vec<ObservedEdge> = edges.collect();
-            let expected = monitor::find_denied_traffic(&index, &ours, &edges);
+            // Decisions also show the policies of others where ours select no pod.
+            let attempts = edges.iter().flat_map(|edge| {
+                Direction::BOTH.map(|direction| ConnectionAttempt { edge, direction, denied: None })
+            });
+            let attempts: Vec<ConnectionAttempt<'_>> = attempts.collect();
+            let verdicts = Monitor::new(&index, ours).evaluate_connections(&index, &attempts);
+            prop_assert_eq!(followed.evaluate_connections(&changed, &attempts), verdicts);
+
+            let expected = monitor::find_denied_traffic(&index, ours, &edges);
             let traffic = LearningResult { edges, ..super::traffic::learn(&std::sync::Arc::default(), &[]) };
-            prop_assert_eq!(&followed.find_violations(&index, &mut traffic.clone()), &expected);
+            prop_assert_eq!(&followed.find_violations(&changed, &mut traffic.clone()), &expected);
             if *is_copied {
                 copies.push((followed.clone(), index, traffic, expected));
             }

@@ -143,7 +143,7 @@ impl Index {
                 self.namespaces.remove(&key.1);
             }
             Kind::NetworkPolicy => self.remove_network_policy(key),
-            Kind::PolicyDocument(kind) => drop(self.policies.remove(&kind.object(&key.0, &key.1))),
+            Kind::PolicyDocument(kind) => self.remove_policy(kind.object(&key.0, &key.1)),
             Kind::Proposal | Kind::Policy => {}
             Kind::ReplicaSet
             | Kind::Deployment

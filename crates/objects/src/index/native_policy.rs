@@ -5,17 +5,18 @@
 //! `kubectl netenf export` have a label. Earlier versions wrote no label, so their objects are
 //! recognized by the name that learning gives a policy, together with its direction.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use netenf_api::GROUP;
 use netenf_api::metadata::EXPORTED_LABEL;
-use netenf_policy::{Layer, Namespaces, Policy};
+use netenf_policy::{Layer, Namespaces, Policy, PolicyObject};
 use serde::Deserialize as _;
 use serde_json::Value;
 
-use super::{Index, controller};
+use super::policy::IndexedPolicy;
+use super::{Index, Revision, controller};
 use crate::object::{Diagnostic, Kind};
 
 /// The message for a native policy that has the name of a `WorkloadNetworkPolicy` and was not
@@ -33,11 +34,36 @@ impl Index {
         ours: impl IntoIterator<Item = &'a Arc<Policy>> + Clone,
     ) -> Vec<Arc<Policy>> {
         let names = native_names(ours.clone());
-        let others = self.policies.values().filter(|policy| {
-            !(policy.is_written_by_us && names.contains(&policy.model.object.key()))
-        });
+        let others = self.policies.values().filter(|policy| !is_replaced(policy, &names));
         let ours = ours.into_iter().map(|policy| self.with_mesh_scope(policy));
         others.map(|policy| policy.model.clone()).chain(ours).collect()
+    }
+
+    /// What may have changed in [`policies_with`](Self::policies_with) since a revision, when it was
+    /// called with `before`: each object with its policy, or with `None` if it has none any more.
+    ///
+    /// Returns `None` if too much changed, so that the caller must read all policies again.
+    pub fn policy_changes<'a>(
+        &self,
+        since: Revision,
+        before: impl IntoIterator<Item = &'a Arc<Policy>> + Clone,
+        ours: impl IntoIterator<Item = &'a Arc<Policy>> + Clone,
+    ) -> Option<BTreeMap<PolicyObject, Option<Arc<Policy>>>> {
+        let (names_before, names) = (native_names(before.clone()), native_names(ours.clone()));
+        // A native policy counts again when the one that it was written for is gone.
+        let native = names_before.symmetric_difference(&names).map(|(namespace, name)| {
+            PolicyObject::namespaced(Kind::NetworkPolicy.name(), namespace, name)
+        });
+        let removed = before.into_iter().map(|policy| policy.object.clone());
+        let mut changes = BTreeMap::new();
+        for object in self.changed_policies.since(since)?.cloned().chain(native).chain(removed) {
+            let policy = self.policies.get(&object).filter(|policy| !is_replaced(policy, &names));
+            changes.insert(object, policy.map(|policy| policy.model.clone()));
+        }
+        for policy in ours {
+            changes.insert(policy.object.clone(), Some(self.with_mesh_scope(policy)));
+        }
+        Some(changes)
     }
 
     /// Reports NetworkPolicies that have the name of one of `ours` and were not written for it.
@@ -67,6 +93,11 @@ impl Index {
         }
         policy
     }
+}
+
+/// Whether `policy` was written for one of ours that has one of these names.
+fn is_replaced(policy: &IndexedPolicy, names: &BTreeSet<(&str, &str)>) -> bool {
+    policy.is_written_by_us && names.contains(&policy.model.object.key())
 }
 
 /// Namespace and name of those policies that are enforced as NetworkPolicies.

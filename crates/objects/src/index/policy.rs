@@ -5,13 +5,12 @@ use std::sync::Arc;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use netenf_policy::{Policy, PolicyObject};
 
-use super::{DEFAULT_NAMESPACE, Index, ObjectKey};
+use super::{DEFAULT_NAMESPACE, Index, ObjectKey, Revision};
 use crate::object::{Diagnostic, Kind, PolicyDocument, PolicyKind};
 use crate::translation;
 
 /// A translated policy.
-#[derive(Debug)]
-#[cfg_attr(test, derive(PartialEq))]
+#[derive(Debug, PartialEq)]
 pub(super) struct IndexedPolicy {
     pub(super) model: Arc<Policy>,
     /// Whether it is a NetworkPolicy that was written for the `WorkloadNetworkPolicy` of its name.
@@ -23,6 +22,11 @@ impl Index {
     /// The policies, by namespace and name. Cluster-wide ones come first.
     pub fn policies(&self) -> impl Iterator<Item = &Arc<Policy>> {
         self.policies.values().map(|policy| &policy.model)
+    }
+
+    /// The current state of the policies, to ask for [`policy_changes`](Self::policy_changes) later.
+    pub fn revision(&self) -> Revision {
+        self.changed_policies.revision()
     }
 
     /// Diagnostics of the policies.
@@ -42,7 +46,7 @@ impl Index {
 
     pub(super) fn remove_network_policy(&mut self, key: &ObjectKey) {
         self.unregister_object(&Kind::NetworkPolicy, key);
-        self.policies.remove(&PolicyObject::namespaced(Kind::NetworkPolicy.name(), &key.0, &key.1));
+        self.remove_policy(PolicyObject::namespaced(Kind::NetworkPolicy.name(), &key.0, &key.1));
     }
 
     pub(super) fn apply_policy_document(&mut self, document: &PolicyDocument) {
@@ -62,7 +66,17 @@ impl Index {
         })
     }
 
+    pub(super) fn remove_policy(&mut self, object: PolicyObject) {
+        if self.policies.remove(&object).is_some() {
+            self.changed_policies.push(object);
+        }
+    }
+
     fn insert_policy(&mut self, policy: IndexedPolicy) {
-        self.policies.insert(policy.model.object.clone(), policy);
+        let object = policy.model.object.clone();
+        if self.policies.get(&object) != Some(&policy) {
+            self.changed_policies.push(object.clone());
+            self.policies.insert(object, policy);
+        }
     }
 }

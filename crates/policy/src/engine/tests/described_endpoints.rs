@@ -81,11 +81,16 @@ proptest! {
     ) {
         let mut policies = after.policies;
         policies.extend(before.policies.clone().into_iter().take(kept));
-        let policies: Vec<_> = policies.into_values().collect();
-        let mut engine = Engine::new(before);
+        let mut engine = Engine::new(before.clone());
         engine.compile();
-        engine.set_policies(&policies);
-        prop_assert!(engine.has_policies(&policies));
+        for object in before.policies.keys().filter(|object| !policies.contains_key(object)) {
+            engine.delete_policy(object);
+        }
+        for policy in policies.values() {
+            engine.apply_policy(policy.clone());
+        }
+        engine.compile();
+        prop_assert_eq!(&engine.cluster().policies, &policies);
         for (source, destination) in &pairs {
             check_pair(&engine, source, destination, &packets[..4]);
         }
