@@ -45,8 +45,6 @@ impl Enforcement {
 
     /// What an Istio policy selects in other namespaces, if it is in the root namespace.
     pub(crate) fn reach(&self, policy: &WorkloadNetworkPolicy) -> Option<Reach> {
-        // Only Istio has a root namespace.
-        policy.spec.istio.as_ref()?;
         let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
         find_reach(&index, &Resource::from(policy.clone()), &[])
     }

@@ -67,7 +67,7 @@ fn a_query_evaluates_the_rules_of_proposals_but_does_not_keep_them() {
     let policy = ("WorkloadNetworkPolicy", "api", Some(1));
     assert_eq!(egress_rules.collect::<Vec<_>>(), [proposal, policy]);
     for resource in &own.resources {
-        let has_rules = resource.kubernetes().unwrap().egress.is_some();
+        let has_rules = resource.body().unwrap().has_rules();
         assert_eq!(has_rules, resource.as_policy().is_some(), "{resource:?}");
     }
     assert_eq!(own.resources.len(), 3);

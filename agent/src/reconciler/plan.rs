@@ -1,7 +1,7 @@
 //! Plans the next steps for a key from the cached objects.
 
 use kube::ResourceExt;
-use netenf_analysis::root_policy::Reach;
+use netenf_analysis::root_policy::{Reach, has_root_namespace};
 use netenf_api::metadata::DECISIONS_ANNOTATION;
 use netenf_api::{Mode, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_learn::{self as learn, Limits};
@@ -160,8 +160,9 @@ impl Reconciler {
     /// Reads what the index shows. The index is not locked together with the cache.
     fn cluster_state(&self, key: &ObjectKey) -> ClusterState {
         let compares_pods = |policy: &WorkloadNetworkPolicy| policy.spec.mode == Mode::Monitor;
-        let is_needed =
-            |policy: &&WorkloadNetworkPolicy| policy.spec.istio.is_some() || compares_pods(policy);
+        let is_needed = |policy: &&WorkloadNetworkPolicy| {
+            has_root_namespace(policy.spec.backend) || compares_pods(policy)
+        };
         let policy = self.cache.lock().policies.get(key).filter(is_needed).cloned();
         let compared = policy.as_ref().filter(|policy| compares_pods(policy));
         ClusterState {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use clap::ValueEnum;
 use netenf_analysis::root_policy::find_reach;
-use netenf_api::{Mode, WorkloadNetworkPolicy};
+use netenf_api::{Backend, Mode, WorkloadNetworkPolicy};
 use netenf_objects::Index;
 use netenf_proposals::native_policy;
 use netenf_proposals::native_policy::NativePolicy;
@@ -177,7 +177,10 @@ impl Args {
 /// mode. In a folder, their files are removed and reported.
 fn report_earlier_dry_runs(skipped: &[&Resource]) {
     let mut names: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    let monitoring = skipped.iter().filter(|it| it.as_policy().is_some() && it.istio().is_some());
+    let monitoring = skipped.iter().filter(|object| match object.backend() {
+        Backend::Istio => object.as_policy().is_some(),
+        Backend::Kubernetes => false,
+    });
     for key in monitoring.map(|object| object.key()) {
         names.entry(key.namespace).or_default().push(key.name);
     }

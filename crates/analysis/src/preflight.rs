@@ -9,6 +9,7 @@ use crate::root_policy::Reach;
 use netenf_learn::PeerKind;
 use netenf_objects::Index;
 use netenf_objects::enforcer::Enforcer;
+use netenf_policy::{Layer, Policy};
 use netenf_proposals::lifecycle::{Resource, ResourceKey};
 use netenf_proposals::render;
 
@@ -125,6 +126,12 @@ pub fn accept_failures(items: &mut [Check], requirements: &Requirements) {
             item.result = CheckResult::Accepted;
         }
     }
+}
+
+/// The model of an object whose rules the network plugin enforces.
+fn network_policy(object: &Resource) -> Option<Policy> {
+    let (policy, _) = object.translate()?;
+    (policy.tier.layer == Layer::Network).then_some(policy)
 }
 
 fn item(name: CheckName, result: CheckResult, message: String) -> Check {

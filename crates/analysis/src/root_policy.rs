@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 
+use netenf_api::Backend;
 use netenf_learn::label::is_volatile;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_learn::{ClusterLookup as _, Workload};
@@ -28,12 +29,22 @@ pub struct Reach {
     pub narrower: Option<Labels>,
 }
 
+/// Whether the policies of `backend` select pods of all namespaces if they are in a certain one.
+pub const fn has_root_namespace(backend: Backend) -> bool {
+    match backend {
+        Backend::Kubernetes => false,
+        Backend::Istio => true,
+    }
+}
+
 /// What `object` selects in other namespaces; `None` if it is not an Istio policy in the root
 /// namespace. Workloads are known from the index, and from `edges`.
 pub fn find_reach(index: &Index, object: &Resource, edges: &[ObservedEdge]) -> Option<Reach> {
     let namespace = object.key().namespace;
-    let body = object.istio().filter(|_| index.is_istio_root_namespace(&namespace))?;
-    let selector = translation::selector(&body.selector).0;
+    if !has_root_namespace(object.backend()) || !index.is_istio_root_namespace(&namespace) {
+        return None;
+    }
+    let selector = translation::selector(object.selector()?).0;
     let indexed = index.selected_in_other_namespaces(&namespace, &selector);
     let mut others: Vec<(Workload, Labels)> = indexed
         .into_iter()

@@ -54,7 +54,7 @@ fn learn_records(learner: &mut Learner<NoObjects>, records: &[Record]) {
 
 /// What Istio's policies can express.
 const MESH: Capabilities = Capabilities {
-    name: "istio",
+    kind: netenf_learn::BackendKind::Istio,
     directions: &[Direction::Ingress],
     protocols: &[netenf_policy::Protocol::Tcp],
     peers: PeerKind::Identity,

@@ -42,14 +42,23 @@ pub struct Config {
 /// What the policies of a backend can express.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Capabilities {
-    /// The name of the backend, which the learner only passes on.
-    pub name: &'static str,
+    /// The backend that has them, which the learner only passes on.
+    pub kind: BackendKind,
     /// The directions that it enforces.
     pub directions: &'static [Direction],
     /// The protocols that it enforces.
     pub protocols: &'static [Protocol],
     /// How its rules name peers.
     pub peers: PeerKind,
+}
+
+/// Identifies a backend. The learner decides by its [`Capabilities`], never by this.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum BackendKind {
+    /// NetworkPolicies.
+    Kubernetes,
+    /// Istio's policies.
+    Istio,
 }
 
 /// How rules name their peers.
@@ -138,7 +147,7 @@ pub struct Limits {
 impl Capabilities {
     /// Those of Kubernetes' own policies, which are the default.
     pub const NETWORK_POLICY: Self = Self {
-        name: "kubernetes",
+        kind: BackendKind::Kubernetes,
         directions: &[Direction::Ingress, Direction::Egress],
         protocols: &Protocol::ALL,
         peers: PeerKind::Network,

@@ -55,7 +55,8 @@ pub mod wording;
 
 pub use cluster_lookup::{ClusterLookup, NoObjects};
 pub use config::{
-    Capabilities, Compat, Config, ExternalPeers, Limits, PeerKind, PeerScope, Scope, Subjects,
+    BackendKind, Capabilities, Compat, Config, ExternalPeers, Limits, PeerKind, PeerScope, Scope,
+    Subjects,
 };
 pub use gap::{INTERRUPTED, join_outages, without_cluster};
 pub use identity::{DeletedWorkload, Identity, SelectorOrigin, Workload, WorkloadSelector};

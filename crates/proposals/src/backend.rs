@@ -7,16 +7,15 @@
 //! | `authorization_policy` | Istio's `AuthorizationPolicy` | the [`Body`] of the istio backend |
 //! | `cilium` | `CiliumNetworkPolicy` | – |
 //!
-//! To add a backend, add it to `netenf_api::Backend` and the specs, and write its module. The
-//! compiler then reports each `match` that has to call it. Code outside this folder asks for the
-//! backend's [`capabilities`], or calls a method of [`Body`]. Only features of a single backend read
-//! its field: declared rules, scheduling gates and some preflight checks that of kubernetes; the
-//! checks for waypoints, dry runs and the root namespace that of istio.
+//! To add a backend, add it to `netenf_api::Backend`, [`BackendKind`], [`Body`] and the specs, and
+//! write its module. The compiler then reports each `match` that has to know it. Code outside this
+//! folder asks for the backend's [`capabilities`], or calls a method of [`Body`]. A feature of a
+//! single backend matches on [`Body`] or on the backend, and names all others.
 
 use k8s_openapi::api::networking::v1::{NetworkPolicyPeer, NetworkPolicyPort};
 use netenf_api::{Backend, WorkloadNetworkPolicyProposalSpec};
-use netenf_learn::Capabilities;
 use netenf_learn::proposal::Proposal;
+use netenf_learn::{BackendKind, Capabilities};
 
 pub(crate) mod authorization_policy;
 mod body;
@@ -59,14 +58,17 @@ pub const fn capabilities(backend: Backend) -> Capabilities {
     }
 }
 
-/// The backend that a proposal was learned for.
-pub(crate) fn learned_for(proposal: &Proposal) -> Backend {
-    proposal.backend.name.parse().unwrap_or(Backend::Kubernetes)
+/// The backend that a learned proposal names.
+pub(crate) const fn of_kind(kind: BackendKind) -> Backend {
+    match kind {
+        BackendKind::Kubernetes => Backend::Kubernetes,
+        BackendKind::Istio => Backend::Istio,
+    }
 }
 
 /// A spec with the rules of a learned proposal.
 pub(crate) fn render_spec(proposal: &Proposal) -> WorkloadNetworkPolicyProposalSpec {
-    match learned_for(proposal) {
+    match of_kind(proposal.backend.kind) {
         Backend::Kubernetes => {
             WorkloadNetworkPolicyProposalSpec::kubernetes(network_policy::render_body(proposal))
         }

@@ -49,7 +49,7 @@ pub fn merge(
 ) -> WorkloadNetworkPolicyProposal {
     let mut merged = stored.clone();
     let known = stored.status.clone().unwrap_or_default();
-    if stored.spec.backend != backend::learned_for(fresh) {
+    if stored.spec.backend != backend::of_kind(fresh.backend.kind) {
         let status = merged.status.get_or_insert_default();
         let other = condition::other_backend(stored.spec.backend, last);
         status.conditions = condition::replace_one(&known.conditions, other);
@@ -116,7 +116,7 @@ pub fn merge_uncovered(
     let namespace = stored.metadata.namespace.as_deref().unwrap_or_default();
     let spec = &stored.spec;
     let status = merged.status.get_or_insert_default();
-    if spec.backend != backend::learned_for(fresh) {
+    if spec.backend != backend::of_kind(fresh.backend.kind) {
         let other = condition::other_backend(spec.backend, last);
         status.conditions = condition::replace_one(&known.conditions, other);
         return merged;

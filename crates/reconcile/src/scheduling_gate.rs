@@ -7,6 +7,7 @@ use netenf_api::metadata::WAIT_FOR_ANNOTATION;
 use netenf_api::{ConditionType, Direction, Mode, WorkloadNetworkPolicy};
 use netenf_objects::translation;
 use netenf_policy::Labels;
+use netenf_proposals::backend::Body;
 use netenf_proposals::lifecycle::Resource;
 
 /// Whether the policies that a pod waits for exist and are in force. `policies` are those of its
@@ -26,7 +27,10 @@ pub fn may_schedule<'a>(
     }
     let labels: Labels = pod.labels.clone().into_iter().flatten().collect();
     let selects = |policy: &&WorkloadNetworkPolicy| {
-        let selector = policy.spec.kubernetes.as_ref().and_then(|spec| spec.pod_selector.as_ref());
+        let selector = match Body::of_policy(&policy.spec) {
+            Some(Body::NetworkPolicy(spec)) => spec.pod_selector.as_ref(),
+            Some(Body::AuthorizationPolicy(_)) | None => None,
+        };
         selector.is_some_and(|selector| translation::selector(selector).0.matches(&labels))
     };
     let own: Vec<&WorkloadNetworkPolicy> = policies.filter(selects).collect();

@@ -164,8 +164,9 @@ fn peer_selector<S: StoreView>(
                     && Some(&target.name) == peer.name.as_ref()
             })
     };
-    let mut objects = store.objects().iter().filter(is_own);
-    match objects.find_map(|stored| stored.object.kubernetes()?.pod_selector.clone()) {
+    let objects = store.objects().iter().filter(is_own).map(|stored| &stored.object);
+    let mut objects = objects.filter(|object| object.capabilities().peers == PeerKind::Network);
+    match objects.find_map(|object| object.selector().cloned()) {
         Some(selector) => Ok(Some(selector)),
         None => Ok(recorded_traffic::peer_selector(store.edges()?, peer)),
     }

@@ -10,10 +10,11 @@ use netenf_objects::{Index, translation};
 use netenf_policy::{
     Direction, Endpoint, Entity, Peer, PodSet, Policy, Port, Protocol, Rule, Transport,
 };
+use netenf_proposals::backend::Body;
 use netenf_proposals::lifecycle::Resource;
 
 use super::selectors::{find_missed_pods, target};
-use super::{Check, CheckName, CheckResult};
+use super::{Check, CheckName, CheckResult, network_policy};
 
 mod waypoint;
 mod workload;
@@ -43,9 +44,7 @@ impl<'a> ClusterChecks<'a> {
     /// The warnings about `object`.
     pub fn run(&self, object: &Resource) -> Vec<Check> {
         let key = object.key();
-        let policy = object.kubernetes().map(|spec| {
-            translation::network_policy(key.kind.as_str(), &key.namespace, &key.name, spec).0
-        });
+        let policy = network_policy(object);
         let of_policy = policy.iter().flat_map(|policy| {
             [
                 self.addresses(object, policy),
@@ -216,7 +215,10 @@ impl<'a> ClusterChecks<'a> {
 
     /// Waypoints in front of the pods of an Istio policy that none of its rules allows.
     fn waypoints(&self, object: &Resource) -> Option<Check> {
-        let (policy, namespace) = (object.istio()?, object.key().namespace);
+        let (policy, namespace) = match object.body()? {
+            Body::AuthorizationPolicy(policy) => (policy, object.key().namespace),
+            Body::NetworkPolicy(_) => return None,
+        };
         let selector = translation::selector(&policy.selector).0;
         let labels = self.index.namespace_labels(&namespace);
         let subjects = self.workloads.in_namespace(&namespace);

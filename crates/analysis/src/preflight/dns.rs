@@ -3,26 +3,24 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use k8s_openapi::api::networking::v1::NetworkPolicySpec;
-use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use netenf_api::{Direction, Protocol, RuleEvidence};
 use netenf_learn as learn;
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::cluster_lookup::DnsTarget;
 use netenf_objects::{Index, NAMESPACE_NAME, translation};
-use netenf_policy::{Endpoint, NamedPort, PodEndpoint, Policy, Transport};
+use netenf_policy::{Endpoint, NamedPort, Namespaces, Peer, PodEndpoint, Policy, Transport};
 use netenf_proposals::lifecycle::Resource;
 
-use super::{Check, CheckName, CheckResult, PreflightInput, item};
+use super::{Check, CheckName, CheckResult, PreflightInput, item, network_policy};
 
 const UDP: netenf_policy::Protocol = netenf_policy::Protocol::Udp;
 
 /// Without DNS, an egress policy breaks every client that uses names.
 pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
     let egress = input.object.direction() == Some(Direction::Egress);
-    let spec = input.object.kubernetes().filter(|_| egress)?;
+    let policy = network_policy(input.object).filter(|_| egress)?;
     let servers = input.index.dns();
-    if allows_dns(input, spec, servers.as_ref()) {
+    if allows_dns(input, &policy, servers.as_ref()) {
         return Some(item(CheckName::Dns, CheckResult::Pass, "DNS is allowed".to_owned()));
     }
     let next = match &servers {
@@ -46,26 +44,20 @@ pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
 /// Whether the policy allows UDP to a DNS server: to a cache on the nodes that is in the evidence,
 /// or to the cluster's DNS pods. If the cluster's objects do not show these, they are those in the
 /// evidence, or have the usual labels of kube-dns.
-fn allows_dns(
-    input: &PreflightInput<'_>,
-    spec: &NetworkPolicySpec,
-    servers: Option<&DnsTarget>,
-) -> bool {
-    let key = input.object.key();
-    let (policy, _) = translation::network_policy("", &key.namespace, &key.name, spec);
+fn allows_dns(input: &PreflightInput<'_>, policy: &Policy, servers: Option<&DnsTarget>) -> bool {
     let known = || known_servers(input.object);
-    if known().any(|rule| allows_address(&policy, rule)) {
+    if known().any(|rule| allows_address(policy, rule)) {
         return true;
     }
     if let Some(servers) = servers {
         let pods = dns_pods(input.index, servers);
-        return pods.iter().any(|pod| allows(&policy, pod, servers.port));
+        return pods.iter().any(|pod| allows(policy, pod, servers.port));
     }
     let mut ports: BTreeSet<u16> = known().filter_map(|rule| rule.port).collect();
     // The port of the Service, and the one where CoreDNS listens in some distributions.
     ports.extend([53, 5353]);
-    ports.iter().any(|port| allows(&policy, &kube_dns(*port), *port))
-        || known().any(|rule| allows_pods(&policy, spec, rule))
+    ports.iter().any(|port| allows(policy, &kube_dns(*port), *port))
+        || known().any(|rule| allows_pods(policy, rule))
 }
 
 /// The evidence for DNS over UDP.
@@ -89,7 +81,7 @@ fn allows_address(policy: &Policy, rule: &RuleEvidence) -> bool {
 
 /// Whether the policy allows the pods in the evidence. Evidence without their labels only shows the
 /// namespace.
-fn allows_pods(policy: &Policy, spec: &NetworkPolicySpec, rule: &RuleEvidence) -> bool {
+fn allows_pods(policy: &Policy, rule: &RuleEvidence) -> bool {
     let port = rule.port.unwrap_or(learn::cluster_dns::PORT);
     let Some(namespace) = rule.peer.namespace.as_deref() else { return false };
     match &rule.selector {
@@ -97,7 +89,7 @@ fn allows_pods(policy: &Policy, spec: &NetworkPolicySpec, rule: &RuleEvidence) -
             let labels = translation::selector(selector).0.labels;
             allows(policy, &dns_pod(namespace.into(), labels, port), port)
         }
-        None => names_namespace(spec, namespace, port),
+        None => names_namespace(policy, namespace, port),
     }
 }
 
@@ -134,21 +126,15 @@ fn dns_pod(namespace: Arc<str>, labels: netenf_policy::Labels, port: u16) -> End
 
 /// Whether a rule allows the UDP port to pods of that namespace. Which of them are DNS servers is
 /// not checked.
-fn names_namespace(spec: &NetworkPolicySpec, namespace: &str, port: u16) -> bool {
-    let mut rules = spec.egress.iter().flatten();
-    rules.any(|rule| {
-        let mut ports = rule.ports.iter().flatten();
-        let opens = ports.any(|one| {
-            one.protocol.as_deref() == Some("UDP")
-                && one.port == Some(IntOrString::Int(i32::from(port)))
-        });
-        let mut peers = rule.to.iter().flatten();
-        let names = peers.any(|peer| {
-            let labels = peer.namespace_selector.as_ref().and_then(|it| it.match_labels.as_ref());
-            labels.and_then(|labels| labels.get(NAMESPACE_NAME)).map(String::as_str)
-                == Some(namespace)
-        });
-        opens && names
+fn names_namespace(policy: &Policy, namespace: &str, port: u16) -> bool {
+    let is_named = |peer: &Peer| {
+        matches!(peer, Peer::Pods(pods) if match &pods.namespaces {
+            Namespaces::Named(name) => **name == *namespace,
+            Namespaces::Labels(selector) => selector.labels.value(NAMESPACE_NAME) == Some(namespace),
+        })
+    };
+    policy.egress.iter().flatten().any(|rule| {
+        rule.peers.iter().any(is_named) && rule.transports(&[]).contains(Transport::Port(UDP, port))
     })
 }
 

@@ -11,6 +11,7 @@ use netenf_policy::{Endpoint, PodEndpoint, Policy, Transport};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::render::port_protocol;
 
+use super::network_policy;
 use crate::query::qualified_name;
 
 /// How many pods of a workload are named.
@@ -22,17 +23,10 @@ const MAX_NAMED: usize = 3;
 /// matches.
 pub fn find_missed_pods(index: &Index, object: &Resource) -> Vec<String> {
     let mut missed: Vec<String> = own_pods(index, object).into_iter().collect();
-    let key = object.key();
-    if let (Some(spec), Some(direction)) = (object.kubernetes(), object.direction()) {
-        let (policy, _) =
-            translation::network_policy(key.kind.as_str(), &key.namespace, &key.name, spec);
-        let mut peers = BTreeSet::new();
-        for rule in object.evidence().iter().filter(|rule| !rule.refused) {
-            if let Some(sentence) = peer_pods(index, &policy, direction, rule) {
-                peers.insert(sentence);
-            }
-        }
-        missed.extend(peers);
+    if let (Some(policy), Some(direction)) = (network_policy(object), object.direction()) {
+        let rules = object.evidence().iter().filter(|rule| !rule.refused);
+        let peers = rules.filter_map(|rule| peer_pods(index, &policy, direction, rule));
+        missed.extend(peers.collect::<BTreeSet<_>>());
     }
     missed
 }

@@ -86,9 +86,7 @@ pub fn written_authorization_policy(document: &Value) -> Option<Policy> {
 impl ApplicablePolicies {
     /// Adds an object, whatever its mode.
     pub fn add(&mut self, object: &Resource) {
-        let key = object.key();
-        let name = (key.kind.as_str(), &*key.namespace, &*key.name);
-        if let Some((policy, diagnostics)) = object.body().map(|body| body.translate(name)) {
+        if let Some((policy, diagnostics)) = object.translate() {
             self.policies.push(policy.into());
             self.diagnostics.extend(diagnostics);
         }

@@ -122,8 +122,8 @@ fn without_rules_keeps_the_target_of_a_proposal() {
     let mut seen = 0;
     for (whole, outline) in proposals {
         assert_eq!((outline.key(), outline.target_ref()), (whole.key(), whole.target_ref()));
-        let spec = outline.kubernetes().unwrap();
-        assert_eq!(spec.pod_selector, whole.kubernetes().unwrap().pod_selector);
+        let spec = outline.as_proposal().unwrap().spec.kubernetes.as_ref().unwrap();
+        assert_eq!(spec.pod_selector.as_ref(), whole.selector());
         assert!(spec.ingress.is_none() && spec.egress.is_none() && outline.gaps().is_empty());
         seen += 1;
     }

@@ -6,10 +6,10 @@ use netenf_api::istio::{
     IstioFrom, IstioOperation, IstioRule, IstioSource, IstioTo, IstioWorkloadSelector,
 };
 use netenf_api::{
-    AuthorizationPolicySpec, Backend, IstioPolicySpec, PeerRef, Protocol, Provenance, RuleEvidence,
+    AuthorizationPolicySpec, IstioPolicySpec, PeerRef, Protocol, Provenance, RuleEvidence,
 };
 use netenf_learn::proposal::{Proposal, RulePeer};
-use netenf_learn::{Capabilities, Direction, PeerKind};
+use netenf_learn::{BackendKind, Capabilities, Direction, PeerKind};
 
 use super::rule::Addition;
 use super::{AllowedPeer, PeerAndPorts};
@@ -23,7 +23,7 @@ pub(super) use validation::validate;
 
 /// ztunnel enforces inbound TCP connections.
 pub(super) const CAPABILITIES: Capabilities = Capabilities {
-    name: Backend::Istio.as_str(),
+    kind: BackendKind::Istio,
     directions: &[Direction::Ingress],
     protocols: &[netenf_policy::Protocol::Tcp],
     peers: PeerKind::Identity,

@@ -84,14 +84,6 @@ impl<'a> Body<'a> {
         }
     }
 
-    pub(crate) fn as_network_policy(self) -> Option<&'a NetworkPolicySpec> {
-        if let Self::NetworkPolicy(spec) = self { Some(spec) } else { None }
-    }
-
-    pub(crate) fn as_authorization_policy(self) -> Option<&'a IstioPolicySpec> {
-        if let Self::AuthorizationPolicy(spec) = self { Some(spec) } else { None }
-    }
-
     /// Its direction, if it has only one.
     pub(crate) fn direction(self) -> Option<Direction> {
         match self {

@@ -9,7 +9,7 @@ use crate::fixture;
 #[test]
 fn capabilities_name_their_backend() {
     for backend in Backend::ALL {
-        assert_eq!(capabilities(*backend).name, backend.as_str());
+        assert_eq!(of_kind(capabilities(*backend).kind), *backend);
     }
 }
 

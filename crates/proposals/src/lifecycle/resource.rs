@@ -3,17 +3,17 @@
 use std::fmt;
 use std::sync::Arc;
 
-use k8s_openapi::api::networking::v1::NetworkPolicySpec;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{
     Condition, LabelSelector, MicroTime, ObjectMeta, Time,
 };
 use netenf_api::metadata::IGNORED_ANNOTATION;
 use netenf_api::{
-    AcknowledgedViolation, Backend, Direction, Gap, IstioPolicySpec, Mode, RuleEvidence,
-    Suggestion, TargetRef, UncoveredPeer, Violation, WorkloadNetworkPolicy,
-    WorkloadNetworkPolicyProposal,
+    AcknowledgedViolation, Backend, Direction, Gap, Mode, RuleEvidence, Suggestion, TargetRef,
+    UncoveredPeer, Violation, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal,
 };
 use netenf_learn::Capabilities;
+use netenf_objects::Diagnostic;
+use netenf_policy::Policy;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
@@ -189,14 +189,10 @@ impl Resource {
         backend::capabilities(self.backend())
     }
 
-    /// The body, for checks that concern only NetworkPolicies.
-    pub fn kubernetes(&self) -> Option<&NetworkPolicySpec> {
-        self.body()?.as_network_policy()
-    }
-
-    /// The body, for checks that concern only Istio.
-    pub fn istio(&self) -> Option<&IstioPolicySpec> {
-        self.body()?.as_authorization_policy()
+    /// The body in the model that decides about connections.
+    pub fn translate(&self) -> Option<(Policy, Vec<Diagnostic>)> {
+        let key = self.key();
+        Some(self.body()?.translate((key.kind.as_str(), &key.namespace, &key.name)))
     }
 
     /// The selector of the pods that the policy applies to.

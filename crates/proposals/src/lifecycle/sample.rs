@@ -3,15 +3,14 @@
 use k8s_openapi::api::networking::v1::NetworkPolicySpec;
 
 use super::resource::Resource;
+use crate::backend::Body;
 pub(crate) use crate::fixture::{istio_proposal, policy, proposal, time};
 
 /// The rules of an object, each as a line with its peers and ports.
 pub(crate) fn rules(object: &Resource) -> Vec<String> {
-    match object.kubernetes() {
-        Some(spec) => kubernetes_rules(spec),
-        None => object
-            .istio()
-            .unwrap()
+    match object.body().unwrap() {
+        Body::NetworkPolicy(spec) => kubernetes_rules(spec),
+        Body::AuthorizationPolicy(spec) => spec
             .rules
             .iter()
             .map(|rule| {

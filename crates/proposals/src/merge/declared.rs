@@ -15,9 +15,9 @@ use netenf_learn::name::short_hash;
 use super::rule::mark_refused;
 use super::rule_match::RuleMatch;
 use super::status;
-use crate::backend::Body;
 use crate::backend::network_policy::{all_pods_peer, block_peer, pod_peer};
 use crate::backend::rule::{self, Rule};
+use crate::backend::{Body, BodyMut};
 use crate::condition::SELECTOR_INFERRED;
 use crate::lifecycle::peer::{address_blocks, is_same_peer, seen_note};
 use crate::policy_body::PolicyBody;
@@ -73,7 +73,10 @@ pub fn merge_proposal(
     declared: &Declared,
 ) -> WorkloadNetworkPolicyProposal {
     let mut proposal = stored.cloned().unwrap_or_else(|| empty_proposal(declared));
-    let Some(spec) = &mut proposal.spec.kubernetes else { return proposal };
+    let spec = match BodyMut::of_proposal(&mut proposal.spec) {
+        Some(BodyMut::NetworkPolicy(spec)) => spec,
+        Some(BodyMut::AuthorizationPolicy(_)) | None => return proposal,
+    };
     mark_derived(&mut proposal.metadata);
     let status = proposal.status.get_or_insert_default();
     // Once traffic was learned, learning follows the selector of the running workload.
@@ -122,7 +125,10 @@ pub fn merge_proposal(
 /// them; what they lack is listed as uncovered.
 pub fn merge_policy(stored: &WorkloadNetworkPolicy, declared: &Declared) -> WorkloadNetworkPolicy {
     let mut policy = stored.clone();
-    let Some(spec) = &stored.spec.kubernetes else { return policy };
+    let spec = match Body::of_policy(&stored.spec) {
+        Some(Body::NetworkPolicy(spec)) => spec,
+        Some(Body::AuthorizationPolicy(_)) | None => return policy,
+    };
     let (body, rules) =
         (body(declared, spec), rule::take_rules(&mut spec.clone(), declared.direction));
     mark_derived(&mut policy.metadata);
