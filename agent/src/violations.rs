@@ -58,8 +58,6 @@ pub(crate) fn monitored_policies(cache: &ObjectCache, backend: Backend) -> Vec<M
     policies.collect()
 }
 
-// === impl ViolationTracker ===
-
 impl ViolationTracker {
     /// Evaluates what was learned since the last call. Returns the violations by policy, and the
     /// funnel of `result`, in which all observations that were ever violations are counted as such.
@@ -80,7 +78,7 @@ impl ViolationTracker {
             Vec::new()
         };
         self.add_reclassified(&funnel, &result.funnel);
-        (violations_by_policy(policies, &denied), self.reclassify(funnel))
+        (violations_by_policy(&denied), self.reclassify(funnel))
     }
 
     /// Reduces `result` to what was counted since the last call.
@@ -164,21 +162,12 @@ fn take(from: &mut u64, count: u64) -> u64 {
     taken
 }
 
-fn violations_by_policy(
-    policies: &[MonitoredPolicy],
-    denied: &[DeniedTraffic],
-) -> HashMap<ObjectKey, Vec<Violation>> {
-    let modes: HashMap<_, _> = policies
-        .iter()
-        .map(|policy| ((policy.namespace.as_str(), policy.name.as_str()), policy.mode))
-        .collect();
+fn violations_by_policy(denied: &[DeniedTraffic]) -> HashMap<ObjectKey, Vec<Violation>> {
     let mut violations: HashMap<ObjectKey, Vec<Violation>> = HashMap::new();
     for traffic in denied {
         let (namespace, name) = &traffic.policy;
-        let mode = modes.get(&(namespace.as_str(), name.as_str()));
-        let violation = mode.and_then(|mode| to_violation(traffic, *mode));
         // A second report of the same connection has the count 0.
-        let violation = violation.filter(|violation| violation.count > 0);
+        let violation = to_violation(traffic, traffic.mode).filter(|violation| violation.count > 0);
         violations.entry(ObjectKey::new(namespace, name)).or_default().extend(violation);
     }
     violations
@@ -186,8 +175,6 @@ fn violations_by_policy(
 
 /// The counts that are new, by key. Several entries may share a key.
 struct NewCounts(HashMap<u64, Counts>);
-
-// === impl NewCounts ===
 
 impl NewCounts {
     /// Compares `entries` with the evaluated counts, and marks them as evaluated.

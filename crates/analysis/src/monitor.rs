@@ -7,8 +7,9 @@ use netenf_learn as learn;
 use netenf_learn::proposal::{Denial, Funnel, LearningResult, ObservedEdge};
 use netenf_objects::index::Index;
 use netenf_objects::object::Diagnostic;
-use netenf_policy::{ExplainedDecision, Layer, Peer, Policy, RuleId};
+use netenf_policy::{ExplainedDecision, Layer, Peer, Policy, PolicyObject, RuleId};
 use netenf_proposals::backend::Body;
+use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::lifecycle::peer::{address_blocks, is_added_for_network};
 use netenf_proposals::native_policy::NativePolicyKind;
 use netenf_proposals::render;
@@ -44,15 +45,17 @@ pub struct MonitoredPolicy {
 pub struct DeniedTraffic {
     /// Namespace and name of the policy.
     pub policy: (String, String),
+    /// The mode of the policy.
+    pub mode: Mode,
     /// The direction of the policy that denies it.
     pub direction: Direction,
     /// The traffic.
     pub edge: ObservedEdge,
     /// The rule of another tier that denies it, or `None` if no rule of the policy allows it.
     pub rule: Option<RuleId>,
+    /// If the policy protects: the policies in monitor mode that would allow it if they did too.
+    pub allowed_by: Vec<PolicyObject>,
 }
-
-// === impl MonitoredPolicy ===
 
 impl MonitoredPolicy {
     /// Prepares the rules of a policy; `kind` is the kind of its object.
@@ -63,9 +66,19 @@ impl MonitoredPolicy {
         spec: &WorkloadNetworkPolicySpec,
     ) -> Option<Self> {
         let (model, _) = Body::of_policy(spec)?.translate((kind, namespace, name));
-        let model = Arc::new(Policy { is_staged: spec.mode == Mode::Monitor, ..model });
+        Some(Self::of_model(model, spec.mode))
+    }
+
+    /// Prepares the rules and the evidence of a proposal or policy, as if it were in `mode`.
+    pub fn in_mode(object: &Resource, mode: Mode) -> Option<Self> {
+        Some(Self::of_model(object.translate()?.0, mode).with_evidence(object.evidence()))
+    }
+
+    fn of_model(model: Policy, mode: Mode) -> Self {
+        let (namespace, name) = model.object.key();
         let (namespace, name) = (namespace.to_owned(), name.to_owned());
-        Some(Self { namespace, name, mode: spec.mode, model, added: Vec::new() })
+        let model = Arc::new(Policy { is_staged: mode == Mode::Monitor, ..model });
+        Self { namespace, name, mode, model, added: Vec::new() }
     }
 
     /// Adds the evidence of its rules, which shows the peers that a person allowed although no flow
@@ -118,11 +131,10 @@ impl MonitoredPolicy {
 
     fn denied_traffic(&self, direction: Direction, edge: &ObservedEdge) -> DeniedTraffic {
         let policy = (self.namespace.clone(), self.name.clone());
-        DeniedTraffic { policy, direction, edge: edge.clone(), rule: None }
+        let (mode, edge) = (self.mode, edge.clone());
+        DeniedTraffic { policy, mode, direction, edge, rule: None, allowed_by: Vec::new() }
     }
 }
-
-// === impl DeniedTraffic ===
 
 impl DeniedTraffic {
     /// The endpoint that the policy's workload talks to.

@@ -104,16 +104,10 @@ pub fn evaluate(
     index: &Index,
 ) -> (BTreeMap<ResourceKey, Vec<Violation>>, Vec<Diagnostic>) {
     let policies = monitored_policies(stored);
-    let modes: BTreeMap<ResourceKey, Mode> = policies
-        .iter()
-        .map(|policy| (ResourceKey::policy(&*policy.namespace, &*policy.name), policy.mode))
-        .collect();
     let mut violations: BTreeMap<ResourceKey, Vec<Violation>> = BTreeMap::new();
     for denied in &monitor::find_violations(index, &policies, learned) {
         let key = ResourceKey::policy(&*denied.policy.0, &*denied.policy.1);
-        if let Some(&mode) = modes.get(&key) {
-            violations.entry(key).or_default().extend(monitor::to_violation(denied, mode));
-        }
+        violations.entry(key).or_default().extend(monitor::to_violation(denied, denied.mode));
     }
     (violations, monitor::name_conflicts(index, &policies).collect())
 }

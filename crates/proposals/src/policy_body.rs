@@ -48,7 +48,7 @@ impl PolicyBody {
         let Some(policy) = self.without_port_names.as_ref().or(self.policy.as_ref()) else {
             return false;
         };
-        let mut ports = self.representative_ports(policy, protocol, ports).into_iter();
+        let mut ports = representative_ports(policy, protocol, ports).into_iter();
         ports.all(|port| self.policy_allows(policy, peer, (protocol, port)))
     }
 
@@ -59,10 +59,9 @@ impl PolicyBody {
         (protocol, port): (Protocol, u16),
     ) -> bool {
         let transport = Transport::Port(protocol, port);
-        self.policy.as_ref().is_some_and(|policy| {
-            policy.tier.layer.restricts(transport)
-                && policy.allows(self.direction_in(policy), endpoint, transport)
-        })
+        self.policy
+            .as_ref()
+            .is_some_and(|policy| policy.allows(self.direction, endpoint, transport))
     }
 
     fn policy_allows(
@@ -71,7 +70,7 @@ impl PolicyBody {
         peer: &RulePeer,
         (protocol, port): (Protocol, u16),
     ) -> bool {
-        let (direction, transport) = (self.direction_in(policy), Transport::Port(protocol, port));
+        let (direction, transport) = (self.direction, Transport::Port(protocol, port));
         let allows = |endpoint: &Endpoint| policy.allows(direction, endpoint, transport);
         self.can_express(peer)
             && match peer {
@@ -83,38 +82,29 @@ impl PolicyBody {
                 }
             }
     }
+}
 
-    /// A policy of a mesh has rules for ingress only.
-    fn direction_in(&self, policy: &Policy) -> Direction {
-        match policy.tier.layer {
-            Layer::Network => self.direction,
-            Layer::Mesh => Direction::Ingress,
+/// The ports to check for the range from `first` to `last`: the first one, and each port after
+/// the end of a range in the body, because only there can an allowed range stop.
+fn representative_ports(
+    policy: &Policy,
+    protocol: Protocol,
+    (first, last): (u16, u16),
+) -> BTreeSet<u16> {
+    let mut found = BTreeSet::from([first]);
+    if first == last {
+        return found;
+    }
+    let rules = policy.ingress.iter().chain(&policy.egress).flatten();
+    for port in rules.flat_map(|rule| rule.ports.iter().flatten()) {
+        if let Port::Protocol(PortMatch { protocol: listed, range: PortRange::Numbers(_, end) }) =
+            port
+            && *listed == protocol
+        {
+            found.extend(end.checked_add(1).filter(|next| (first..=last).contains(next)));
         }
     }
-
-    /// The ports to check for the range from `first` to `last`: the first one, and each port after
-    /// the end of a range in the body, because only there can an allowed range stop.
-    fn representative_ports(
-        &self,
-        policy: &Policy,
-        protocol: Protocol,
-        (first, last): (u16, u16),
-    ) -> BTreeSet<u16> {
-        let mut found = BTreeSet::from([first]);
-        if first == last {
-            return found;
-        }
-        let rules = policy.rules(self.direction_in(policy)).into_iter().flatten();
-        for port in rules.flat_map(|rule| rule.ports.iter().flatten()) {
-            if let Port::Protocol(PortMatch { protocol: listed, range: PortRange::Numbers(_, end) }) =
-                port
-                && *listed == protocol
-            {
-                found.extend(end.checked_add(1).filter(|next| (first..=last).contains(next)));
-            }
-        }
-        found
-    }
+    found
 }
 
 /// Whether a rule names the same address block, even if it makes exceptions.
@@ -197,13 +187,14 @@ fn sample_labels(selector: &Selector) -> Vec<Labels> {
 
 fn keys(selector: &Selector) -> BTreeSet<&str> {
     let labels = selector.labels.iter().map(|(key, _)| key);
-    labels.chain(selector.requirements.iter().map(|one| &*one.key)).collect()
+    labels.chain(selector.requirements.iter().map(|requirement| &*requirement.key)).collect()
 }
 
 /// The values of `key` that the selector allows; `None` stands for a missing label.
 fn values(selector: &Selector, key: &str) -> Vec<Option<String>> {
-    let own: Vec<_> = selector.requirements.iter().filter(|one| &*one.key == key).collect();
-    let listed = own.iter().find_map(|one| match &one.operator {
+    let own: Vec<_> =
+        selector.requirements.iter().filter(|requirement| &*requirement.key == key).collect();
+    let listed = own.iter().find_map(|requirement| match &requirement.operator {
         Operator::In(values) => Some(values.iter().map(|value| Some(value.to_string())).collect()),
         Operator::NotIn(_) | Operator::Exists | Operator::DoesNotExist => None,
     });
@@ -212,7 +203,7 @@ fn values(selector: &Selector, key: &str) -> Vec<Option<String>> {
         label.or(listed).unwrap_or_else(|| vec![None, Some(String::new())]);
     let admitted = |value: &Option<String>| {
         let labels: Labels = value.iter().map(|value| (key.to_owned(), value.clone())).collect();
-        own.iter().all(|one| one.matches(&labels))
+        own.iter().all(|requirement| requirement.matches(&labels))
     };
     candidates.into_iter().filter(admitted).collect()
 }

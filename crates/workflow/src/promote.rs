@@ -1,6 +1,6 @@
 //! Turns proposals into policies, and switches policies to protect mode.
 
-use netenf_analysis::denied_traffic::{find_allowing, find_denied, other_monitoring};
+use netenf_analysis::denied_traffic::find_denied;
 use netenf_analysis::preflight::{
     self, Check, CheckName, CheckResult, ClusterChecks, PreflightInput, RecordedWorkloads,
     Requirements,
@@ -195,7 +195,6 @@ impl PromoteRequest {
             promotions.iter().map(|promotion| promotion.policy.clone()).collect();
         let policies: Vec<&Resource> = policies.iter().collect();
         let (denied, conflicts) = find_denied(store.objects(), &policies, traffic);
-        let monitoring = other_monitoring(store.objects(), &policies);
         for Promotion { object, policy, checks, .. } in promotions {
             let key = policy.key();
             let name = (key.namespace, key.name);
@@ -213,7 +212,6 @@ impl PromoteRequest {
                 is_live: store.is_cluster(),
                 enforcer: index.enforcer(None, object.backend()),
                 reach: reach.as_ref(),
-                allowing: &find_allowing(store.objects(), (&policies, &monitoring), index, &denied),
             };
             let mut found = preflight::run_checks(&input, &self.requirements);
             found.extend(unevaluated_violations(object).filter(|_| store.is_cluster()));

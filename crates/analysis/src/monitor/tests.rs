@@ -151,6 +151,23 @@ fn only_policies_in_force_allow_the_traffic_of_others(
     assert_eq!(names(&verdicts[0].denied), expected);
 }
 
+#[rstest]
+#[case::it_protects("protect", &["allows"])]
+#[case::it_monitors("monitor", &[])]
+fn names_the_policies_in_monitor_mode_that_would_allow_blocked_traffic(
+    #[case] mode: &str,
+    #[case] expected: &[&str],
+) {
+    let policies = [
+        named("denies", mode, &json!([])),
+        named("allows", "monitor", &json!([{}])),
+        named("other-port", "monitor", &json!([{"ports": [{"port": 80}]}])),
+    ];
+    let found = find_denied_traffic(&index(), &policies, &[edge(pod("web"), pod("db"), 5432)]);
+    let names: Vec<&str> = found[0].allowed_by.iter().map(|policy| &*policy.name).collect();
+    assert_eq!((&*found[0].policy.1, &names[..]), ("denies", expected));
+}
+
 /// The same for Istio, whose policies in the root namespace apply to all namespaces.
 #[rstest]
 #[case::both_monitor(("shop", "monitor"), ("shop", "monitor"), &["denies"])]
@@ -239,7 +256,9 @@ fn denied_once(port: u16) -> DeniedTraffic {
         policy: ("shop".to_owned(), "deployment-web-egress".to_owned()),
         direction: Direction::Egress,
         edge: edge(pod("web"), pod("db"), port),
+        mode: Mode::Monitor,
         rule: None,
+        allowed_by: Vec::new(),
     }
 }
 

@@ -10,13 +10,14 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use netenf_api::Mode;
 use netenf_learn as learn;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_objects::index::Index;
 use netenf_policy::dns::{Answer, CacheSettings, DnsClient, Record, RecordData};
 use netenf_policy::{
     CompiledEndpoint, Decision, DecisionReason, Direction, DomainCache, Endpoint,
-    ExplainedDecision, Layer, NamedPort, PairRules, Policy, RuleId, Transport,
+    ExplainedDecision, Layer, NamedPort, PairRules, Policy, PolicyObject, RuleId, Transport,
 };
 use netenf_proposals::render;
 
@@ -86,7 +87,11 @@ impl<'a> TrafficEvaluator<'a> {
                     let policy = &self.monitor.policies()[position];
                     let denied = policy.denied_traffic(render::direction(direction), edge);
                     if rule.is_some() || !policy.allows_network(&denied) {
-                        found.push(DeniedTraffic { rule, ..denied });
+                        let allowed_by = match policy.mode {
+                            Mode::Protect => compiled.allowing(layer, direction),
+                            Mode::Monitor => Vec::new(),
+                        };
+                        found.push(DeniedTraffic { rule, allowed_by, ..denied });
                     }
                 }
             }
@@ -197,6 +202,12 @@ impl CompiledEdge<'_> {
             }
         }
         violated
+    }
+
+    /// The policies in monitor mode with which the edge would be allowed.
+    fn allowing(&self, layer: Layer, direction: Direction) -> Vec<PolicyObject> {
+        let allowing = self.staged(layer, direction).filter(|(_, side)| side.decision.is_allowed());
+        allowing.map(|(policy, _)| policy.object.clone()).collect()
     }
 
     /// The decision of the policies in force; `None` if that side is not a pod.

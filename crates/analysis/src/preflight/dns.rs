@@ -11,7 +11,7 @@ use netenf_objects::{Index, NAMESPACE_NAME, translation};
 use netenf_policy::{Endpoint, NamedPort, Namespaces, Peer, PodEndpoint, Policy, Transport};
 use netenf_proposals::lifecycle::Resource;
 
-use super::{Check, CheckName, CheckResult, PreflightInput, item, network_policy};
+use super::{Check, CheckName, CheckResult, PreflightInput, failure, item, network_policy};
 
 const UDP: netenf_policy::Protocol = netenf_policy::Protocol::Udp;
 
@@ -35,10 +35,7 @@ pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
         None => "learn flows in which the workload resolves names".to_owned(),
     };
     let message = "DNS is not allowed, so name lookups would fail".to_owned();
-    Some(Check {
-        hint: Some(format!("{next}, or accept with --accept dns")),
-        ..item(CheckName::Dns, CheckResult::Fail, message)
-    })
+    Some(failure(CheckName::Dns, message, format!("{next}, or accept with --accept dns")))
 }
 
 /// Whether the policy allows UDP to a DNS server: to a cache on the nodes that is in the evidence,

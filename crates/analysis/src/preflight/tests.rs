@@ -45,7 +45,6 @@ fn with_window(object: &Resource, window: Option<i64>) -> Vec<Check> {
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: None,
-        allowing: &[],
     };
     let limits = Requirements::default();
     run_checks(&facts, &limits)
@@ -122,7 +121,7 @@ fn the_quiet_check_passes_without_new_rules(
 #[case(90_000, "25h")]
 #[case(200_001, "2d")]
 fn formats_durations_in_a_fitting_unit(#[case] seconds: i64, #[case] expected: &str) {
-    assert_eq!(format_duration(seconds), expected);
+    assert_eq!(window::format_duration(seconds), expected);
 }
 
 /// Three connections from web to an external address, and one to db.
@@ -143,7 +142,9 @@ fn denied() -> Vec<DeniedTraffic> {
     let edge = |destination, port, count| DeniedTraffic {
         policy: ("shop".to_owned(), "deployment-web-egress".to_owned()),
         direction: Direction::Egress,
+        mode: netenf_api::Mode::Protect,
         rule: None,
+        allowed_by: Vec::new(),
         edge: learn::proposal::ObservedEdge {
             source: endpoint(named("Deployment", "web")),
             destination: endpoint(destination),
@@ -205,7 +206,6 @@ fn counts_denied_traffic_that_is_listed_as_uncovered(
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: None,
-        allowing: &[],
     };
     let accept = accept.to_vec();
     let items = run_checks(&facts, &Requirements { min_window: 0, quiet_period: 0, accept });
@@ -268,7 +268,6 @@ fn a_recording_of_the_required_time_passes(
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: None,
-        allowing: &[],
     };
     let limits = Requirements { min_window, quiet_period: 0, accept: Vec::new() };
     let check = run_checks(&facts, &limits).remove(0);
@@ -336,7 +335,6 @@ fn fails_if_a_policy_selects_pods_of_other_namespaces(
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: Some(&reach),
-        allowing: &[],
     };
     // Accepting this check has no effect.
     let accept = vec![CheckName::Namespaces];

@@ -61,7 +61,6 @@ fn a_rule_must_reach_the_clusters_dns(#[case] rule: String, #[case] is_allowed: 
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: None,
-        allowing: &[],
     })
     .unwrap();
     assert_eq!(found.result == CheckResult::Pass, is_allowed, "{found:?}");
