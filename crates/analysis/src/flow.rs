@@ -199,9 +199,7 @@ pub fn evaluate_flows(index: &Index, monitor: &Monitor, all: &mut [EvaluatedFlow
         let reported = render::direction(evaluated.direction);
         let first = verdict.denied.iter().find(|denied| denied.direction == reported);
         let Some(denied) = first.or(verdict.denied.first()) else { continue };
-        let policy = monitor.named(&denied.policy.0, &denied.policy.1).next();
-        let mode = policy.map_or(netenf_api::Mode::Monitor, |policy| policy.mode);
-        if let Some(violation) = monitor::to_violation(denied, mode) {
+        if let Some(violation) = monitor::to_violation(denied, denied.mode) {
             evaluated.outcome =
                 FlowOutcome::Violation { reason: violation.reason, id: violation.id };
         }

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
 
-use netenf_api::{AcknowledgedViolation, Mode, PeerRef, Violation};
+use netenf_api::{AcknowledgedViolation, PeerRef, Violation};
 use netenf_learn::proposal::LearningResult;
 use netenf_objects::{Diagnostic, Index};
 use netenf_proposals::lifecycle::{ResourceKey, Stored};

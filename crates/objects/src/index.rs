@@ -318,11 +318,6 @@ impl Index {
         missing.map(|owner| owner.kind).collect()
     }
 
-    /// Addresses of a node from its status, sorted.
-    pub fn addresses_of_node(&self, name: &str) -> Vec<IpAddr> {
-        self.addresses_of_nodes(|node, kind| node == name && kind == NodeAddress::Own)
-    }
-
     /// The topmost owner of `workload`.
     pub fn top_owner(&self, workload: &Workload) -> Workload {
         let mut top = workload;

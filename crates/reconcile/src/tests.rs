@@ -15,6 +15,7 @@ use super::*;
 use crate::sample::{foreign, now};
 use netenf_objects::enforcer::Enforcer;
 use netenf_objects::istio::DryRunSupport;
+use netenf_proposals::backend::Body;
 use netenf_proposals::fixture::learned as fresh;
 use netenf_proposals::lifecycle::{
     Demoted, DemotionTarget as LifecycleStep, DenyAll, ResourceKind, demote_to, promote,
@@ -194,7 +195,10 @@ fn ports(server: &Server) -> BTreeSet<u16> {
     let resources: Vec<Resource> = resources.into_iter().flatten().collect();
     let rules = resources.iter().flat_map(Resource::evidence).filter_map(|rule| rule.port);
     let items = resources.iter().flat_map(Resource::uncovered).filter_map(|item| item.port);
-    let written = resources.iter().filter_map(Resource::kubernetes).flat_map(|body| &body.egress);
+    let written = resources.iter().filter_map(|object| match object.body()? {
+        Body::NetworkPolicy(spec) => spec.egress.as_ref(),
+        Body::AuthorizationPolicy(_) => None,
+    });
     let written = written.flatten().flat_map(|rule| &rule.ports).flatten();
     let written = written.filter_map(|port| match port.port {
         Some(IntOrString::Int(number)) => u16::try_from(number).ok(),

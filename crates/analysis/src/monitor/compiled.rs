@@ -50,7 +50,8 @@ impl Monitor {
     /// same in each call. If it is a lock guard, it is released before anything is compiled.
     pub fn update(&mut self, index: impl Deref<Target = Index>, monitored: &[MonitoredPolicy]) {
         let before = mem::replace(&mut self.monitored, monitored.into());
-        let since = mem::replace(&mut self.revision, index.revision());
+        // After a panic below, the next call starts from the first revision.
+        let (since, revision) = (mem::take(&mut self.revision), index.revision());
         let changes = index.policy_changes(since, models(&before), models(monitored));
         let changes = changes.ok_or_else(|| index.policies_with(models(monitored)));
         drop(index);
@@ -60,7 +61,7 @@ impl Monitor {
         }
         let mut by_name: Vec<usize> = (0..monitored.len()).collect();
         by_name.sort_by_key(|position| monitored[*position].model.object.key());
-        self.by_name = by_name.into();
+        (self.by_name, self.revision) = (by_name.into(), revision);
     }
 
     fn apply(&mut self, mut changes: BTreeMap<PolicyObject, Option<Arc<Policy>>>) {
@@ -96,7 +97,7 @@ impl Monitor {
     }
 
     /// The monitored policies with this namespace and name.
-    pub fn named(
+    pub(super) fn named(
         &self,
         namespace: &str,
         name: &str,

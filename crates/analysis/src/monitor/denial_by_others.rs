@@ -3,10 +3,10 @@
 use netenf_api::{DecidingPolicy, Direction, Mode, Protocol, Tier, Violation, ViolationReason};
 use netenf_learn as learn;
 use netenf_learn::proposal::Denial;
-use netenf_objects::time::api_time;
 use netenf_proposals::render;
 
 use super::MonitoredPolicy;
+use super::violation::{seen_at, without_details};
 
 /// The denials that the flow source attributes to a policy that is not one of
 /// `monitored_policies`, in the form of violations. `decidedBy` names that policy.
@@ -26,14 +26,8 @@ fn to_violation(denial: &Denial, by: &learn::PolicyRef) -> Option<Violation> {
     let Denial { source, destination, protocol, port, count, first, last, .. } = denial;
     // Without a reported side, the policy counts as one of the server.
     let direction = denial.direction.map_or(Direction::Ingress, render::direction);
-    let peers = [&source.peer, &destination.peer].map(|peer| learn::proposal::Peer {
-        addresses: Vec::new(),
-        names: Vec::new(),
-        service: None,
-        ..peer.clone()
-    });
+    let peers = [&source.peer, &destination.peer].map(without_details);
     let key = format!("{by} {direction} {peers:?} {protocol:?} {port:?}");
-    let at = |time: &Option<learn::Timestamp>| api_time(time.unwrap_or(learn::Timestamp(0)));
     Some(Violation {
         id: format!("d{}", learn::name::short_hash(&key)),
         direction,
@@ -51,8 +45,8 @@ fn to_violation(denial: &Denial, by: &learn::PolicyRef) -> Option<Violation> {
             rule: None,
         }),
         count: i64::try_from(*count).unwrap_or(i64::MAX),
-        first_seen: at(first)?,
-        last_seen: at(last)?,
+        first_seen: seen_at(*first)?,
+        last_seen: seen_at(*last)?,
     })
 }
 

@@ -4,9 +4,11 @@ use std::collections::HashMap;
 use std::mem;
 
 use jiff::Timestamp as Time;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1 as meta;
 use netenf_api::violation::MAX_VIOLATIONS;
 use netenf_api::{DecidingPolicy, Mode, Tier, Violation, ViolationReason, WorkloadNetworkPolicy};
 use netenf_learn as learn;
+use netenf_learn::proposal::Peer;
 
 use super::DeniedTraffic;
 use netenf_proposals::render;
@@ -14,23 +16,14 @@ use netenf_proposals::render;
 /// Converts denied traffic to a violation.
 ///
 /// Its id is a hash of policy, direction, peer, port and protocol. Pods, client ports and the mode
-/// are not part of it, so that a violation keeps its id. Traffic without a time is dated 1970.
+/// are not part of it, so that a violation keeps its id.
 pub fn to_violation(denied: &DeniedTraffic, mode: Mode) -> Option<Violation> {
     let edge = &denied.edge;
-    // Details that may be learned later are not part of the id.
-    let peer = learn::proposal::Peer {
-        addresses: Vec::new(),
-        names: Vec::new(),
-        service: None,
-        ..denied.peer().clone()
-    };
+    let peer = without_details(denied.peer());
     let key = format!(
         "{}/{} {} {:?} {:?} {}",
         denied.policy.0, denied.policy.1, denied.direction, peer, edge.protocol, edge.port
     );
-    let at = |time: Option<learn::Timestamp>| {
-        netenf_objects::time::api_time(time.unwrap_or(learn::Timestamp(0)))
-    };
     Some(Violation {
         id: format!("v{}", learn::name::short_hash(&key)),
         direction: denied.direction,
@@ -46,9 +39,19 @@ pub fn to_violation(denied: &DeniedTraffic, mode: Mode) -> Option<Violation> {
         },
         decided_by: Some(decision(denied)),
         count: i64::try_from(edge.count).unwrap_or(i64::MAX),
-        first_seen: at(edge.first)?,
-        last_seen: at(edge.last)?,
+        first_seen: seen_at(edge.first)?,
+        last_seen: seen_at(edge.last)?,
     })
+}
+
+/// The peer as part of an id: without the details that may be learned later.
+pub(super) fn without_details(peer: &Peer) -> Peer {
+    Peer { addresses: Vec::new(), names: Vec::new(), service: None, ..peer.clone() }
+}
+
+/// Traffic without a time is dated 1970.
+pub(super) fn seen_at(time: Option<learn::Timestamp>) -> Option<meta::Time> {
+    netenf_objects::time::api_time(time.unwrap_or(learn::Timestamp(0)))
 }
 
 /// The rule of another tier that denied it, or else the policy itself, which has no rule for it.

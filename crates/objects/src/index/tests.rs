@@ -329,12 +329,16 @@ fn finds_ports_declared_by_containers_and_services(
     assert_eq!(index(SERVICE).declares_port(&workload(name), port, Protocol::Tcp), expected);
 }
 
+fn status_addresses(index: &Index, name: &str) -> Vec<IpAddr> {
+    index.addresses_of_nodes(|node, kind| node == name && kind == NodeAddress::Own)
+}
+
 #[test]
 fn resolves_pods_on_the_hosts_network_to_their_node() {
     let index = index(NODES);
     let proxy = index.pod("kube-system", &exact("proxy")).unwrap();
     assert!(proxy.host_network);
-    assert_eq!(index.addresses_of_node("n1").len(), 2);
+    assert_eq!(status_addresses(&index, "n1").len(), 2);
 }
 
 #[rstest]
@@ -411,7 +415,7 @@ fn a_newer_version_of_any_object_replaces_the_older_one() {
     assert_eq!(index.policies().next().unwrap().ingress.as_ref().map(Vec::len), Some(0));
     let at = |address: &str| address.parse::<IpAddr>().unwrap();
     assert_eq!(index.api_server().unwrap().addresses, [at("10.0.0.3")]);
-    assert_eq!(index.addresses_of_node("n1"), [at("10.0.0.6")]);
+    assert_eq!(status_addresses(&index, "n1"), [at("10.0.0.6")]);
     let behind = index.service_at(at("10.96.0.9"), 5432, Protocol::Tcp).unwrap().backends;
     assert_eq!(behind, [(workload("shop/Pod/other"), 5432)]);
 }
