@@ -49,8 +49,6 @@ pub enum EndpointPattern {
     AnyNode,
 }
 
-// === impl EndpointPattern ===
-
 impl EndpointPattern {
     /// Parses `text`; names without a namespace are in `namespace`, or in any if it is `None`.
     pub fn parse(text: &str, namespace: Option<&str>) -> Result<Self, QueryError> {

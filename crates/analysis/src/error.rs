@@ -32,8 +32,6 @@ pub enum Hint {
     Objects(Option<&'static str>),
 }
 
-// === impl QueryError ===
-
 impl QueryError {
     pub(crate) fn malformed(message: impl Into<String>) -> Self {
         Self { kind: QueryErrorKind::Malformed, message: message.into(), hints: Vec::new() }

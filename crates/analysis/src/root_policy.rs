@@ -65,8 +65,6 @@ pub fn find_reach(index: &Index, object: &Resource, edges: &[ObservedEdge]) -> O
     })
 }
 
-// === impl Reach ===
-
 impl Reach {
     /// Whether the policy certainly selects no pods of other namespaces.
     pub fn is_contained(&self) -> bool {

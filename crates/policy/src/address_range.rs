@@ -103,8 +103,6 @@ fn enclosing_block(ranges: &[AddressRange]) -> Option<IpNet> {
     std::iter::successors(Some(smallest), IpNet::supernet).find(holds)
 }
 
-// === impl AddressRange ===
-
 impl AddressRange {
     /// The range from `first` to `last`, which must be of one family.
     pub fn new(first: IpAddr, last: IpAddr) -> Self {

@@ -71,8 +71,6 @@ pub struct Node {
     pub addresses: Vec<IpAddr>,
 }
 
-// === impl Pod ===
-
 impl Pod {
     /// Whether the addresses belong to this pod and not to its node or another pod.
     pub fn owns_addresses(&self) -> bool {
@@ -84,8 +82,6 @@ impl Pod {
         DnsClient::Pod(self.namespace.clone(), self.name.clone())
     }
 }
-
-// === impl Cluster ===
 
 impl Cluster {
     /// The pod that owns `address`. If several pods claim it, this is the first one by phase,

@@ -30,8 +30,6 @@ pub struct DomainPattern {
     pub is_wildcard: bool,
 }
 
-// === impl DomainName ===
-
 impl DomainName {
     /// Parses a name; `None` if it is invalid.
     pub fn parse(text: &str) -> Option<Self> {
@@ -66,8 +64,6 @@ impl fmt::Display for DomainName {
         f.write_str(&self.0)
     }
 }
-
-// === impl DomainPattern ===
 
 impl DomainPattern {
     /// Parses a pattern; `None` if it is invalid. The API requires at least two labels after `*.`.

@@ -6,8 +6,6 @@ use std::sync::Arc;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Labels(Arc<[(Arc<str>, Arc<str>)]>);
 
-// === impl Labels ===
-
 impl Labels {
     /// The value of `key`.
     pub fn value(&self, key: &str) -> Option<&str> {

@@ -28,16 +28,12 @@ pub enum Transport {
     Other,
 }
 
-// === impl Packet ===
-
 impl Packet {
     /// A packet to this port.
     pub fn new(source: IpAddr, destination: IpAddr, protocol: Protocol, port: u16) -> Self {
         Self { source, destination, transport: Transport::Port(protocol, port) }
     }
 }
-
-// === impl Transport ===
 
 impl Transport {
     /// The protocol, if rules can name it.

@@ -36,8 +36,6 @@ pub enum Operator {
     DoesNotExist,
 }
 
-// === impl Selector ===
-
 impl Selector {
     /// A selector that requires these labels.
     pub fn of_labels(labels: Labels) -> Self {
@@ -55,8 +53,6 @@ impl Selector {
             && self.requirements.iter().all(|requirement| requirement.matches(labels))
     }
 }
-
-// === impl Requirement ===
 
 impl Requirement {
     /// Whether `labels` meet the requirement.

@@ -21,8 +21,6 @@ pub struct TransportSet {
     other: bool,
 }
 
-// === impl TransportSet ===
-
 impl TransportSet {
     /// All ports and protocols.
     pub fn all() -> Self {

@@ -7,8 +7,6 @@ use super::EndpointPattern;
 use netenf_objects::Index;
 use netenf_proposals::render;
 
-// === impl EndpointPattern ===
-
 impl EndpointPattern {
     /// Whether it matches `endpoint`, by what the flow source reports or by who had its address at
     /// that time according to `index`.

@@ -16,8 +16,6 @@ pub struct RecordedTime {
     periods: Vec<(i64, i64)>,
 }
 
-// === impl RecordedTime ===
-
 impl RecordedTime {
     /// Adds a flow, by its time in seconds since 1970.
     pub fn add_flow(&mut self, time: i64) {

@@ -19,8 +19,6 @@ pub struct RecordedWorkloads<'a> {
     servers: HashSet<Name<'a>>,
 }
 
-// === impl RecordedWorkloads ===
-
 impl<'a> RecordedWorkloads<'a> {
     /// Collects the workloads of `edges`.
     pub fn new(edges: &'a [ObservedEdge]) -> Self {

@@ -45,8 +45,6 @@ pub struct FamilyVerdicts {
     pub ipv6: bool,
 }
 
-// === impl QueryAnswer ===
-
 impl QueryAnswer {
     /// An answer with the verdict that follows from its pairs.
     pub(super) fn new(answer: Answer, notes: Vec<String>) -> Self {
@@ -63,8 +61,6 @@ impl QueryAnswer {
         }
     }
 }
-
-// === impl FamilyVerdicts ===
 
 impl std::fmt::Display for FamilyVerdicts {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {

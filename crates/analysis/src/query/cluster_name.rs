@@ -15,8 +15,6 @@ pub(super) enum ClusterName {
     PodAddress(IpAddr),
 }
 
-// === impl ClusterName ===
-
 impl ClusterName {
     /// Parses a name, with or without the cluster's domain. Returns `None` for a name of something
     /// outside the cluster.

@@ -102,8 +102,6 @@ fn node_groups(snapshots: [ReachabilitySnapshot<'_>; 2]) -> Vec<Vec<Arc<str>>> {
     groups.into_values().collect()
 }
 
-// === impl ReachabilitySnapshot ===
-
 impl ReachabilitySnapshot<'_> {
     /// All links, with a separate one for each node, name and address range.
     fn links(
@@ -119,8 +117,6 @@ impl ReachabilitySnapshot<'_> {
         links
     }
 }
-
-// === impl Link ===
 
 impl Link {
     /// Splits a link into one for each node, name and address range.

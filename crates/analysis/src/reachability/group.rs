@@ -30,8 +30,6 @@ pub enum Group {
     Outside(LinkEndpoint),
 }
 
-// === impl Reachability ===
-
 impl Reachability {
     /// All allowed connections of `wanted` workloads, in groups: each source of a link can reach
     /// each of its destinations on the same ports. A workload is in both groups if its pods can

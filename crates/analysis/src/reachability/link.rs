@@ -19,8 +19,6 @@ pub enum LinkEndpoint {
     ExternalAddresses(Vec<AddressRange>),
 }
 
-// === impl LinkEndpoint ===
-
 impl LinkEndpoint {
     /// Joins adjacent address ranges.
     pub(super) fn with_joined_ranges(self) -> Self {

@@ -21,8 +21,6 @@ pub(super) struct NonWorkloadEndpoints {
     pub(super) names: BTreeMap<Workload, BTreeSet<DomainPattern>>,
 }
 
-// === impl Reachability ===
-
 impl Reachability {
     /// All nodes, in groups that policies treat alike.
     pub(super) fn node_groups(&self, index: &Index) -> Vec<Vec<Arc<str>>> {

@@ -41,8 +41,6 @@ struct Transports {
 /// The number of the empty set.
 const NOTHING: SetNumber = 0;
 
-// === impl Pairs ===
-
 impl<'e> Pairs<'e> {
     pub(super) fn new(reach: &'e Reachability, workloads: &'e [ClassifiedWorkload<'e>]) -> Self {
         Self {
@@ -162,8 +160,6 @@ fn find_own_pods(workloads: &[ClassifiedWorkload<'_>]) -> Vec<bool> {
     }
     found
 }
-
-// === impl Transports ===
 
 impl Transports {
     fn new() -> Self {

@@ -23,8 +23,6 @@ const RETENTION: Duration = Duration::from_mins(5);
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ObjectNames(BTreeSet<ObjectKey>);
 
-// === impl ObjectNames ===
-
 impl ObjectNames {
     /// Adds an object by its names. Cluster-wide objects have no namespace.
     pub fn insert(&mut self, namespace: Option<&str>, name: &str) {
@@ -41,8 +39,6 @@ impl ObjectNames {
         self.0.iter().map(|(namespace, name)| (&**namespace, &**name))
     }
 }
-
-// === impl Index ===
 
 impl Index {
     /// Adds an object or replaces its older version. Of two pods with one name and different UIDs

@@ -29,8 +29,6 @@ impl Index {
     }
 }
 
-// === impl Pod ===
-
 impl Pod {
     fn model(&self, (namespace, name): &ObjectKey) -> cluster::Pod {
         cluster::Pod {

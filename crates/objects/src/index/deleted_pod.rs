@@ -23,8 +23,6 @@ pub(super) struct DeletedPods {
 /// name.
 type DeletedPodKey = (Timestamp, ObjectKey, Option<Arc<str>>);
 
-// === impl DeletedPods ===
-
 impl DeletedPods {
     /// Adds a pod that was deleted at `at`. It had its addresses until then, or until it finished.
     pub(super) fn insert(&mut self, key: ObjectKey, mut pod: Pod, at: Timestamp) {

@@ -20,8 +20,6 @@ pub(super) struct IstioObjects {
     given_root_namespace: Option<String>,
 }
 
-// === impl IstioObjects ===
-
 impl IstioObjects {
     /// Adds an object or replaces its older version.
     pub(super) fn apply(&mut self, key: ObjectKey, object: &Object) {
@@ -42,8 +40,6 @@ impl IstioObjects {
         self.root_namespaces.remove(&key);
     }
 }
-
-// === impl Index ===
 
 impl Index {
     /// An empty index of a cluster with this root namespace of Istio; `None` if the objects show it.

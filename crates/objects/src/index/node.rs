@@ -64,8 +64,6 @@ impl Index {
     }
 }
 
-// === impl Node ===
-
 impl Node {
     fn read(name: Arc<str>, node: core::Node) -> Self {
         let addresses = node.status.iter().flat_map(|status| status.addresses.iter().flatten());

@@ -37,8 +37,6 @@ impl Index {
     }
 }
 
-// === impl ProbePorts ===
-
 impl ProbePorts {
     pub(super) fn of(spec: &PodSpec) -> Self {
         if spec.containers.is_empty() {

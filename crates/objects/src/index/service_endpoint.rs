@@ -129,8 +129,6 @@ impl Index {
     }
 }
 
-// === impl EndpointState ===
-
 impl EndpointState {
     pub(super) fn new(is_serving: bool, is_terminating: bool) -> Self {
         match (is_serving, is_terminating) {

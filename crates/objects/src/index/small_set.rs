@@ -14,8 +14,6 @@ pub(super) trait ValueSet<T> {
     fn has_values(&self) -> bool;
 }
 
-// === impl SmallSet ===
-
 impl<T> Default for SmallSet<T> {
     fn default() -> Self {
         Self(Vec::new())

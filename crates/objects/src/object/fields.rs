@@ -138,8 +138,6 @@ pub(super) fn declared_fields(kind: &str) -> &'static Fields {
     }
 }
 
-// === impl Fields ===
-
 impl Fields {
     /// The part of the value of `key` that is read; `None` if none of it is.
     pub(super) fn of(&self, key: &str) -> Option<&Self> {

@@ -46,8 +46,6 @@ pub enum Kind {
     Other(Arc<str>),
 }
 
-// === impl Kind ===
-
 impl Kind {
     /// Its name in the Kubernetes API.
     pub fn name(&self) -> &str {
@@ -72,8 +70,6 @@ impl Kind {
         }
     }
 }
-
-// === impl Object ===
 
 impl Object {
     /// Its kind.

@@ -72,8 +72,6 @@ enum KeptRules {
     Denials,
 }
 
-// === impl Translator ===
-
 impl Translator {
     /// Reports what is wrong around the rules and has no effect on verdicts.
     fn check_spec_and_name(&mut self, object: &PolicyDocument, spec: &Field<'_>) {

@@ -23,8 +23,6 @@ pub(super) struct Diagnostics {
     diagnostics: Vec<Diagnostic>,
 }
 
-// === impl Field ===
-
 impl<'a> Field<'a> {
     /// The member `name` of a document; an absent one is null.
     pub(super) fn of(document: &'a Value, name: &str) -> Self {
@@ -99,8 +97,6 @@ impl<'a> Field<'a> {
         self.value.as_i64().ok_or_else(|| self.problem("is not an integer"))
     }
 }
-
-// === impl Diagnostics ===
 
 impl Diagnostics {
     /// No diagnostics yet for `object`, which is its kind, namespace and name.

@@ -47,8 +47,6 @@ pub struct UnsupportedPolicy {
     pub name: String,
 }
 
-// === impl UnsupportedPolicy ===
-
 impl UnsupportedPolicy {
     /// Reads a document; `None` if it does not decide about connections.
     pub fn read(document: &Value) -> Option<Self> {

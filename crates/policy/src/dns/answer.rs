@@ -46,8 +46,6 @@ pub enum RecordData<'a> {
     Cname(&'a str),
 }
 
-// === impl DnsClient ===
-
 impl DnsClient {
     /// Whether `subject` may use the answers of this client.
     pub fn shares_with(&self, subject: &Self) -> bool {

@@ -12,8 +12,6 @@ pub struct DomainTree<T> {
     children: BTreeMap<Box<str>, DomainTree<T>>,
 }
 
-// === impl DomainTree ===
-
 impl<T> Default for DomainTree<T> {
     fn default() -> Self {
         Self { value: None, children: BTreeMap::new() }

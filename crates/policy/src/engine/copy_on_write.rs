@@ -39,8 +39,6 @@ pub(super) struct ChunkedVec<T> {
 
 type Chunk<T> = Arc<[Option<T>]>;
 
-// === impl AddressMap ===
-
 impl<V: Clone> Default for AddressMap<V> {
     fn default() -> Self {
         let leaf: Leaf<V> = Arc::new([]);
@@ -101,8 +99,6 @@ fn divide(number: u64, parts: usize) -> (usize, u64) {
     let part = usize::try_from(product >> 64).unwrap_or(usize::MAX);
     (part, u64::try_from(product & u128::from(u64::MAX)).unwrap_or(u64::MAX))
 }
-
-// === impl ChunkedVec ===
 
 impl<T> Default for ChunkedVec<T> {
     fn default() -> Self {

@@ -53,8 +53,6 @@ struct Class {
     uses: u32,
 }
 
-// === impl Identities ===
-
 impl Identities {
     /// Adds a pod to its identity. Returns its labels and ports as they are stored, because pods of
     /// one identity mostly share both.

@@ -40,8 +40,6 @@ struct Class {
     uses: u32,
 }
 
-// === impl NameClasses ===
-
 impl NameClasses {
     /// The class of a name.
     pub(super) fn class(&mut self, name: &DomainName) -> u32 {

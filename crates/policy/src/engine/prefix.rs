@@ -55,8 +55,6 @@ struct Blocks {
     excepting: HashMap<IpNet, usize>,
 }
 
-// === impl PrefixIndexBuilder ===
-
 impl PrefixIndexBuilder {
     /// Adds the blocks of a rule, each with its exceptions.
     pub(super) fn add(&mut self, blocks: &[(IpNet, &[IpNet])], position: u32) {
@@ -88,8 +86,6 @@ impl PrefixIndexBuilder {
     }
 }
 
-// === impl Blocks ===
-
 impl Blocks {
     fn add(&mut self, except: &[IpNet]) {
         self.count += 1;
@@ -112,8 +108,6 @@ impl Blocks {
 fn supernets(prefix: IpNet) -> impl Iterator<Item = IpNet> {
     std::iter::successors(Some(prefix), IpNet::supernet)
 }
-
-// === impl Family ===
 
 impl Family {
     /// Builds the intervals. `changes` holds the rules that each prefix adds and removes.
@@ -175,8 +169,6 @@ fn number(address: IpAddr) -> u128 {
     }
 }
 
-// === impl PrefixIndex ===
-
 impl PrefixIndex {
     /// The rules that match an address.
     pub(super) fn matching_rules(&self, address: IpAddr) -> PrefixRules<'_> {
@@ -186,8 +178,6 @@ impl PrefixIndex {
         }
     }
 }
-
-// === impl PrefixRules ===
 
 impl PrefixRules<'_> {
     /// The words of a block that may have bits.

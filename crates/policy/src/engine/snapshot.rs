@@ -78,16 +78,12 @@ pub struct Verdict {
     pub ingress: Decision,
 }
 
-// === impl Verdict ===
-
 impl Verdict {
     /// Whether both directions allow the packet.
     pub fn is_allowed(self) -> bool {
         self.egress.is_allowed() && self.ingress.is_allowed()
     }
 }
-
-// === impl Snapshot ===
 
 impl Snapshot {
     /// Finds the verdict of the network layer on a packet. Only resolved domain names depend on
@@ -174,8 +170,6 @@ impl Snapshot {
         search.decide(Layer::Network)
     }
 }
-
-// === impl PodAtAddress ===
 
 impl PodAtAddress {
     /// Whether both are the same pod, which can have several addresses.

@@ -21,8 +21,6 @@ pub(super) struct KnownWorkload<'a> {
     pub(super) is_ambient: bool,
 }
 
-// === impl Workloads ===
-
 impl<'a> Workloads<'a> {
     pub(super) fn new(index: &'a Index) -> Self {
         let mut namespaces: BTreeMap<&str, (Labels, Vec<KnownWorkload<'_>>)> = BTreeMap::new();
@@ -59,8 +57,6 @@ impl<'a> Workloads<'a> {
         workloads.filter(move |workload| set.pods.matches(&workload.labels))
     }
 }
-
-// === impl KnownWorkload ===
 
 impl KnownWorkload<'_> {
     pub(super) fn is(&self, workload: &Workload) -> bool {

@@ -27,8 +27,6 @@ pub(super) enum ClientTarget {
     Name,
 }
 
-// === impl Index ===
-
 impl Index {
     /// The endpoints that get connections to a service.
     pub(super) fn servers(
@@ -163,8 +161,6 @@ impl Index {
         Server { workload, endpoint: self.pod_endpoint(key, pod), port }
     }
 }
-
-// === impl EndpointPort ===
 
 impl EndpointPort<'_> {
     /// The port of an endpoint that an object lists with `ports`.

@@ -26,8 +26,6 @@ pub(super) struct Anchors {
 /// An item, with its position among those with anchors.
 type AnchoredItem = (usize, Arc<[u8]>);
 
-// === impl Anchors ===
-
 impl Anchors {
     /// Keeps an item with anchors, as far as there is room.
     pub(super) fn add(&mut self, item: &[u8]) {

@@ -126,8 +126,6 @@ pub(super) fn parse_yaml(text: &[u8]) -> Result<Value, ParseError> {
     })
 }
 
-// === impl UsedValue ===
-
 impl<'de> DeserializeSeed<'de> for UsedValue<'_> {
     type Value = Value;
 

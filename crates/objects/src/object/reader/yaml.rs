@@ -35,8 +35,6 @@ enum Items {
     Complete,
 }
 
-// === impl YamlParts ===
-
 impl YamlParts {
     /// Reads from the line `number` on.
     pub(super) fn new(number: usize) -> Self {

@@ -11,8 +11,6 @@ use crate::translation::selector;
 /// The most networks or domain names of one peer.
 const MAX_VALUES: usize = 25;
 
-// === impl Translator ===
-
 impl Translator {
     /// A peer, which must have exactly one field. Nodes, networks and domain names are allowed for
     /// egress only, and a BaselineAdminNetworkPolicy has no domain names.

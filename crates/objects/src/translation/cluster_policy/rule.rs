@@ -10,8 +10,6 @@ use crate::translation::field::{Field, Problem};
 /// The most characters of a rule's name.
 const MAX_NAME_LENGTH: usize = 100;
 
-// === impl Translator ===
-
 impl Translator {
     pub(super) fn rules(&mut self, direction: Direction, spec: &Field<'_>) -> Vec<Rule> {
         let name = match direction {

@@ -11,8 +11,6 @@ pub(super) enum Schema {
     Cluster,
 }
 
-// === impl Schema ===
-
 impl Schema {
     /// The fields of a spec.
     pub(super) fn fields(self) -> &'static [&'static str] {
