@@ -1,6 +1,7 @@
 use std::sync::Arc;
 
 use netenf_api::{Direction, WorkloadNetworkPolicyProposal};
+use netenf_learn as learn;
 use rstest::rstest;
 use serde_json::{Value, json};
 

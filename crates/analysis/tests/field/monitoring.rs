@@ -193,14 +193,17 @@ fn parse(document: &Value) -> Object {
 }
 
 /// Changes the index from the objects `before` to those `after`, as watches do.
-fn change(index: &mut Index, before: &[Object], after: &[Object], is_far: bool) {
+fn change(index: &mut Index, before: &[Value], after: &[Value], is_far: bool) {
+    let key = |object: &Value| {
+        json!([object["kind"], object["metadata"]["namespace"], object["metadata"]["name"]])
+    };
     for old in before {
-        if !after.iter().any(|new| (new.kind(), new.key()) == (old.kind(), old.key())) {
-            index.delete(old, Timestamp(0));
+        if !after.iter().any(|new| key(new) == key(old)) {
+            index.delete(&parse(old), Timestamp(0));
         }
     }
     for object in after {
-        index.apply(object.clone());
+        index.apply(parse(object));
     }
     if is_far {
         let revision = index.revision();
@@ -229,11 +232,10 @@ proptest! {
         let (mut followed, mut changed, mut before) = (Monitor::default(), Index::default(), Vec::new());
         let mut copies = Vec::new();
         for State { world, documents, ours, is_copied, is_far } in &states {
-            let mut objects = world.objects();
-            objects.extend(documents.iter().map(parse));
+            let objects = [&world.texts[..], documents].concat();
             change(&mut changed, &before, &objects, *is_far);
             followed.update(&changed, ours);
-            let index = Index::of(objects.clone());
+            let index = Index::of(objects.iter().map(parse));
             before = objects;
 
             let members = || world.members.iter().filter(|member| !member.host_network);

@@ -80,7 +80,7 @@ pub(crate) struct World {
     pub(crate) members: Vec<Member>,
     /// Cluster IPs of services, with the workloads behind them.
     pub(crate) services: Vec<(IpAddr, Workload)>,
-    texts: Vec<Value>,
+    pub(crate) texts: Vec<Value>,
 }
 
 pub(crate) fn world() -> impl Strategy<Value = World> {
@@ -291,21 +291,16 @@ impl World {
 
     /// An index of the cluster's objects, added in this order or in reverse.
     pub(crate) fn index(&self, reverse: bool) -> Arc<Index> {
-        let mut objects = self.objects();
-        if reverse {
-            objects.reverse();
-        }
-        Arc::new(Index::of(objects))
-    }
-
-    pub(crate) fn objects(&self) -> Vec<Object> {
         let mut objects: Vec<Object> = Vec::new();
         for value in &self.texts {
             let (read, told) = object::parse_objects("world", &value.to_string());
             assert_eq!(told, [], "generated objects are readable: {value}");
             objects.extend(read);
         }
-        objects
+        if reverse {
+            objects.reverse();
+        }
+        Arc::new(Index::of(objects))
     }
 }
 
