@@ -34,7 +34,7 @@ fn removes_a_rule_with_its_last_port() {
     let object: Resource = policy().into();
     let refused = refuse(&object, &key(&object, "db", 5432)).unwrap();
     assert!(rules(&refused).is_empty(), "and does not allow every port");
-    assert_eq!(refused.as_proposal().unwrap().spec.kubernetes.as_ref().unwrap().egress, None);
+    assert_eq!(refused.as_policy().unwrap().spec.kubernetes.as_ref().unwrap().egress, None);
     assert_eq!(refused.as_policy().unwrap().status.as_ref().unwrap().revision, Some(1));
 }
 
