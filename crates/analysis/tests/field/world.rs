@@ -80,7 +80,7 @@ pub(crate) struct World {
     pub(crate) members: Vec<Member>,
     /// Cluster IPs of services, with the workloads behind them.
     pub(crate) services: Vec<(IpAddr, Workload)>,
-    texts: Vec<Value>,
+    pub(crate) texts: Vec<Value>,
 }
 
 pub(crate) fn world() -> impl Strategy<Value = World> {

@@ -23,8 +23,6 @@ const RETENTION: Duration = Duration::from_mins(5);
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ObjectNames(BTreeSet<ObjectKey>);
 
-// === impl ObjectNames ===
-
 impl ObjectNames {
     /// Adds an object by its names. Cluster-wide objects have no namespace.
     pub fn insert(&mut self, namespace: Option<&str>, name: &str) {
@@ -41,8 +39,6 @@ impl ObjectNames {
         self.0.iter().map(|(namespace, name)| (&**namespace, &**name))
     }
 }
-
-// === impl Index ===
 
 impl Index {
     /// Adds an object or replaces its older version. Of two pods with one name and different UIDs
@@ -143,7 +139,7 @@ impl Index {
                 self.namespaces.remove(&key.1);
             }
             Kind::NetworkPolicy => self.remove_network_policy(key),
-            Kind::PolicyDocument(kind) => drop(self.policies.remove(&kind.object(&key.0, &key.1))),
+            Kind::PolicyDocument(kind) => self.remove_policy(kind.object(&key.0, &key.1)),
             Kind::Proposal | Kind::Policy => {}
             Kind::ReplicaSet
             | Kind::Deployment
