@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use netenf_api::WorkloadNetworkPolicy;
-use netenf_cluster::writer::{Cause, Metrics, Ownership, WriteError, Writer};
+use netenf_cluster::writer::{Cause, Metrics, WriteError, Writer};
 use netenf_testkit::control_plane::{Client, ControlPlane};
 use prometheus_client::registry::Registry;
 use serde_json::json;
@@ -42,27 +42,6 @@ fn jsonpath(object: &str, namespace: &str, path: &str) -> String {
 }
 
 #[tokio::test]
-async fn keeps_fields_of_others_only_in_shared_objects() {
-    create_namespace("ownership");
-    let writer = writer(admin()).await;
-    writer.apply(&policy("ownership", "web", "monitor"), Ownership::Shared).await.unwrap();
-    let edit = r#"{"spec": {"mode": "protect"}}"#;
-    admin().kubectl(&["patch", "wnp", "web", "-n=ownership", "--type=merge", "-p", edit]).unwrap();
-
-    let error = writer.apply(&policy("ownership", "web", "monitor"), Ownership::Shared).await;
-    let error = failure(error);
-    let expected = "cannot apply WorkloadNetworkPolicy ownership/web: another client changed it: \
-                    Apply failed with 1 conflict: conflict with \"kubectl-patch\"";
-    assert!(error.starts_with(expected), "{error}");
-    assert_eq!(jsonpath("wnp/web", "ownership", ".spec.mode"), "protect");
-
-    writer.apply(&policy("ownership", "web", "monitor"), Ownership::Sole).await.unwrap();
-    assert_eq!(jsonpath("wnp/web", "ownership", ".spec.mode"), "monitor");
-    let managers = jsonpath("wnp/web", "ownership", ".metadata.managedFields[*].manager");
-    assert_eq!(managers, "netenf-agent");
-}
-
-#[tokio::test]
 async fn each_failure_has_its_cause() {
     create_namespace("failures");
     let writer = writer(admin()).await;
@@ -74,10 +53,10 @@ async fn each_failure_has_its_cause() {
     );
     let mut wrong = policy("failures", "wrong", "monitor");
     wrong.spec.kubernetes = None;
-    let error = failure(writer.apply(&wrong, Ownership::Shared).await);
+    let error = failure(writer.create(&wrong).await);
     assert!(
         error.starts_with(
-            "cannot apply WorkloadNetworkPolicy failures/wrong: the API server rejects it: "
+            "cannot create WorkloadNetworkPolicy failures/wrong: the API server rejects it: "
         ),
         "{error}"
     );
@@ -108,23 +87,6 @@ fn status(object: &WorkloadNetworkPolicy, violations: i64) -> WorkloadNetworkPol
     let mut whole = serde_json::to_value(object).unwrap();
     whole["status"] = json!({ "violationCount": violations });
     serde_json::from_value(whole).unwrap()
-}
-
-#[tokio::test]
-async fn sets_and_removes_annotations() {
-    create_namespace("annotations");
-    apply(
-        "{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: web, namespace: annotations, annotations: {own: stays, old: goes}}, spec: {podSelector: {}}}",
-    );
-    let object: NetworkPolicy = serde_json::from_str(
-        &admin().kubectl(&["get", "networkpolicy/web", "-n=annotations", "-o=json"]).unwrap(),
-    )
-    .unwrap();
-    let annotations: BTreeMap<String, Option<String>> =
-        [("old".to_owned(), None), ("new".to_owned(), Some("comes".to_owned()))].into();
-    writer(admin()).await.annotate(&object, &annotations).await.unwrap();
-    let left = jsonpath("networkpolicy/web", "annotations", ".metadata.annotations");
-    assert_eq!(left, r#"{"new":"comes","own":"stays"}"#);
 }
 
 #[tokio::test]

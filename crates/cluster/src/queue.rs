@@ -81,12 +81,6 @@ impl<K: Clone + Debug + Eq + Hash + Ord> Queue<K> {
         self.wake();
     }
 
-    /// Removes the key of a deleted object.
-    pub fn remove(&self, key: &K) {
-        self.lock().remove(key);
-        self.wake();
-    }
-
     /// Waits for the next key that is due. No other worker gets it until [`Self::finish`] is
     /// called.
     pub async fn next(&self) -> K {

@@ -32,27 +32,6 @@ mod tests;
 /// Time limit of a request. After it, the request may or may not have been carried out.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Metadata that the server sets, and that the agent must not apply.
-const SERVER_METADATA: [&str; 7] = [
-    "creationTimestamp",
-    "deletionGracePeriodSeconds",
-    "deletionTimestamp",
-    "generation",
-    "managedFields",
-    "resourceVersion",
-    "uid",
-];
-
-/// What happens if another client has set a field that is applied (Kubernetes documentation,
-/// "Server-Side Apply", conflicts).
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Ownership {
-    /// The agent owns the object: its value replaces the other one.
-    Sole,
-    /// People edit the object too: the request fails with a conflict.
-    Shared,
-}
-
 /// A kind of namespaced objects that can be written.
 pub trait WritableObject:
     Resource<DynamicType = (), Scope = NamespaceResourceScope>
@@ -115,22 +94,6 @@ impl Writer {
         Self { client, metrics }
     }
 
-    /// Applies the metadata and the spec, and leaves the status unchanged.
-    pub async fn apply<K: WritableObject>(
-        &self,
-        object: &K,
-        ownership: Ownership,
-    ) -> Result<K, WriteError> {
-        let params = PatchParams::apply(FIELD_MANAGER);
-        let params = match ownership {
-            Ownership::Sole => params.force(),
-            Ownership::Shared => params,
-        };
-        let (name, patch) = (object.name_any(), Patch::Apply(applied_fields(object)));
-        let request = async { self.api(object).patch(&name, &params, &patch).await };
-        self.send(Verb::Apply, object, request).await
-    }
-
     /// Patches the status. If `object` has a resource version, the stored one must be the same.
     pub async fn patch_status<K: WritableObject>(&self, object: &K) -> Result<K, WriteError> {
         let whole = serde_json::to_value(object).unwrap_or_default();
@@ -174,18 +137,6 @@ impl Writer {
         let name = object.name_any();
         let request = async { self.api(object).delete(&name, &params).await };
         self.send(Verb::Delete, object, request).await.map(|_| ())
-    }
-
-    /// Sets annotations, and removes those without a value.
-    pub async fn annotate<K: WritableObject>(
-        &self,
-        object: &K,
-        annotations: &BTreeMap<String, Option<String>>,
-    ) -> Result<(), WriteError> {
-        let patch = Patch::Merge(json!({ "metadata": { "annotations": annotations } }));
-        let (name, params) = (object.name_any(), patch_params());
-        let request = async { self.api(object).patch_metadata(&name, &params, &patch).await };
-        self.send(Verb::Annotate, object, request).await.map(|_| ())
     }
 
     /// Removes one scheduling gate from the pod with this UID, and keeps its others.
@@ -244,20 +195,6 @@ async fn with_timeout<T>(request: impl Future<Output = kube::Result<T>>) -> Resu
 fn write_error<K: WritableObject>(verb: Verb, object: &K, cause: Cause) -> WriteError {
     let (namespace, name) = (object.namespace().unwrap_or_default(), object.name_any());
     WriteError { verb, object: format!("{} {namespace}/{name}", K::kind(&())), cause }
-}
-
-/// The fields of an object that are applied: no status, and no metadata of the server.
-fn applied_fields<K: WritableObject>(object: &K) -> Value {
-    let mut whole = serde_json::to_value(object).unwrap_or_default();
-    if let Some(fields) = whole.as_object_mut() {
-        fields.retain(|field, _| field != "status");
-        fields.insert("apiVersion".to_owned(), K::api_version(&()).into());
-        fields.insert("kind".to_owned(), K::kind(&()).into());
-    }
-    if let Some(metadata) = whole["metadata"].as_object_mut() {
-        metadata.retain(|field, _| !SERVER_METADATA.contains(&field.as_str()));
-    }
-    whole
 }
 
 fn patch_params() -> PatchParams {

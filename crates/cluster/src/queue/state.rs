@@ -177,22 +177,6 @@ impl<K: Clone + Eq + Hash + Ord> QueueState<K> {
         }
     }
 
-    /// Removes the key of a deleted object. A key that is being processed stays: its worker notices
-    /// that the object is gone.
-    pub(super) fn remove(&mut self, key: &K) {
-        match self.entries.get(key).map(|entry| entry.phase) {
-            Some(Phase::Ready) => {
-                self.ready.retain(|one| one != key);
-                self.entries.remove(key);
-            }
-            Some(Phase::Delayed(_) | Phase::Awaiting(_) | Phase::Parked) => {
-                self.leave_phase(key);
-                self.entries.remove(key);
-            }
-            Some(Phase::Running | Phase::RunningAgain) | None => {}
-        }
-    }
-
     /// Starts the key that is due first.
     pub(super) fn next(&mut self, now: Instant) -> Option<K> {
         while let Some((_, key)) = self.delayed.first().filter(|(at, _)| *at <= now).cloned() {

@@ -22,8 +22,6 @@ pub struct WriteError {
 /// An operation on an object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verb {
-    /// Server-side apply of metadata and spec.
-    Apply,
     /// Patch or replace the status.
     PatchStatus,
     /// Create a new object.
@@ -32,8 +30,6 @@ pub enum Verb {
     Replace,
     /// Delete an object.
     Delete,
-    /// Patch the annotations.
-    Annotate,
     /// Remove a scheduling gate of a pod.
     RemoveGate,
     /// Check that an object exists.
@@ -86,12 +82,10 @@ impl Verb {
     /// The name in metrics.
     pub(super) fn name(self) -> &'static str {
         match self {
-            Self::Apply => "apply",
             Self::PatchStatus => "patch-status",
             Self::Create => "create",
             Self::Replace => "replace",
             Self::Delete => "delete",
-            Self::Annotate => "annotate",
             Self::RemoveGate => "remove-gate",
             Self::Confirm => "confirm",
         }
@@ -101,12 +95,10 @@ impl Verb {
 impl fmt::Display for Verb {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Apply => "apply",
             Self::PatchStatus => "write the status of",
             Self::Create => "create",
             Self::Replace => "replace",
             Self::Delete => "delete",
-            Self::Annotate => "annotate",
             Self::RemoveGate => "remove the scheduling gate of",
             Self::Confirm => "find",
         })

@@ -6,7 +6,7 @@ use kube::core::response::StatusDetails;
 use rstest::rstest;
 use serde_json::json;
 
-use super::{Cause, applied_fields};
+use super::Cause;
 
 fn status(code: u16, reason: &str, retry_after_seconds: u32) -> kube::Error {
     let details = StatusDetails {
@@ -66,24 +66,4 @@ fn maps_each_status_to_a_cause(
 fn keeps_the_pause_that_the_server_asks_for() {
     let cause = Cause::from_error(status(429, "TooManyRequests", 7));
     assert!(matches!(cause, Cause::TooManyRequests { after } if after == Duration::from_secs(7)));
-}
-
-#[test]
-fn does_not_apply_metadata_of_the_server() {
-    let policy: NetworkPolicy = serde_json::from_value(json!({
-        "metadata": {
-            "name": "web", "namespace": "shop", "labels": { "a": "b" }, "uid": "1",
-            "resourceVersion": "2", "generation": 3, "creationTimestamp": "2026-01-01T00:00:00Z",
-            "managedFields": [{ "manager": "kubectl" }],
-        },
-        "spec": { "podSelector": {} },
-    }))
-    .unwrap();
-    let expected = json!({
-        "apiVersion": "networking.k8s.io/v1",
-        "kind": "NetworkPolicy",
-        "metadata": { "name": "web", "namespace": "shop", "labels": { "a": "b" } },
-        "spec": { "podSelector": {} },
-    });
-    assert_eq!(applied_fields(&policy), expected);
 }

@@ -39,7 +39,8 @@ fn a_full_queue_accepts_only_keys_that_it_holds() {
     let (mut state, now) = (QueueState::new(LIMITS), Instant::now());
     let added = [1, 2, 3, 4, 1].map(|key| state.add(key, now));
     assert_eq!(added, [Ok(()), Ok(()), Ok(()), Err(Full { capacity: 3 }), Ok(())]);
-    state.remove(&2);
+    assert_eq!(state.next(now), Some(1));
+    state.finish(&1, Outcome::Done, now);
     assert_eq!(state.add(4, now), Ok(()));
 }
 
@@ -159,7 +160,6 @@ fn all_delayed_keys_can_be_retried_soon() {
 #[derive(Debug, Clone)]
 enum Step {
     Add(u8),
-    Remove(u8),
     Next,
     Finish(usize, Outcome),
     Wait(u64),
@@ -174,7 +174,6 @@ fn step() -> impl Strategy<Value = Step> {
     ];
     prop_oneof![
         (0..5_u8).prop_map(Step::Add),
-        (0..5_u8).prop_map(Step::Remove),
         Just(Step::Next),
         (0..3_usize, outcome).prop_map(|(worker, outcome)| Step::Finish(worker, outcome)),
         (0..5_u64).prop_map(Step::Wait),
@@ -185,7 +184,7 @@ fn step() -> impl Strategy<Value = Step> {
 #[derive(Default)]
 struct Model {
     running: Vec<u8>,
-    /// Keys that changed since their last attempt started, and were neither removed nor rejected.
+    /// Keys that changed since their last attempt started, and were not rejected.
     pending: BTreeSet<u8>,
 }
 
@@ -201,12 +200,6 @@ proptest! {
                 Step::Add(key) => if state.add(key, now).is_ok() {
                     model.pending.insert(key);
                 },
-                Step::Remove(key) => {
-                    state.remove(&key);
-                    if !model.running.contains(&key) {
-                        model.pending.remove(&key);
-                    }
-                }
                 Step::Next => if let Some(key) = state.next(now) {
                     assert!(!model.running.contains(&key));
                     model.pending.remove(&key);
