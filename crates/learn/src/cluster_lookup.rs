@@ -4,7 +4,7 @@
 //! is for recordings without cluster objects.
 
 use std::net::IpAddr;
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
+use std::sync::{Arc, PoisonError, RwLock};
 
 use netenf_policy::{Labels, Protocol, Selector};
 
@@ -188,178 +188,53 @@ pub struct ApiServerTarget {
     pub port: u16,
 }
 
-impl<D: ClusterLookup + ?Sized> ClusterLookup for Arc<D> {
-    fn is_empty(&self) -> bool {
-        (**self).is_empty()
-    }
-    fn has_objects_in(&self, namespace: &str) -> bool {
-        (**self).has_objects_in(namespace)
-    }
-    fn pod(&self, namespace: &str, name: &PodName) -> Option<PodEntry> {
-        (**self).pod(namespace, name)
-    }
-    fn has_workload(&self, workload: &Workload) -> bool {
-        (**self).has_workload(workload)
-    }
-    fn deleted_workload(&self, workload: &Workload) -> Option<Arc<DeletedWorkload>> {
-        (**self).deleted_workload(workload)
-    }
-    fn topmost_owner(&self, workload: &Workload) -> Workload {
-        (**self).topmost_owner(workload)
-    }
-    fn workload_by_labels(&self, namespace: &str, labels: &Labels) -> Option<Workload> {
-        (**self).workload_by_labels(namespace, labels)
-    }
-    fn address_owner(&self, address: IpAddr, time: Option<Timestamp>) -> Option<AddressOwner> {
-        (**self).address_owner(address, time)
-    }
-    fn is_address_reused(&self, address: IpAddr) -> bool {
-        (**self).is_address_reused(address)
-    }
-    fn service_at(&self, address: IpAddr, port: u16, protocol: Protocol) -> Option<ServiceTarget> {
-        (**self).service_at(address, port, protocol)
-    }
-    fn selector(&self, workload: &Workload) -> Option<Selector> {
-        (**self).selector(workload)
-    }
-    fn declares_port(&self, workload: &Workload, port: u16, protocol: Protocol) -> bool {
-        (**self).declares_port(workload, port, protocol)
-    }
-    fn node_of_address(&self, address: IpAddr, time: Option<Timestamp>) -> Option<Arc<str>> {
-        (**self).node_of_address(address, time)
-    }
-    fn dns(&self) -> Option<DnsTarget> {
-        (**self).dns()
-    }
-    fn api_server(&self) -> Option<ApiServerTarget> {
-        (**self).api_server()
-    }
-    fn node_addresses(&self, node: Option<&str>) -> Vec<IpAddr> {
-        (**self).node_addresses(node)
-    }
-    fn is_host_network(&self, workload: &Workload) -> bool {
-        (**self).is_host_network(workload)
-    }
-    fn workloads_of_account(&self, namespace: &str, account: &str) -> Vec<Workload> {
-        (**self).workloads_of_account(namespace, account)
-    }
-    fn also_selected(&self, workload: &Workload) -> Vec<Workload> {
-        (**self).also_selected(workload)
-    }
-    fn selected_by(&self, namespace: &Arc<str>, selector: &Selector) -> Vec<Workload> {
-        (**self).selected_by(namespace, selector)
-    }
-    fn port_names(&self, workload: &Workload, port: u16, protocol: Protocol) -> Vec<Arc<str>> {
-        (**self).port_names(workload, port, protocol)
-    }
-    fn nodes_of(&self, workload: &Workload) -> Vec<Arc<str>> {
-        (**self).nodes_of(workload)
-    }
-    fn labels(&self, workload: &Workload) -> Option<Labels> {
-        (**self).labels(workload)
-    }
-    fn address_matching(&self) -> Option<AddressMatching> {
-        (**self).address_matching()
-    }
-    fn is_ambient(&self, namespace: &str, pod_labels: &Labels) -> Option<bool> {
-        (**self).is_ambient(namespace, pod_labels)
-    }
-    fn probe_ports(&self, workload: &Workload) -> Vec<u16> {
-        (**self).probe_ports(workload)
-    }
-    fn is_probe_port(&self, workload: &Workload, port: u16) -> Option<bool> {
-        (**self).is_probe_port(workload, port)
-    }
+/// Implements each query of [`ClusterLookup`] for the types that share an implementation.
+macro_rules! forward_queries {
+    ($($name:ident($($argument:ident: $type:ty),*) -> $result:ty;)*) => {
+        impl<D: ClusterLookup + ?Sized> ClusterLookup for Arc<D> {
+            $(fn $name(&self, $($argument: $type),*) -> $result {
+                (**self).$name($($argument),*)
+            })*
+        }
+
+        /// Allows the objects to change while learning reads them. A lock that a panicked writer left
+        /// poisoned is still used: each object is added completely or not at all.
+        impl<D: ClusterLookup> ClusterLookup for RwLock<D> {
+            $(fn $name(&self, $($argument: $type),*) -> $result {
+                self.read().unwrap_or_else(PoisonError::into_inner).$name($($argument),*)
+            })*
+        }
+    };
 }
 
-/// Allows the objects to change while learning reads them. A lock that a panicked writer left
-/// poisoned is still used: each object is added completely or not at all.
-impl<D: ClusterLookup> ClusterLookup for RwLock<D> {
-    fn is_empty(&self) -> bool {
-        read(self).is_empty()
-    }
-    fn has_objects_in(&self, namespace: &str) -> bool {
-        read(self).has_objects_in(namespace)
-    }
-    fn pod(&self, namespace: &str, name: &PodName) -> Option<PodEntry> {
-        read(self).pod(namespace, name)
-    }
-    fn has_workload(&self, workload: &Workload) -> bool {
-        read(self).has_workload(workload)
-    }
-    fn deleted_workload(&self, workload: &Workload) -> Option<Arc<DeletedWorkload>> {
-        read(self).deleted_workload(workload)
-    }
-    fn topmost_owner(&self, workload: &Workload) -> Workload {
-        read(self).topmost_owner(workload)
-    }
-    fn workload_by_labels(&self, namespace: &str, labels: &Labels) -> Option<Workload> {
-        read(self).workload_by_labels(namespace, labels)
-    }
-    fn address_owner(&self, address: IpAddr, time: Option<Timestamp>) -> Option<AddressOwner> {
-        read(self).address_owner(address, time)
-    }
-    fn is_address_reused(&self, address: IpAddr) -> bool {
-        read(self).is_address_reused(address)
-    }
-    fn service_at(&self, address: IpAddr, port: u16, protocol: Protocol) -> Option<ServiceTarget> {
-        read(self).service_at(address, port, protocol)
-    }
-    fn selector(&self, workload: &Workload) -> Option<Selector> {
-        read(self).selector(workload)
-    }
-    fn declares_port(&self, workload: &Workload, port: u16, protocol: Protocol) -> bool {
-        read(self).declares_port(workload, port, protocol)
-    }
-    fn node_of_address(&self, address: IpAddr, time: Option<Timestamp>) -> Option<Arc<str>> {
-        read(self).node_of_address(address, time)
-    }
-    fn dns(&self) -> Option<DnsTarget> {
-        read(self).dns()
-    }
-    fn api_server(&self) -> Option<ApiServerTarget> {
-        read(self).api_server()
-    }
-    fn node_addresses(&self, node: Option<&str>) -> Vec<IpAddr> {
-        read(self).node_addresses(node)
-    }
-    fn is_host_network(&self, workload: &Workload) -> bool {
-        read(self).is_host_network(workload)
-    }
-    fn workloads_of_account(&self, namespace: &str, account: &str) -> Vec<Workload> {
-        read(self).workloads_of_account(namespace, account)
-    }
-    fn also_selected(&self, workload: &Workload) -> Vec<Workload> {
-        read(self).also_selected(workload)
-    }
-    fn selected_by(&self, namespace: &Arc<str>, selector: &Selector) -> Vec<Workload> {
-        read(self).selected_by(namespace, selector)
-    }
-    fn port_names(&self, workload: &Workload, port: u16, protocol: Protocol) -> Vec<Arc<str>> {
-        read(self).port_names(workload, port, protocol)
-    }
-    fn nodes_of(&self, workload: &Workload) -> Vec<Arc<str>> {
-        read(self).nodes_of(workload)
-    }
-    fn labels(&self, workload: &Workload) -> Option<Labels> {
-        read(self).labels(workload)
-    }
-    fn address_matching(&self) -> Option<AddressMatching> {
-        read(self).address_matching()
-    }
-    fn is_ambient(&self, namespace: &str, pod_labels: &Labels) -> Option<bool> {
-        read(self).is_ambient(namespace, pod_labels)
-    }
-    fn probe_ports(&self, workload: &Workload) -> Vec<u16> {
-        read(self).probe_ports(workload)
-    }
-    fn is_probe_port(&self, workload: &Workload, port: u16) -> Option<bool> {
-        read(self).is_probe_port(workload, port)
-    }
-}
-
-fn read<D>(lock: &RwLock<D>) -> RwLockReadGuard<'_, D> {
-    lock.read().unwrap_or_else(PoisonError::into_inner)
+forward_queries! {
+    is_empty() -> bool;
+    has_objects_in(namespace: &str) -> bool;
+    pod(namespace: &str, name: &PodName) -> Option<PodEntry>;
+    has_workload(workload: &Workload) -> bool;
+    deleted_workload(workload: &Workload) -> Option<Arc<DeletedWorkload>>;
+    topmost_owner(workload: &Workload) -> Workload;
+    workload_by_labels(namespace: &str, labels: &Labels) -> Option<Workload>;
+    address_owner(address: IpAddr, time: Option<Timestamp>) -> Option<AddressOwner>;
+    is_address_reused(address: IpAddr) -> bool;
+    service_at(address: IpAddr, port: u16, protocol: Protocol) -> Option<ServiceTarget>;
+    selector(workload: &Workload) -> Option<Selector>;
+    declares_port(workload: &Workload, port: u16, protocol: Protocol) -> bool;
+    node_of_address(address: IpAddr, time: Option<Timestamp>) -> Option<Arc<str>>;
+    dns() -> Option<DnsTarget>;
+    api_server() -> Option<ApiServerTarget>;
+    node_addresses(node: Option<&str>) -> Vec<IpAddr>;
+    is_host_network(workload: &Workload) -> bool;
+    workloads_of_account(namespace: &str, account: &str) -> Vec<Workload>;
+    also_selected(workload: &Workload) -> Vec<Workload>;
+    selected_by(namespace: &Arc<str>, selector: &Selector) -> Vec<Workload>;
+    port_names(workload: &Workload, port: u16, protocol: Protocol) -> Vec<Arc<str>>;
+    nodes_of(workload: &Workload) -> Vec<Arc<str>>;
+    labels(workload: &Workload) -> Option<Labels>;
+    address_matching() -> Option<AddressMatching>;
+    is_ambient(namespace: &str, pod_labels: &Labels) -> Option<bool>;
+    probe_ports(workload: &Workload) -> Vec<u16>;
+    is_probe_port(workload: &Workload, port: u16) -> Option<bool>;
 }
 
 /// A cluster without objects: everything is inferred from flows.

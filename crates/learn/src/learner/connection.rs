@@ -19,17 +19,23 @@ use crate::observation::{
 };
 use crate::totals::{EdgeKey, EdgeTotals, MAX_SET_SIZE, ReportingNodes, keep_smallest_in_list};
 
+/// A connection that an observation opens, or the part of it to one backend of a service.
+#[derive(Clone, Copy)]
+pub(super) struct OpenedConnection<'a> {
+    pub(super) observation: &'a Observation,
+    pub(super) endpoints: ResolvedEndpoints,
+    pub(super) protocol: Protocol,
+    pub(super) port: u16,
+}
+
 impl<D: ClusterLookup> Learner<D> {
     /// Adds an opened connection and its observation to an edge.
     pub(super) fn open(
         &mut self,
-        observation: &Observation,
-        endpoints: ResolvedEndpoints,
-        protocol: Protocol,
-        port: u16,
+        opened: OpenedConnection<'_>,
         service: Option<&Arc<ServiceRef>>,
     ) -> Result<(), SkipReason> {
-        let edge = self.open_connection(observation, endpoints, protocol, port, service)?;
+        let edge = self.open_connection(opened, service)?;
         self.edges[edge as usize].observations += 1;
         Ok(())
     }
@@ -38,12 +44,10 @@ impl<D: ClusterLookup> Learner<D> {
     /// observation, because one observation can open connections on several edges.
     pub(super) fn open_connection(
         &mut self,
-        observation: &Observation,
-        endpoints: ResolvedEndpoints,
-        protocol: Protocol,
-        port: u16,
+        opened: OpenedConnection<'_>,
         service: Option<&Arc<ServiceRef>>,
     ) -> Result<u32, SkipReason> {
+        let OpenedConnection { observation, endpoints, protocol, port } = opened;
         let ResolvedEndpoints { source, destination, node, before_translation } = endpoints;
         let key = EdgeKey { source, destination, port, protocol, before_translation };
         let edge = self.edge_id(key)?;

@@ -6,6 +6,7 @@ use netenf_policy::Protocol;
 
 use super::Learner;
 use super::always_allowed::probe_skip_reason;
+use super::connection::OpenedConnection;
 use super::denial::has_unassigned_identity;
 use crate::classify::{Class, SkipReason};
 use crate::cluster_lookup::ClusterLookup;
@@ -77,7 +78,8 @@ impl<D: ClusterLookup> Learner<D> {
         let port = observation.destination_port.unwrap_or_default();
         // Through a service, even a connection to the own pod or from the own node needs a rule: the
         // next one may go to another pod.
-        if self.open_translated(observation, endpoints, protocol, port)? {
+        let opened = OpenedConnection { observation, endpoints, protocol, port };
+        if self.open_translated(opened)? {
             return Ok(());
         }
         let allowed = match probe_skip_reason(observation) {
@@ -92,10 +94,10 @@ impl<D: ClusterLookup> Learner<D> {
             self.report(observation, endpoints, protocol, ReportKind::Ignored(skip));
             return Err(skip);
         }
-        if self.open_via_service(observation, endpoints, protocol, port)? {
+        if self.open_via_service(opened)? {
             return Ok(());
         }
-        self.open(observation, endpoints, protocol, port, observation.service.as_ref())
+        self.open(opened, observation.service.as_ref())
     }
 
     fn add_unsupported_protocol(&mut self, observation: &Observation) -> Result<(), SkipReason> {

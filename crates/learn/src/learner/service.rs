@@ -7,6 +7,7 @@ use std::sync::Arc;
 use netenf_policy::Protocol;
 
 use super::Learner;
+use super::connection::OpenedConnection;
 use super::endpoint::ResolvedEndpoints;
 use crate::classify::SkipReason;
 use crate::cluster_lookup::{ClusterLookup, ServiceTarget};
@@ -22,62 +23,48 @@ impl<D: ClusterLookup> Learner<D> {
     /// nothing, if the destination is none of these.
     pub(super) fn open_via_service(
         &mut self,
-        observation: &Observation,
-        endpoints: ResolvedEndpoints,
-        protocol: Protocol,
-        port: u16,
+        opened: OpenedConnection<'_>,
     ) -> Result<bool, SkipReason> {
-        match self.service_target(observation, endpoints, protocol, port) {
-            Some(target) if target.node_port => {
-                self.open_node_port(observation, endpoints, protocol, port, target)?;
-                Ok(true)
-            }
+        match self.service_target(opened) {
+            Some(target) if target.node_port => self.open_node_port(opened, target)?,
             Some(target) if &*target.service == API_SERVICE => {
-                let port = self.cluster.api_server().map_or(port, |target| target.port);
-                let endpoints = ResolvedEndpoints { before_translation: true, ..endpoints };
-                self.open_api_server(observation, endpoints, protocol, port)?;
-                Ok(true)
+                let port = self.cluster.api_server().map_or(opened.port, |target| target.port);
+                let endpoints = ResolvedEndpoints { before_translation: true, ..opened.endpoints };
+                self.open_api_server(OpenedConnection { endpoints, port, ..opened })?;
             }
-            Some(target) => self.open_backends(observation, endpoints, protocol, port, &target),
-            None if self.is_api_server(observation, endpoints) => {
-                self.open_api_server(observation, endpoints, protocol, port)?;
-                Ok(true)
+            Some(target) => return self.open_backends(opened, &target),
+            None if self.is_api_server(opened.observation, opened.endpoints) => {
+                self.open_api_server(opened)?
             }
-            None => Ok(false),
+            None => return Ok(false),
         }
+        Ok(true)
     }
 
     /// Adds a connection whose destination the node has translated. Returns `false`, and adds
     /// nothing, unless the client called a known service.
     pub(super) fn open_translated(
         &mut self,
-        observation: &Observation,
-        endpoints: ResolvedEndpoints,
-        protocol: Protocol,
-        port: u16,
+        opened: OpenedConnection<'_>,
     ) -> Result<bool, SkipReason> {
-        let Some(called) = observation.service_address else { return Ok(false) };
-        let Some(target) = self.cluster.service_at(called.ip(), called.port(), protocol) else {
+        let Some(called) = opened.observation.service_address else { return Ok(false) };
+        let Some(target) = self.cluster.service_at(called.ip(), called.port(), opened.protocol)
+        else {
             return Ok(false);
         };
         if target.node_port {
-            self.open_node_port(observation, endpoints, protocol, called.port(), target)?;
+            self.open_node_port(OpenedConnection { port: called.port(), ..opened }, target)?;
         } else if &*target.service == API_SERVICE {
-            self.open_api_server(observation, endpoints, protocol, port)?;
+            self.open_api_server(opened)?;
         } else {
             let service = service_ref(&target.service, Some(called.port()));
-            self.open(observation, endpoints, protocol, port, service.as_ref())?;
+            self.open(opened, service.as_ref())?;
         }
         Ok(true)
     }
 
-    fn service_target(
-        &self,
-        observation: &Observation,
-        endpoints: ResolvedEndpoints,
-        protocol: Protocol,
-        port: u16,
-    ) -> Option<ServiceTarget> {
+    fn service_target(&self, opened: OpenedConnection<'_>) -> Option<ServiceTarget> {
+        let OpenedConnection { observation, endpoints, protocol, port } = opened;
         let may_be_service = matches!(
             self.identities[endpoints.destination as usize].identity,
             Identity::External(_)
@@ -93,12 +80,10 @@ impl<D: ClusterLookup> Learner<D> {
     /// workloads.
     fn open_node_port(
         &mut self,
-        observation: &Observation,
-        endpoints: ResolvedEndpoints,
-        protocol: Protocol,
-        port: u16,
+        opened: OpenedConnection<'_>,
         target: ServiceTarget,
     ) -> Result<(), SkipReason> {
+        let OpenedConnection { observation, endpoints, .. } = opened;
         let node_port = Identity::NodePort { service: target.service.clone() };
         let node_port = self.record_destination(node_port, observation)?;
         let service = service_ref(&target.service, None);
@@ -106,17 +91,14 @@ impl<D: ClusterLookup> Learner<D> {
         for (workload, port) in target.backends {
             let destination = self.record_backend(workload, observation)?;
             let endpoints = ResolvedEndpoints { source: node_port, destination, ..endpoints };
-            last_backend = Some(self.open_connection(
-                observation,
-                endpoints,
-                protocol,
-                port,
-                service.as_ref(),
-            )?);
+            let to_backend = OpenedConnection { endpoints, port, ..opened };
+            last_backend = Some(self.open_connection(to_backend, service.as_ref())?);
         }
         let to_node_port = ResolvedEndpoints { destination: node_port, ..endpoints };
-        let from_client =
-            self.open_connection(observation, to_node_port, protocol, port, service.as_ref())?;
+        let from_client = self.open_connection(
+            OpenedConnection { endpoints: to_node_port, ..opened },
+            service.as_ref(),
+        )?;
         // The observation counts once, on an edge that a proposal can list. It is counted last,
         // because an observation over a limit counts as skipped.
         let is_client_in_cluster =
@@ -126,37 +108,27 @@ impl<D: ClusterLookup> Learner<D> {
         Ok(())
     }
 
-    fn open_api_server(
-        &mut self,
-        observation: &Observation,
-        endpoints: ResolvedEndpoints,
-        protocol: Protocol,
-        port: u16,
-    ) -> Result<(), SkipReason> {
-        let destination = self.record_destination(Identity::ApiServer, observation)?;
-        let endpoints = ResolvedEndpoints { destination, ..endpoints };
-        let service = service_ref(API_SERVICE, None);
-        self.open(observation, endpoints, protocol, port, service.as_ref())
+    fn open_api_server(&mut self, opened: OpenedConnection<'_>) -> Result<(), SkipReason> {
+        let destination = self.record_destination(Identity::ApiServer, opened.observation)?;
+        let endpoints = ResolvedEndpoints { destination, ..opened.endpoints };
+        self.open(OpenedConnection { endpoints, ..opened }, service_ref(API_SERVICE, None).as_ref())
     }
 
     /// Adds an edge to each workload behind a service. The observation counts on the first of them.
     fn open_backends(
         &mut self,
-        observation: &Observation,
-        endpoints: ResolvedEndpoints,
-        protocol: Protocol,
-        port: u16,
+        opened: OpenedConnection<'_>,
         target: &ServiceTarget,
     ) -> Result<bool, SkipReason> {
+        let OpenedConnection { observation, endpoints, port, .. } = opened;
         let service = service_ref(&target.service, Some(port));
         let mut first = None;
         for (workload, port) in &target.backends {
             let destination = self.record_backend(workload.clone(), observation)?;
             let endpoints =
                 ResolvedEndpoints { destination, before_translation: true, ..endpoints };
-            let edge =
-                self.open_connection(observation, endpoints, protocol, *port, service.as_ref())?;
-            first = first.or(Some(edge));
+            let to_backend = OpenedConnection { endpoints, port: *port, ..opened };
+            first = first.or(Some(self.open_connection(to_backend, service.as_ref())?));
         }
         if let Some(edge) = first {
             self.edges[edge as usize].observations += 1;

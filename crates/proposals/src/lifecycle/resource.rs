@@ -51,6 +51,16 @@ pub enum Resource {
     Policy(Arc<WorkloadNetworkPolicy>),
 }
 
+/// Evaluates an expression for the proposal or the policy, whose types have fields in common.
+macro_rules! either {
+    ($resource:expr, $object:ident => $expression:expr) => {
+        match $resource {
+            Resource::Proposal($object) => $expression,
+            Resource::Policy($object) => $expression,
+        }
+    };
+}
+
 // === impl ResourceKind ===
 
 impl ResourceKind {
@@ -146,10 +156,7 @@ impl Resource {
 
     /// Metadata of the object.
     pub fn metadata(&self) -> &ObjectMeta {
-        match self {
-            Self::Proposal(proposal) => &proposal.metadata,
-            Self::Policy(policy) => &policy.metadata,
-        }
+        either!(self, object => &object.metadata)
     }
 
     /// The proposal, if it is one.
@@ -170,10 +177,7 @@ impl Resource {
 
     /// The backend of the object.
     pub fn backend(&self) -> Backend {
-        match self {
-            Self::Proposal(proposal) => proposal.spec.backend,
-            Self::Policy(policy) => policy.spec.backend,
-        }
+        either!(self, object => object.spec.backend)
     }
 
     /// The selector and the rules, in the language of the backend.
@@ -206,10 +210,7 @@ impl Resource {
 
     /// The direction that is set in the object, or that follows from its body.
     pub fn direction(&self) -> Option<Direction> {
-        let direction = match self {
-            Self::Proposal(proposal) => proposal.spec.direction,
-            Self::Policy(policy) => policy.spec.direction,
-        };
+        let direction = either!(self, object => object.spec.direction);
         direction.or_else(|| match self.capabilities().directions {
             [only] => Some(convert::direction(*only)),
             _ => self.body()?.direction(),
@@ -218,57 +219,34 @@ impl Resource {
 
     /// The workload that the object is for, if it is set.
     pub fn target_ref(&self) -> Option<&TargetRef> {
-        match self {
-            Self::Proposal(proposal) => proposal.spec.target_ref.as_ref(),
-            Self::Policy(policy) => policy.spec.target_ref.as_ref(),
-        }
+        either!(self, object => object.spec.target_ref.as_ref())
     }
 
     /// Evidence for the rules.
     pub fn evidence(&self) -> &[RuleEvidence] {
-        match self {
-            Self::Proposal(proposal) => {
-                proposal.status.as_ref().map_or(&[], |status| &status.rules)
-            }
-            Self::Policy(policy) => policy.status.as_ref().map_or(&[], |status| &status.rules),
-        }
+        either!(self, object => object.status.as_ref().map_or(&[], |status| &status.rules))
     }
 
     /// Traffic without a rule.
     pub fn uncovered(&self) -> &[UncoveredPeer] {
-        match self {
-            Self::Proposal(proposal) => {
-                proposal.status.as_ref().map_or(&[], |status| &status.uncovered)
-            }
-            Self::Policy(policy) => policy.status.as_ref().map_or(&[], |status| &status.uncovered),
-        }
+        either!(self, object => object.status.as_ref().map_or(&[], |status| &status.uncovered))
     }
 
     /// The condition of this type in the status.
     pub fn condition(&self, type_: &str) -> Option<&Condition> {
-        let conditions = match self {
-            Self::Proposal(proposal) => &proposal.status.as_ref()?.conditions,
-            Self::Policy(policy) => &policy.status.as_ref()?.conditions,
-        };
+        let conditions = either!(self, object => &object.status.as_ref()?.conditions);
         conditions.iter().find(|condition| condition.type_ == type_)
     }
 
     /// Times and nodes that learning did not see.
     pub fn gaps(&self) -> &[Gap] {
-        match self {
-            Self::Proposal(proposal) => proposal.status.as_ref().map_or(&[], |status| &status.gaps),
-            Self::Policy(policy) => policy.status.as_ref().map_or(&[], |status| &status.gaps),
-        }
+        either!(self, object => object.status.as_ref().map_or(&[], |status| &status.gaps))
     }
 
     /// Suggested wider rules; a policy has none.
     pub fn suggestions(&self) -> &[Suggestion] {
-        match self {
-            Self::Proposal(proposal) => {
-                proposal.status.as_ref().map_or(&[], |status| &status.suggestions)
-            }
-            Self::Policy(_) => &[],
-        }
+        let status = self.as_proposal().and_then(|proposal| proposal.status.as_ref());
+        status.map_or(&[], |status| &status.suggestions)
     }
 
     /// The mode of a policy.
@@ -290,15 +268,9 @@ impl Resource {
 
     /// When learning began, and the time of the newest counted observation.
     pub fn learned_period(&self) -> (Option<&Time>, Option<&MicroTime>) {
-        let period = match self {
-            Self::Proposal(own) => {
-                own.status.as_ref().map(|it| (&it.learned_since, &it.learned_until))
-            }
-            Self::Policy(own) => {
-                own.status.as_ref().map(|it| (&it.learned_since, &it.learned_until))
-            }
-        };
-        period.map_or((None, None), |(since, until)| (since.as_ref(), until.as_ref()))
+        let since = || either!(self, object => object.status.as_ref()?.learned_since.as_ref());
+        let until = || either!(self, object => object.status.as_ref()?.learned_until.as_ref());
+        (since(), until())
     }
 
     /// Whether both have the same kind, rules and mode.
@@ -337,10 +309,7 @@ impl Resource {
 
     /// The metadata, to change it.
     pub fn metadata_mut(&mut self) -> &mut ObjectMeta {
-        match self {
-            Self::Proposal(proposal) => &mut Arc::make_mut(proposal).metadata,
-            Self::Policy(policy) => &mut Arc::make_mut(policy).metadata,
-        }
+        either!(self, object => &mut Arc::make_mut(object).metadata)
     }
 
     pub(super) fn body_mut(&mut self) -> Option<BodyMut<'_>> {
@@ -365,23 +334,11 @@ impl Resource {
     }
 
     pub(super) fn evidence_mut(&mut self) -> &mut Vec<RuleEvidence> {
-        match self {
-            Self::Proposal(proposal) => {
-                &mut Arc::make_mut(proposal).status.get_or_insert_default().rules
-            }
-            Self::Policy(policy) => &mut Arc::make_mut(policy).status.get_or_insert_default().rules,
-        }
+        either!(self, object => &mut Arc::make_mut(object).status.get_or_insert_default().rules)
     }
 
     pub(super) fn uncovered_mut(&mut self) -> &mut Vec<UncoveredPeer> {
-        match self {
-            Self::Proposal(proposal) => {
-                &mut Arc::make_mut(proposal).status.get_or_insert_default().uncovered
-            }
-            Self::Policy(policy) => {
-                &mut Arc::make_mut(policy).status.get_or_insert_default().uncovered
-            }
-        }
+        either!(self, object => &mut Arc::make_mut(object).status.get_or_insert_default().uncovered)
     }
 
     /// Updates the counts of a proposal from its lists.
@@ -402,10 +359,7 @@ impl Resource {
 
 impl Serialize for Resource {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match self {
-            Self::Proposal(proposal) => proposal.serialize(serializer),
-            Self::Policy(policy) => policy.serialize(serializer),
-        }
+        either!(self, object => object.serialize(serializer))
     }
 }
 
