@@ -46,11 +46,11 @@ pub(crate) struct ControllerArguments {
     #[command(flatten)]
     pub(crate) provider: ProviderArguments,
     #[command(flatten)]
-    learning: LearningArguments,
+    pub(crate) learning: LearningArguments,
     #[command(flatten)]
     export: ExportArguments,
     #[command(flatten)]
-    metrics: MetricsArguments,
+    pub(crate) metrics: MetricsArguments,
 
     /// Backend of the policies, kubernetes or istio [default: istio for the provider istio, else
     /// kubernetes]
@@ -104,23 +104,10 @@ impl ControllerArguments {
         self.backend.unwrap_or_else(|| self.provider.backend())
     }
 
-    /// How often changed proposals are written.
-    pub(crate) fn flush_interval(&self) -> Duration {
-        self.learning.learning_flush_interval
-    }
-
     /// What is learned by an agent in `own_namespace`; `None` if the agent runs outside of the
     /// cluster.
     pub(crate) fn learning_config(&self, own_namespace: Option<&str>) -> netenf_learn::Config {
         self.learning.config(self.backend(), own_namespace)
-    }
-
-    /// Where metrics are served, and who can read them.
-    ///
-    /// # Errors
-    /// If flags contradict each other.
-    pub(crate) fn metrics_server(&self) -> anyhow::Result<(ListenAddress, Security)> {
-        Ok((self.metrics.metrics_bind_address, self.metrics.security()?))
     }
 
     /// Where violations are sent.

@@ -10,6 +10,7 @@
 
 use std::collections::HashMap;
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_learn::Timestamp;
 use netenf_proposals::lifecycle::Resource;
@@ -108,43 +109,29 @@ impl SavedCounts {
     /// The stored object with its counts; `None` if it does not exist or was written since then.
     pub(crate) fn restore(&self, saved: &SavedObject, cache: &ObjectCache) -> Option<Resource> {
         let key = saved.key();
-        match (cache.proposal(&key), cache.policies.get(&key)) {
-            (Some(proposal), None) => self.restore_proposal(saved, proposal).map(Resource::from),
-            (None, Some(policy)) => self.restore_policy(saved, policy.clone()).map(Resource::from),
+        let is_unchanged = |until: &Option<MicroTime>| {
+            until.as_ref().and_then(end_of_microsecond).map(|time| time.0) == saved.stored_until
+        };
+        match (cache.proposal(&key), cache.policies.get(&key).cloned()) {
+            (Some(mut proposal), None) => {
+                let status = proposal
+                    .status
+                    .as_mut()
+                    .filter(|status| is_unchanged(&status.learned_until))?;
+                saved.counts.add_to(&mut status.rules, &mut status.uncovered);
+                status.learned_until = self.until.and_then(to_micro_time);
+                Some(proposal.into())
+            }
+            (None, Some(mut policy)) => {
+                let status =
+                    policy.status.as_mut().filter(|status| is_unchanged(&status.learned_until))?;
+                saved.counts.add_to(&mut [], &mut status.uncovered);
+                status.learned_until = self.until.and_then(to_micro_time);
+                Some(policy.into())
+            }
             // Two objects share the time until which they count.
             (Some(_), Some(_)) | (None, None) => None,
         }
-    }
-
-    fn restore_proposal(
-        &self,
-        saved: &SavedObject,
-        mut proposal: WorkloadNetworkPolicyProposal,
-    ) -> Option<WorkloadNetworkPolicyProposal> {
-        let status = proposal.status.as_mut()?;
-        let stored_until = status.learned_until.as_ref().and_then(end_of_microsecond);
-        if stored_until.map(|time| time.0) != saved.stored_until {
-            return None;
-        }
-        saved.counts.add_to(&mut status.rules, &mut status.uncovered);
-        status.learned_until = self.until.and_then(to_micro_time);
-        Some(proposal)
-    }
-
-    fn restore_policy(
-        &self,
-        saved: &SavedObject,
-        mut policy: WorkloadNetworkPolicy,
-    ) -> Option<WorkloadNetworkPolicy> {
-        let status = policy.status.as_mut()?;
-        let stored_until = status.learned_until.as_ref().and_then(end_of_microsecond);
-        if stored_until.map(|time| time.0) != saved.stored_until {
-            return None;
-        }
-        // Connections that the rules allow are not counted for policies.
-        saved.counts.add_to(&mut [], &mut status.uncovered);
-        status.learned_until = self.until.and_then(to_micro_time);
-        Some(policy)
     }
 }
 

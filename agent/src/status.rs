@@ -182,9 +182,10 @@ impl AgentStatus {
         let Some(first) = earlier().take_while(is_recent).last().or(earlier().next()) else {
             return 0.0;
         };
-        let count = latest.1.saturating_sub(first.1);
+        #[expect(clippy::cast_precision_loss, reason = "a rate needs no more than 52 bits")]
+        let count = latest.1.saturating_sub(first.1) as f64;
         let seconds = first.0.distance(now).as_secs_f64();
-        if seconds > 0.0 { to_f64(count) / seconds } else { 0.0 }
+        if seconds > 0.0 { count / seconds } else { 0.0 }
     }
 }
 
@@ -201,13 +202,6 @@ fn convert_state(state: &State, provider: Provider) -> (SourceState, String) {
         }
         State::Failed(failure) => (SourceState::Connecting, failure.message.clone()),
     }
-}
-
-/// Converts with the precision of `f64`.
-fn to_f64(count: u64) -> f64 {
-    let low = u32::try_from(count & u64::from(u32::MAX)).unwrap_or_default();
-    let high = u32::try_from(count >> 32).unwrap_or_default();
-    f64::from(high).mul_add(4_294_967_296.0, f64::from(low))
 }
 
 #[cfg(test)]

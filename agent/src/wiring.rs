@@ -69,44 +69,33 @@ pub(crate) async fn run(arguments: &ControllerArguments) -> anyhow::Result<()> {
     let config = Config::infer()
         .await
         .context("cannot find the cluster's address; run in a pod or set KUBECONFIG")?;
-    let (metrics_address, metrics_security) = arguments.metrics_server()?;
+    let metrics_security = arguments.metrics.security()?;
     let mut registry = Registry::with_prefix(metrics::PREFIX);
     let election = if arguments.leader_elect { Election::Enabled } else { Election::Disabled };
     let metrics = Metrics::new(&mut registry, election);
-    let Parts {
-        client,
-        mut controller,
-        elector,
-        leadership,
-        readiness,
-        service,
-        learning,
-        queue,
-        stop,
-        telemetry,
-        mut tasks,
-    } = start(config, arguments, metrics)?;
-    serve_health(arguments.health_probe_bind_address, controller_readyz(readiness)).await?;
-    serve_metrics(metrics_address, metrics_security, client, registry).await?;
-    grpc_server::serve(arguments.grpc_bind_address, service).await?;
+    let mut parts = start(config, arguments, metrics)?;
+    serve_health(arguments.health_probe_bind_address, controller_readyz(parts.readiness)).await?;
+    serve_metrics(arguments.metrics.metrics_bind_address, metrics_security, parts.client, registry)
+        .await?;
+    grpc_server::serve(arguments.grpc_bind_address, parts.service).await?;
 
     // The controller runs until the last write, since the reconciler needs the changes that the
     // writes cause.
     let shutdown = async {
         signal.await;
-        stop.send_replace(true);
-        let last_writes = wait_for_last_writes(learning, &queue, &leadership);
+        parts.stop.send_replace(true);
+        let last_writes = wait_for_last_writes(parts.learning, &parts.queue, &parts.leadership);
         if timeout(LAST_WRITES_TIMEOUT, last_writes).await.is_err() {
             tracing::warn!("not everything was written in time; the rest is learned again");
         }
     };
     // Other parts would wait forever for a task that panicked. Kubernetes restarts the agent.
     tokio::select! {
-        () = controller.run(shutdown) => {}
-        error = first_panic(&mut tasks) => return Err(error).context("a part of the agent failed"),
+        () = parts.controller.run(shutdown) => {}
+        error = first_panic(&mut parts.tasks) => return Err(error).context("a part of the agent failed"),
     }
     // Released after the last write, since another replica writes from then on.
-    tokio::join!(release_lease(elector), telemetry.shutdown());
+    tokio::join!(release_lease(parts.elector), parts.telemetry.shutdown());
     Ok(())
 }
 

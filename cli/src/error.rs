@@ -73,19 +73,13 @@ impl CommandError {
         self.0.exit
     }
 
-    /// The message, without causes and hints.
-    pub(crate) fn message(&self) -> &str {
-        &self.0.message
+    /// The message, its causes and its hints in one line.
+    pub(crate) fn describe(&self) -> String {
+        self.0.hints.iter().fold(self.text(), |line, hint| format!("{line}; {hint}"))
     }
 
-    /// The causes, outermost first.
-    pub(crate) fn causes(&self) -> &[String] {
-        &self.0.causes
-    }
-
-    /// What the user can do next.
-    pub(crate) fn hints(&self) -> &[String] {
-        &self.0.hints
+    fn text(&self) -> String {
+        self.0.causes.iter().fold(self.0.message.clone(), |text, cause| format!("{text}: {cause}"))
     }
 
     fn new(exit: Exit, message: impl Into<String>) -> Self {
@@ -186,9 +180,7 @@ impl From<RequestError> for CommandError {
 
 impl From<&CommandError> for UserMessage {
     fn from(error: &CommandError) -> Self {
-        let causes: String = error.causes().iter().map(|cause| format!(": {cause}")).collect();
-        let message = Level::Error.message(format!("{}{causes}", error.message()));
-        error.hints().iter().fold(message, Self::with_hint)
+        error.0.hints.iter().fold(Level::Error.message(error.text()), Self::with_hint)
     }
 }
 
@@ -241,11 +233,7 @@ fn recording_hint(content: &Content, forced: Option<&Format>) -> &'static str {
 
 /// The sources of an error, outermost first.
 fn causes(error: &dyn Error) -> Vec<String> {
-    let mut causes = Vec::new();
-    let mut next = error.source();
-    while let Some(cause) = next {
-        causes.push(cause.to_string());
-        next = cause.source();
-    }
-    causes
+    std::iter::successors(error.source(), |&cause| cause.source())
+        .map(ToString::to_string)
+        .collect()
 }

@@ -12,7 +12,7 @@ mod template;
 mod transports;
 mod wrap;
 
-pub(crate) use netenf_learn::wording::pluralize;
+pub(crate) use netenf_learn::wording::{list_some, pluralize};
 pub(crate) use netenf_proposals::text::{
     escaped, escaped_json, escaped_line, markdown_cell, peer, peer_with_address, workload,
 };
@@ -29,7 +29,7 @@ pub(crate) use serialize::{
 };
 pub(crate) use table::Table;
 pub(crate) use template::{OrTemplate, Template};
-pub(crate) use transports::{ports_json, ports_text, protocol_name};
+pub(crate) use transports::{ports_json, ports_text};
 pub(crate) use wrap::{terminal_width, wrapped};
 
 /// Values of `--output` for commands that print either text or JSON.

@@ -12,10 +12,10 @@ use crate::duration;
 
 /// What is learned, and how much of it.
 #[derive(Debug, Args)]
-pub(super) struct LearningArguments {
+pub(crate) struct LearningArguments {
     /// How often new rules are written to proposals
     #[arg(long, env = "NETENF_LEARNING_FLUSH_INTERVAL", default_value = "5s", value_parser = duration::parse)]
-    pub(super) learning_flush_interval: Duration,
+    pub(crate) learning_flush_interval: Duration,
 
     /// Namespaces whose workloads get proposals [default: all]
     #[arg(long, env = "NETENF_LEARNING_INCLUDE_NAMESPACES", value_delimiter = ',')]

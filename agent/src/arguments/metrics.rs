@@ -9,10 +9,10 @@ use crate::metrics_server::{CertificateFiles, Security};
 
 /// Where metrics are served, and who can read them.
 #[derive(Debug, Args)]
-pub(super) struct MetricsArguments {
+pub(crate) struct MetricsArguments {
     /// Address that serves /metrics; 0 turns it off
     #[arg(long, env = "NETENF_METRICS_BIND_ADDRESS", default_value = ":8443")]
-    pub(super) metrics_bind_address: ListenAddress,
+    pub(crate) metrics_bind_address: ListenAddress,
 
     /// Serve /metrics over HTTPS, to clients with a token of a user that may get it
     #[arg(
@@ -45,7 +45,7 @@ impl MetricsArguments {
     ///
     /// # Errors
     /// If there is a certificate that would not be used.
-    pub(super) fn security(&self) -> anyhow::Result<Security> {
+    pub(crate) fn security(&self) -> anyhow::Result<Security> {
         let files = self.metrics_cert_path.as_ref().map(|folder| CertificateFiles {
             certificate: folder.join(&self.metrics_cert_name),
             key: folder.join(&self.metrics_cert_key),

@@ -131,15 +131,11 @@ impl FlowWatch {
 /// Reports events that the client missed. Some of them may not match its selection.
 fn missed(service: &LimitedService, count: u64) -> v1::Loss {
     v1::Loss {
-        provider: provider(service).into(),
+        provider: service.service.status.provider().into(),
         reason: "the reader of this stream was too slow".to_owned(),
         count,
         ..v1::Loss::default()
     }
-}
-
-fn provider(service: &LimitedService) -> v1::Provider {
-    service.service.status.provider()
 }
 
 /// Evaluates the events and returns those that match the selection.
@@ -157,7 +153,7 @@ fn messages(
     for event in events {
         match &**event {
             Event::Lost(lost) if selection.matches_time(lost.time) => {
-                candidates.push(Err(convert::loss(lost, provider(service))));
+                candidates.push(Err(convert::loss(lost, service.service.status.provider())));
             }
             Event::Lost(_) => {}
             Event::Observed(observation, skipped) => {

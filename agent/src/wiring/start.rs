@@ -136,7 +136,7 @@ pub(super) fn start(
         source,
         config: learning_config,
         backend: shared.backend,
-        flush_interval: arguments.flush_interval(),
+        flush_interval: arguments.learning.learning_flush_interval,
         status_interval: arguments.wnp_status_update_interval,
         index: shared.index,
         pending_kinds,

@@ -107,7 +107,7 @@ fn parse_destination(text: &str) -> Result<(&str, u16, Protocol), CommandError> 
 
 fn text(query: &Query, answer: &QueryAnswer) -> String {
     let (verdict, colour) = verdict_text(answer.verdict);
-    let protocol = output::protocol_name(query.protocol);
+    let protocol = query.protocol.name();
     let connection = format!("{} -> {} {}/{protocol}", query.from, query.to, query.port);
     let mut text = format!("{}  {}", colored(colour, verdict), escaped(&connection));
     let mut lines: Vec<String> = answer.families.iter().map(ToString::to_string).collect();
@@ -152,7 +152,7 @@ fn as_json(query: &Query, answer: &QueryAnswer, left_out: &[&str]) -> Value {
         "from": query.from.to_string(),
         "to": query.to,
         "port": query.port,
-        "protocol": output::protocol_name(query.protocol),
+        "protocol": query.protocol.name(),
         "verdict": verdict,
         "egress": decision_json(egress),
         "ingress": decision_json(ingress),

@@ -3,6 +3,7 @@
 //! The output has Cobra's format: one candidate per line, with a tab and its description, then a
 //! directive for the shell.
 
+use clap::builder::StyledStr;
 use clap::{Arg, Command, FromArgMatches as _};
 
 use crate::args::GlobalArgs;
@@ -124,15 +125,8 @@ fn parse_global(words: &[&String]) -> Option<GlobalArgs> {
 }
 
 fn subcommands(command: &Command) -> Candidates {
-    let shown = command.get_subcommands().filter(|one| !one.is_hide_set());
-    shown
-        .map(|one| {
-            (
-                one.get_name().to_owned(),
-                one.get_about().map(ToString::to_string).unwrap_or_default(),
-            )
-        })
-        .collect()
+    let shown = command.get_subcommands().filter(|verb| !verb.is_hide_set());
+    shown.map(|verb| candidate(verb.get_name(), verb.get_about())).collect()
 }
 
 fn flags(command: &Command) -> Candidates {
@@ -141,26 +135,17 @@ fn flags(command: &Command) -> Candidates {
         .get_arguments()
         .filter(|arg| !arg.is_hide_set() || (arg.is_global_set() && arg.get_help().is_some()));
     shown
-        .filter_map(|arg| {
-            Some((
-                format!("--{}", arg.get_long()?),
-                arg.get_help().map(ToString::to_string).unwrap_or_default(),
-            ))
-        })
+        .filter_map(|arg| Some(candidate(&format!("--{}", arg.get_long()?), arg.get_help())))
         .collect()
 }
 
 fn values(arg: &Arg) -> Candidates {
     let values = arg.get_possible_values();
-    values
-        .iter()
-        .map(|value| {
-            (
-                value.get_name().to_owned(),
-                value.get_help().map(ToString::to_string).unwrap_or_default(),
-            )
-        })
-        .collect()
+    values.iter().map(|value| candidate(value.get_name(), value.get_help())).collect()
+}
+
+fn candidate(word: &str, help: Option<&StyledStr>) -> (String, String) {
+    (word.to_owned(), help.map(ToString::to_string).unwrap_or_default())
 }
 
 /// The flag in a word such as `--namespace`, `--namespace=shop`, `-n` or `-nshop`.

@@ -167,10 +167,7 @@ impl Explained {
     /// The peers that are allowed in a direction, with the allowed ports.
     fn peers(&self, direction: Direction) -> impl Iterator<Item = (&LinkEndpoint, &Link)> {
         self.links.iter().filter_map(move |link| {
-            let (subject, peer) = match direction {
-                Direction::Egress => (&link.source, &link.destination),
-                Direction::Ingress => (&link.destination, &link.source),
-            };
+            let (subject, peer) = direction.subject_and_peer(&link.source, &link.destination);
             let is_workload =
                 matches!(subject, LinkEndpoint::Workload(subject) if *subject == self.workload);
             is_workload.then_some((peer, link))

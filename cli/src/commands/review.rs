@@ -96,7 +96,7 @@ impl Args {
             contexts: store::contexts(global),
             config,
             is_colored: output::is_colored(),
-            to_yaml: |object| output::yaml(object).unwrap_or_else(|error| store::describe(&error)),
+            to_yaml: |object| output::yaml(object).unwrap_or_else(|error| error.describe()),
         })
     }
 }

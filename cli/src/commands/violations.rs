@@ -5,6 +5,8 @@ use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::violation_list::{self, ListedViolation};
 use netenf_api::{Direction, Mode, Violation, ViolationReason};
+use netenf_proposals::render::learned_direction;
+use netenf_proposals::text::port_name;
 use netenf_store::Stored;
 use netenf_workflow::StoreView as _;
 use serde_json::{Value, json};
@@ -179,10 +181,8 @@ impl Args {
         if !self.selection.is_given() {
             return self.selection.direction.is_none_or(|it| it.direction() == denial.direction);
         }
-        let subject = match denial.direction {
-            Direction::Ingress => &denial.dest,
-            Direction::Egress => &denial.source,
-        };
+        let (subject, _) =
+            learned_direction(denial.direction).subject_and_peer(&denial.source, &denial.dest);
         objects.iter().any(|stored| {
             let object = &stored.object;
             object.direction() == Some(denial.direction)
@@ -229,11 +229,12 @@ impl Args {
         let mut table = Table::new(&titles);
         for entry in entries {
             let violation = &entry.violation;
-            let mut row = row(violation, mode(violation.action), reason(violation.reason));
+            let mut row = row(violation, violation.action.as_str(), reason(violation.reason));
             if global.is_all_namespaces() {
                 row.insert(0, entry.policy.object.key().namespace);
             }
-            row.extend(self.acknowledged.then(|| state(entry)));
+            let state = if entry.acknowledged.is_some() { "acknowledged" } else { "active" };
+            row.extend(self.acknowledged.then(|| state.to_owned()));
             if is_wide {
                 row.extend([
                     output::policy_name(&entry.policy.object.key(), true),
@@ -275,10 +276,8 @@ fn total(entries: &[ListedViolation<'_>]) -> String {
 
 /// The namespace of the workload whose connections were denied.
 fn subject_namespace(denial: &Violation) -> String {
-    let (subject, peer) = match denial.direction {
-        Direction::Ingress => (&denial.dest, &denial.source),
-        Direction::Egress => (&denial.source, &denial.dest),
-    };
+    let (subject, peer) =
+        learned_direction(denial.direction).subject_and_peer(&denial.source, &denial.dest);
     let namespace = subject.namespace.as_ref().or(peer.namespace.as_ref());
     namespace.map_or_else(|| "-".to_owned(), |namespace| escaped(namespace))
 }
@@ -286,14 +285,13 @@ fn subject_namespace(denial: &Violation) -> String {
 fn row(violation: &Violation, mode: &str, reason: &str) -> Vec<String> {
     // Cells contain no spaces, so that `cut` and `awk` can split the lines.
     let endpoint = |peer| output::peer_with_address(peer).replace(' ', "_");
-    let port = violation.dst_port.map(|port| format!("{port}/")).unwrap_or_default();
     vec![
         violation.id.clone(),
         age(&violation.last_seen),
         violation.count.to_string(),
         endpoint(&violation.source),
         endpoint(&violation.dest),
-        format!("{port}{}", violation.protocol),
+        port_name(violation.dst_port, None, violation.protocol),
         violation.direction.to_string().to_lowercase(),
         mode.to_owned(),
         escaped(reason).replace(' ', "_"),
@@ -305,27 +303,12 @@ fn age(time: &Time) -> String {
     clock::age(Some(time).filter(|time| time.0 != Timestamp::UNIX_EPOCH))
 }
 
-fn mode(mode: Mode) -> &'static str {
-    match mode {
-        Mode::Monitor => "monitor",
-        Mode::Protect => "protect",
-    }
-}
-
 fn reason(reason: ViolationReason) -> &'static str {
     match reason {
         ViolationReason::NoRule => "no-rule",
         ViolationReason::DeniedByPolicy => "denied-by-policy",
         ViolationReason::Unknown => "unknown",
     }
-}
-
-fn state(entry: &ListedViolation<'_>) -> String {
-    match entry.acknowledged {
-        Some(_) => "acknowledged",
-        None => "active",
-    }
-    .to_owned()
 }
 
 /// The violations with the names of their policies, and the denials by policies of others.

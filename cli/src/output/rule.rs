@@ -4,8 +4,6 @@ use netenf_policy::{
     Entity, Namespaces, Operator, Peer, Port, PortMatch, PortRange, Rule, Selector,
 };
 
-use super::transports::protocol_name;
-
 /// The label with the name of a namespace.
 const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";
 
@@ -81,7 +79,7 @@ fn selector(selector: &Selector) -> String {
 }
 
 fn port(port: &PortMatch) -> String {
-    let protocol = protocol_name(port.protocol);
+    let protocol = port.protocol.name();
     match &port.range {
         PortRange::Any => format!("every port/{protocol}"),
         PortRange::Numbers(first, last) if first == last => format!("{first}/{protocol}"),

@@ -36,7 +36,7 @@ fn text(transports: &TransportSet) -> String {
     }
     let mut words = Vec::new();
     for protocol in Protocol::ALL {
-        let name = protocol_name(protocol);
+        let name = protocol.name();
         if transports.has_all_ports(protocol) {
             words.push(format!("all-{name}"));
             continue;
@@ -56,7 +56,7 @@ fn text(transports: &TransportSet) -> String {
 fn json(transports: &TransportSet) -> Vec<Value> {
     let mut entries = Vec::new();
     for protocol in Protocol::ALL {
-        let name = protocol_name(protocol);
+        let name = protocol.name();
         if transports.has_all_ports(protocol) {
             entries.push(json!({"protocol": name}));
             continue;
@@ -73,15 +73,6 @@ fn json(transports: &TransportSet) -> Vec<Value> {
         entries.push(json!({"protocol": "Other"}));
     }
     entries
-}
-
-/// The name of a protocol in the Kubernetes API.
-pub(crate) fn protocol_name(protocol: Protocol) -> &'static str {
-    match protocol {
-        Protocol::Tcp => "TCP",
-        Protocol::Udp => "UDP",
-        Protocol::Sctp => "SCTP",
-    }
 }
 
 fn port_range(range: &RangeInclusive<u16>) -> String {

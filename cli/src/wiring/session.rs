@@ -33,6 +33,7 @@ pub(crate) use learn::{LearnOptions, LearnResult, LearnTotals, ObjectChange};
 const STATE: &str = "learned";
 
 /// The store, opened for one command.
+#[derive(Default)]
 pub(crate) struct Session {
     /// `None` in a dry run on a folder that does not exist.
     store: Option<OpenStore>,
@@ -134,16 +135,7 @@ impl Session {
 
     fn new(store: Option<OpenStore>, listing: Listing, scope: Scope<'_>) -> Self {
         let (has_all_namespaces, dry_run) = (scope == Scope::All, Some(DryRun::Client));
-        Self {
-            store,
-            listing,
-            unloaded: UnloadedProposals::new(),
-            has_all_namespaces,
-            dry_run,
-            reporter: Reporter::default(),
-            edges: OnceCell::new(),
-            written: RefCell::default(),
-        }
+        Self { store, listing, has_all_namespaces, dry_run, ..Self::default() }
     }
 
     /// The objects of the store.

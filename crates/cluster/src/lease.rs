@@ -261,7 +261,7 @@ impl ElectionLoop {
             self.election.record_lease(lease, Instant::now());
         }
         let annotation = self.own_annotation.borrow().clone();
-        let action = self.election.next_action(Instant::now(), now(), annotation);
+        let action = self.election.next_action(Instant::now(), jiff::Timestamp::now(), annotation);
         let sent = Instant::now();
         let written = match &action {
             LeaseAction::Wait => return Ok(()),
@@ -291,7 +291,7 @@ impl ElectionLoop {
 
     async fn release(&mut self) {
         let annotation = self.own_annotation.borrow().clone();
-        let released = self.election.release(now(), annotation);
+        let released = self.election.release(jiff::Timestamp::now(), annotation);
         self.until.send_replace(None);
         self.metrics.leads.set(0);
         let Some(lease) = released else { return };
@@ -303,10 +303,6 @@ impl ElectionLoop {
             Err(_) => tracing::warn!("cannot release the lease: the API server does not answer"),
         }
     }
-}
-
-fn now() -> jiff::Timestamp {
-    jiff::Timestamp::now()
 }
 
 /// The text of an error and its causes, on one line.

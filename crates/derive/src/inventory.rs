@@ -41,6 +41,7 @@ const INDEXED_KINDS: [&str; 11] = [
 /// Kind, namespace, name and API group.
 type Key<'a> = (&'a str, &'a str, &'a str, &'a str);
 
+#[derive(Default)]
 pub(crate) struct Inventory<'a> {
     manifests: BTreeMap<Key<'a>, &'a Document>,
     cluster: BTreeMap<Key<'a>, &'a Document>,
@@ -66,15 +67,9 @@ impl<'a> Inventory<'a> {
         options: &Options,
     ) -> Self {
         let mut inventory = Self {
-            manifests: BTreeMap::new(),
             cluster: cluster.iter().map(|document| (key(document), document)).collect(),
-            index: Index::default(),
             operands: OperandTable::built_in(),
-            workloads: BTreeMap::new(),
-            services: BTreeMap::new(),
-            namespaces: BTreeMap::new(),
-            managed: BTreeSet::new(),
-            findings: BTreeSet::new(),
+            ..Self::default()
         };
         for document in cluster {
             inventory.add_to_index(document);

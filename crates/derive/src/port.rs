@@ -91,7 +91,6 @@ pub(crate) fn protocol_of(entry: &Value) -> Protocol {
 }
 
 fn parse_protocol(text: &str) -> Option<Protocol> {
-    let is_named =
-        |protocol: &Protocol| render::protocol(*protocol).as_str().eq_ignore_ascii_case(text);
+    let is_named = |protocol: &Protocol| protocol.name().eq_ignore_ascii_case(text);
     Protocol::ALL.into_iter().find(is_named)
 }

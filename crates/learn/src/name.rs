@@ -17,10 +17,7 @@ const MAX_LENGTH: usize = 63;
 /// the SHA-256 of `namespace/kind/name` are added. So names stay valid, unique and stable.
 pub fn policy_name(workload: &Workload, direction: Direction) -> String {
     let kind = workload.kind.to_lowercase();
-    let suffix = match direction {
-        Direction::Ingress => "ingress",
-        Direction::Egress => "egress",
-    };
+    let suffix = direction.name();
     let plain = format!("{kind}-{}-{suffix}", workload.name);
     if plain.len() <= MAX_LENGTH {
         return plain;

@@ -12,6 +12,7 @@ use crate::config::Capabilities;
 use crate::identity::{Workload, WorkloadSelector};
 use crate::observation::{Direction, NodeState, PolicyRef};
 use crate::time::Timestamp;
+use crate::wording::list_some;
 
 mod count;
 mod key;
@@ -346,15 +347,10 @@ pub struct Funnel {
 /// Lists a few workloads, followed by the number of the others.
 pub fn summarize_workloads(workloads: &[Workload]) -> String {
     const SHOWN: usize = 3;
-    let names = workloads.iter().take(SHOWN);
-    let mut text = names
-        .map(|workload| format!("{}/{}", workload.kind, workload.name))
-        .collect::<Vec<_>>()
-        .join(", ");
-    if let Some(more) = workloads.len().checked_sub(SHOWN).filter(|more| *more > 0) {
-        text.push_str(&format!(" and {more} more"));
-    }
-    text
+    list_some(
+        workloads.iter().map(|workload| format!("{}/{}", workload.kind, workload.name)),
+        SHOWN,
+    )
 }
 
 // === impl Reason ===

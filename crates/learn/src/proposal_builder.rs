@@ -211,10 +211,8 @@ impl<D: ClusterLookup> Iterator for Proposals<'_, D> {
 
 /// Whether the denied connection belongs to the workload and the direction of the proposal.
 fn concerns(denial: &Denial, proposal: &Proposal) -> bool {
-    let endpoint = match proposal.direction {
-        Direction::Egress => &denial.source.peer,
-        Direction::Ingress => &denial.destination.peer,
-    };
+    let (endpoint, _) =
+        proposal.direction.subject_and_peer(&denial.source.peer, &denial.destination.peer);
     let is_subject = endpoint.kind.as_ref() == Some(&proposal.subject.kind)
         && endpoint.namespace.as_ref() == Some(&proposal.subject.namespace)
         && endpoint.name.as_ref() == Some(&proposal.subject.name);

@@ -7,3 +7,13 @@ pub fn pluralize(number: usize, noun: &str) -> String {
         number => format!("{number} {noun}s"),
     }
 }
+
+/// The first `shown` items, and the number of the others: `a, b and 3 more`.
+pub fn list_some(items: impl IntoIterator<Item: ToString>, shown: usize) -> String {
+    let mut items = items.into_iter();
+    let first: Vec<String> = items.by_ref().take(shown).map(|item| item.to_string()).collect();
+    match items.count() {
+        0 => first.join(", "),
+        more => format!("{} and {more} more", first.join(", ")),
+    }
+}

@@ -20,4 +20,12 @@ impl Direction {
             Self::Ingress => (destination, source),
         }
     }
+
+    /// Its name in lower case, as in the fields of a policy.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Ingress => "ingress",
+            Self::Egress => "egress",
+        }
+    }
 }

@@ -60,6 +60,7 @@ pub use refusal::{Refusal, RefusalReason};
 pub use refuse::{RuleKey, refuse};
 pub use resource::{Resource, ResourceKey, ResourceKind};
 pub use revert::{has_time_limit, set_time_limit};
+pub(crate) use rule_evidence::port_of;
 pub use rule_evidence::{MatchedEvidence, RuleWithEvidence, rules_with_evidence};
 pub use state::State;
 pub use stored::{Change, Stored, Version};

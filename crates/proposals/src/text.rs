@@ -1,5 +1,6 @@
 //! The parts of proposals and policies as text, the same on the command line and in the review.
 
+use netenf_api::Protocol;
 use netenf_api::{PeerRef, TargetRef};
 
 mod escape;
@@ -36,6 +37,15 @@ pub fn peer(peer: &PeerRef) -> String {
             Some(service) => format!("{kind}/{service}"),
             None => kind,
         },
+    }
+}
+
+/// A port or a range with its protocol, such as `80/TCP`; the protocol alone without a port.
+pub fn port_name(first: Option<u16>, last: Option<u16>, protocol: Protocol) -> String {
+    match (first, last) {
+        (Some(first), Some(last)) => format!("{first}-{last}/{protocol}"),
+        (Some(port), None) => format!("{port}/{protocol}"),
+        (None, _) => protocol.to_string(),
     }
 }
 

@@ -23,7 +23,6 @@ use config::Limits;
 use metrics::{Event, Outcome, RecordTracker};
 use sender::{QueuedRecord, Sender};
 use transport::Transport;
-use validated_config::ValidatedConfig;
 
 pub use config::{Config, Protocol};
 pub use metrics::Metrics;
@@ -35,7 +34,6 @@ mod metrics;
 mod record;
 mod sender;
 mod transport;
-mod validated_config;
 
 /// The name of this service and of the instrumentation scope.
 pub const SERVICE_NAME: &str = "network-enforcer";
@@ -75,10 +73,10 @@ impl Telemetry {
         limits: Limits,
         metrics: Metrics,
     ) -> anyhow::Result<Self> {
-        let Some(validated) = ValidatedConfig::new(config)? else {
+        let Some(address) = config.endpoint.as_deref().filter(|text| !text.is_empty()) else {
             return Ok(Self { running: None, metrics });
         };
-        let transport = Transport::new(validated)?;
+        let transport = Transport::new(address, config)?;
         let (queue, queued) = mpsc::channel(limits.queue_size);
         let (closed, is_closed) = watch::channel(false);
         let sender = Sender {

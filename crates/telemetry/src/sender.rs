@@ -126,7 +126,7 @@ impl Sender {
             pause = if shutdown_began {
                 self.limits.first_retry_delay
             } else {
-                doubled(pause, &self.limits)
+                pause.saturating_mul(2).min(self.limits.max_retry_delay)
             };
         }
     }
@@ -181,10 +181,6 @@ fn finish_all(trackers: VecDeque<RecordTracker>, outcome: Outcome) {
     for tracker in trackers {
         tracker.finish(outcome);
     }
-}
-
-fn doubled(pause: Duration, limits: &Limits) -> Duration {
-    pause.saturating_mul(2).min(limits.max_retry_delay)
 }
 
 /// Returns when a shutdown begins; never if every sender of the signal is dropped.

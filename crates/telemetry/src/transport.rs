@@ -27,9 +27,10 @@ use tonic::metadata::MetadataMap;
 use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
 
+use crate::config::Config;
 use crate::config::Protocol;
-use crate::endpoint::Endpoint;
-use crate::validated_config::ValidatedConfig;
+use crate::endpoint::{self, Endpoint};
+use crate::header;
 
 /// The maximum size of a response that is read, in bytes.
 const MAX_RESPONSE_SIZE: usize = 64 << 10;
@@ -80,9 +81,15 @@ pub(crate) enum FailureAction {
 
 impl Transport {
     /// Reads the certificate files; it does not connect yet.
-    pub(crate) fn new(config: ValidatedConfig) -> anyhow::Result<Self> {
-        let ValidatedConfig { endpoint, protocol, ca_file, client_certificate, headers, timeout } =
-            config;
+    pub(crate) fn new(address: &str, config: &Config) -> anyhow::Result<Self> {
+        let Config { protocol, ca_file, client_certificate, timeout, .. } = config.clone();
+        let endpoint = endpoint::parse(address, protocol)?;
+        anyhow::ensure!(
+            endpoint.is_secure() || (ca_file.is_none() && client_certificate.is_none()),
+            "certificates have no effect for the collector {address}, which is used without TLS; \
+             write https:// or remove the certificates"
+        );
+        let headers = header::parse(config.headers.as_str())?;
         let files = CertificateStore::Files { identity: client_certificate, authorities: ca_file };
         let is_secure = endpoint.is_secure();
         let client =

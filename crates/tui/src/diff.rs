@@ -21,11 +21,11 @@ impl Diff {
         let new = rules_with_evidence(after);
         let names = PeerNames::new(old.iter().chain(&new), &after.key().namespace);
         let mut diff = Self::default();
-        for rule in old.iter().filter(|rule| !contains(&new, rule)) {
+        for rule in old.iter().filter(|rule| !rule.is_in(&new)) {
             diff.removed.push(Tone::Bad.line(text('-', rule, &names)));
         }
         for rule in &new {
-            if contains(&old, rule) {
+            if rule.is_in(&old) {
                 diff.kept.push(Tone::Plain.line(text(' ', rule, &names)));
             } else {
                 diff.added.push(Tone::Good.line(text('+', rule, &names)));
@@ -38,12 +38,6 @@ impl Diff {
     pub(crate) fn into_lines(self) -> impl Iterator<Item = Line> {
         self.removed.into_iter().chain(self.added).chain(self.kept)
     }
-}
-
-fn contains(rules: &[RuleWithEvidence<'_>], rule: &RuleWithEvidence<'_>) -> bool {
-    rules
-        .iter()
-        .any(|it| (it.direction, &it.port, &it.peer) == (rule.direction, &rule.port, &rule.peer))
 }
 
 fn text(sign: char, rule: &RuleWithEvidence<'_>, names: &PeerNames) -> String {

@@ -5,6 +5,8 @@ use std::borrow::Cow;
 use jiff::Timestamp;
 use netenf_api::{Direction, PeerRef, Protocol};
 use netenf_proposals::lifecycle::{ResourceKey, RuleKey};
+use netenf_proposals::render::learned_direction;
+use netenf_proposals::text::port_name;
 use netenf_proposals::text::{self, escaped_line, format_duration};
 
 use crate::filter::{Fields, Filter};
@@ -149,24 +151,12 @@ fn detail(title: &str, value: impl std::fmt::Display) -> Line {
 }
 
 fn direction_name(direction: Option<Direction>) -> &'static str {
-    match direction {
-        Some(Direction::Ingress) => "ingress",
-        Some(Direction::Egress) => "egress",
-        None => "-",
-    }
+    direction.map_or("-", |direction| learned_direction(direction).name())
 }
 
 fn peer_name(peer: &PeerRef) -> String {
     let identity = peer.identity.clone().filter(|_| peer.name.is_none());
     identity.unwrap_or_else(|| text::peer(peer).trim_start_matches('/').to_owned())
-}
-
-fn port_name(first: Option<u16>, last: Option<u16>, protocol: Protocol) -> String {
-    match (first, last) {
-        (Some(first), Some(last)) => format!("{first}-{last}/{protocol}"),
-        (Some(port), None) => format!("{port}/{protocol}"),
-        (None, _) => protocol.to_string(),
-    }
 }
 
 fn port_range(first: Option<u16>, last: Option<u16>) -> Option<(u16, u16)> {

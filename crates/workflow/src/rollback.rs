@@ -86,10 +86,5 @@ fn mode_note(store: &impl StoreView, current: &Resource, restored: &Resource) ->
 /// Counts the peers and ports that `current` allows in a rule of their own, and `restored` does not.
 fn count_missing_rules(current: &Resource, restored: &Resource) -> usize {
     let restored = lifecycle::rules_with_evidence(restored);
-    let is_missing = |rule: &RuleWithEvidence<'_>| {
-        !restored.iter().any(|other| {
-            (other.direction, &other.peer, &other.port) == (rule.direction, &rule.peer, &rule.port)
-        })
-    };
-    lifecycle::rules_with_evidence(current).iter().filter(|rule| is_missing(rule)).count()
+    lifecycle::rules_with_evidence(current).iter().filter(|rule| !rule.is_in(&restored)).count()
 }

@@ -6,6 +6,7 @@ use clap::ValueEnum;
 use netenf_derive::{Derivation, FindingKind, Language, Peer, Policy, backend};
 
 use crate::error::CommandError;
+use crate::output::list_some;
 use crate::wiring::derivation::Inputs;
 
 /// The most examples in a message.
@@ -68,8 +69,9 @@ pub(super) fn run(
     let error = CommandError::negative(
         "nothing was applied, since the policies may block traffic that is needed",
     );
-    Err(failures
-        .fold(error, |error, (check, found)| error.with_hint(check.hint(&examples(&found)))))
+    Err(failures.fold(error, |error, (check, found)| {
+        error.with_hint(check.hint(&list_some(found, MAX_EXAMPLES)))
+    }))
 }
 
 /// The existing policies that a derived one would change by more than adding rules.
@@ -116,13 +118,5 @@ impl Check {
                 "these have no rule: {examples}; follow the warnings above, or add --accept uncovered"
             ),
         }
-    }
-}
-
-fn examples(all: &BTreeSet<String>) -> String {
-    let shown: Vec<&str> = all.iter().take(MAX_EXAMPLES).map(String::as_str).collect();
-    match all.len() - shown.len() {
-        0 => shown.join(", "),
-        more => format!("{} and {more} more", shown.join(", ")),
     }
 }

@@ -44,7 +44,7 @@ pub(super) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 fn table(cases: &[(Query, QueryAnswer)]) -> Table {
     let mut table = Table::new(&["FROM", "TO", "PORT", "VERDICT"]);
     for (query, answer) in cases {
-        let port = format!("{}/{}", query.port, output::protocol_name(query.protocol));
+        let port = format!("{}/{}", query.port, query.protocol.name());
         let (verdict, _) = verdict_text(answer.verdict);
         table.row(vec![query.from.to_string(), query.to.clone(), port, verdict.to_owned()]);
     }

@@ -63,7 +63,7 @@ pub(super) fn edge_json(edge: &Edge) -> Value {
         "destination": edge.destination.to_string(),
         "port": edge.port.map(|port| port.first),
         "endPort": edge.port.and_then(netenf_derive::Port::end),
-        "protocol": edge.port.map(|port| output::protocol_name(port.protocol)),
+        "protocol": edge.port.map(|port| port.protocol.name()),
         "hint": edge.is_hint(),
         "evidence": edge.evidence,
     })

@@ -13,10 +13,10 @@ pub(super) fn compare(old: Option<&Resource>, new: Option<&Resource>) -> Vec<Lin
     let Some(direction) = object.direction() else { return Vec::new() };
     let (before, after) = (rules(old), rules(new));
     let removed: Vec<&RuleWithEvidence<'_>> =
-        before.iter().filter(|rule| !contains(&after, rule)).collect();
+        before.iter().filter(|rule| !rule.is_in(&after)).collect();
     let names = PeerNames::new(removed.iter().copied().chain(&after), &object.key().namespace);
     let had_peer = |peer: &AllowedPeer| before.iter().any(|rule| rule.peer == *peer);
-    let change_of = |rule: &RuleWithEvidence<'_>| match contains(&before, rule) {
+    let change_of = |rule: &RuleWithEvidence<'_>| match rule.is_in(&before) {
         true => Change::Same,
         false if had_peer(&rule.peer) => Change::Changed,
         false => Change::Added,
@@ -53,13 +53,6 @@ fn state(object: &Resource) -> String {
 
 fn rules(object: Option<&Resource>) -> Vec<RuleWithEvidence<'_>> {
     object.map(rules_with_evidence).unwrap_or_default()
-}
-
-/// Whether `rules` allow the same peer and port in the same direction.
-fn contains(rules: &[RuleWithEvidence<'_>], rule: &RuleWithEvidence<'_>) -> bool {
-    rules.iter().any(|other| {
-        (other.direction, &other.peer, &other.port) == (rule.direction, &rule.peer, &rule.port)
-    })
 }
 
 fn line(change: Change, rule: &RuleWithEvidence<'_>, names: &PeerNames) -> Line {

@@ -10,6 +10,8 @@ use netenf_learn::Workload;
 use netenf_policy::Endpoint;
 use serde_json::{Value, json};
 
+use super::format::markdown_table;
+use super::line::Change;
 use super::{Args, Format};
 use crate::args::GlobalArgs;
 use crate::commands::explain::{endpoint_json, endpoint_text};
@@ -29,14 +31,6 @@ pub(super) struct EvaluationArgs {
     /// --connectivity and -f
     #[arg(long, requires = "connectivity", requires = "filename")]
     assume_protect: bool,
-}
-
-/// How a connection changes.
-#[derive(Clone, Copy)]
-enum Change {
-    Added,
-    Removed,
-    Changed,
 }
 
 // === impl Args ===
@@ -117,49 +111,21 @@ fn only_in(
     own.iter().filter(is_only).cloned().collect()
 }
 
-// === impl Change ===
-
-impl Change {
-    fn of(change: &ReachabilityChange) -> Self {
-        match (change.before.is_empty(), change.after.is_empty()) {
-            (true, _) => Self::Added,
-            (false, true) => Self::Removed,
-            (false, false) => Self::Changed,
-        }
-    }
-
-    const fn symbol(self) -> &'static str {
-        match self {
-            Self::Added => "+",
-            Self::Removed => "-",
-            Self::Changed => "~",
-        }
-    }
-
-    const fn name(self) -> &'static str {
-        match self {
-            Self::Added => "added",
-            Self::Removed => "removed",
-            Self::Changed => "changed",
-        }
-    }
-
-    const fn color(self) -> (u8, &'static str) {
-        match self {
-            Self::Added => (32, "green"),
-            Self::Removed => (31, "red"),
-            Self::Changed => (33, "orange"),
-        }
+fn kind_of(change: &ReachabilityChange) -> Change {
+    match (change.before.is_empty(), change.after.is_empty()) {
+        (true, _) => Change::Added,
+        (false, true) => Change::Removed,
+        (false, false) => Change::Changed,
     }
 }
 
 /// The allowed ports, as `BEFORE to AFTER` if they changed.
 fn ports(change: &ReachabilityChange) -> String {
     let (before, after) = (output::ports_text(&change.before), output::ports_text(&change.after));
-    match Change::of(change) {
+    match kind_of(change) {
         Change::Added => after,
         Change::Removed => before,
-        Change::Changed => format!("{before} to {after}"),
+        Change::Changed | Change::Uncovered | Change::Same => format!("{before} to {after}"),
     }
 }
 
@@ -172,25 +138,19 @@ fn text(changes: &[ReachabilityChange]) -> String {
         .collect();
     let width = endpoints.iter().map(|text| text.chars().count()).max().unwrap_or(0);
     let line = |(change, endpoints): (&ReachabilityChange, &String)| {
-        let kind = Change::of(change);
+        let kind = kind_of(change);
         let row = format!("{} {endpoints:<width$}  {}", kind.symbol(), ports(change));
-        colored(kind.color().0, &escaped(&row)) + "\n"
+        kind.colored(&escaped(&row)) + "\n"
     };
     changes.iter().zip(&endpoints).map(line).collect()
 }
 
 fn markdown(changes: &[ReachabilityChange]) -> String {
-    let mut text = "| | From | To | Ports |\n|---|---|---|---|\n".to_owned();
-    for change in changes {
-        text.push_str(&format!(
-            "| {} | {} | {} | {} |\n",
-            Change::of(change).symbol(),
-            markdown_cell(&endpoint_text(&change.source)),
-            markdown_cell(&endpoint_text(&change.destination)),
-            markdown_cell(&ports(change))
-        ));
-    }
-    text
+    let row = |change: &ReachabilityChange| {
+        let [source, destination] = [&change.source, &change.destination].map(endpoint_text);
+        vec![kind_of(change).symbol().to_owned(), source, destination, ports(change)]
+    };
+    markdown_table("| | From | To | Ports |", changes.iter().map(row))
 }
 
 /// The policies of either side that are not evaluated.
@@ -204,7 +164,7 @@ fn as_json(
 ) -> Result<String, CommandError> {
     let item = |change: &ReachabilityChange| {
         json!({
-            "change": Change::of(change).name(),
+            "change": kind_of(change).name(),
             "from": endpoint_json(&change.source),
             "to": endpoint_json(&change.destination),
             "before": output::ports_json(&change.before),
@@ -219,17 +179,17 @@ fn as_json(
 fn dot(changes: &[ReachabilityChange]) -> String {
     let mut text = "digraph connectivity {\n  rankdir=LR;\n  node [shape=box];\n".to_owned();
     for change in changes {
-        let kind = Change::of(change);
-        let style = match kind {
-            Change::Removed => ", style=dashed",
-            Change::Added | Change::Changed => "",
+        let kind = kind_of(change);
+        let color = match kind {
+            Change::Added => "green",
+            Change::Removed => "red, style=dashed",
+            Change::Changed | Change::Uncovered | Change::Same => "orange",
         };
         text.push_str(&format!(
-            "  {} -> {} [label={}, color={}{style}];\n",
+            "  {} -> {} [label={}, color={color}];\n",
             quoted(&endpoint_text(&change.source)),
             quoted(&endpoint_text(&change.destination)),
-            quoted(&format!("{} {}", kind.symbol(), ports(change))),
-            kind.color().1
+            quoted(&format!("{} {}", kind.symbol(), ports(change)))
         ));
     }
     text + "}\n"

@@ -31,13 +31,7 @@ pub(super) fn text(compared: &[(&Pair<'_>, Vec<Line>)]) -> String {
                 line.port,
                 line.evidence.text()
             );
-            let row = escaped(row.trim_end());
-            text.push_str(&match line.change {
-                Change::Added => colored(32, &row),
-                Change::Removed => colored(31, &row),
-                Change::Changed | Change::Uncovered => colored(33, &row),
-                Change::Same => row,
-            });
+            text.push_str(&line.change.colored(&escaped(row.trim_end())));
             text.push('\n');
         }
     }
@@ -45,20 +39,22 @@ pub(super) fn text(compared: &[(&Pair<'_>, Vec<Line>)]) -> String {
 }
 
 pub(super) fn markdown(compared: &[(&Pair<'_>, Vec<Line>)]) -> String {
-    let mut text = "| Policy | | Peer | Port | Evidence |\n|---|---|---|---|---|\n".to_owned();
-    for (pair, lines) in compared {
-        for line in lines.iter().filter(|line| line.change != Change::Same) {
-            text.push_str(&format!(
-                "| {}/{} | {} {} | {} | {} | {} |\n",
-                markdown_cell(&pair.key.namespace),
-                markdown_cell(&pair.key.name),
-                line.change.symbol().trim(),
-                line.kind,
-                markdown_cell(&line.peer),
-                markdown_cell(&line.port),
-                markdown_cell(&line.evidence.text())
-            ));
-        }
+    let rows = compared.iter().flat_map(|(pair, lines)| {
+        lines.iter().filter(|line| line.change != Change::Same).map(|line| {
+            let policy = format!("{}/{}", pair.key.namespace, pair.key.name);
+            let change = format!("{} {}", line.change.symbol(), line.kind);
+            vec![policy, change, line.peer.clone(), line.port.clone(), line.evidence.text()]
+        })
+    });
+    markdown_table("| Policy | | Peer | Port | Evidence |", rows)
+}
+
+/// A table below the line `titles`, with escaped cells.
+pub(super) fn markdown_table(titles: &str, rows: impl Iterator<Item = Vec<String>>) -> String {
+    let mut text = format!("{titles}\n{}|\n", "|---".repeat(titles.matches(" |").count()));
+    for row in rows {
+        text.extend(row.iter().map(|cell| format!("| {} ", markdown_cell(cell))));
+        text.push_str("|\n");
     }
     text
 }

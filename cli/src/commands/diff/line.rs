@@ -6,6 +6,7 @@ use netenf_api::{Direction, Provenance, RuleEvidence};
 use netenf_proposals::lifecycle::{AllowedPeer, MatchedEvidence};
 use serde_json::json;
 
+use crate::output::colored;
 use crate::{clock, output};
 
 /// One line of a comparison.
@@ -76,6 +77,16 @@ impl Change {
             Self::Changed => "changed",
             Self::Uncovered => "uncovered",
             Self::Same => "same",
+        }
+    }
+
+    /// A line of text in the colour of the change.
+    pub(super) fn colored(self, text: &str) -> String {
+        match self {
+            Self::Added => colored(32, text),
+            Self::Removed => colored(31, text),
+            Self::Changed | Self::Uncovered => colored(33, text),
+            Self::Same => text.to_owned(),
         }
     }
 }

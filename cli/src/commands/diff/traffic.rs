@@ -13,6 +13,7 @@ use netenf_store::{Resource, ResourceKind};
 use netenf_workflow::{StoreView as _, UserMessage};
 use serde_json::json;
 
+use super::format::markdown_table;
 use super::{Args, Format, no_graph};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
@@ -122,14 +123,7 @@ impl<'a> TrafficReport<'a> {
     }
 
     fn markdown(&self) -> String {
-        let mut text =
-            "| Policy | From | To | Port | Count | Reason | Uncovered |\n|---|---|---|---|---|---|---|\n"
-                .to_owned();
-        for row in self.rows() {
-            let cells: Vec<String> = row.iter().map(|text| markdown_cell(text)).collect();
-            text.push_str(&format!("| {} |\n", cells.join(" | ")));
-        }
-        text
+        markdown_table("| Policy | From | To | Port | Count | Reason | Uncovered |", self.rows())
     }
 
     fn text(&self) -> String {

@@ -1,6 +1,8 @@
 //! Lines for items without a rule: uncovered traffic, violations, refused rules and suggestions.
 
 use netenf_api::{Direction, PeerRef, RuleEvidence, Suggestion, UncoveredPeer, Violation};
+use netenf_proposals::lifecycle::peer::violation_peer;
+use netenf_proposals::text::port_name;
 use netenf_store::Resource;
 
 use super::line::{Change, Evidence, Line};
@@ -12,15 +14,19 @@ pub(super) fn lines(old: Option<&Resource>, object: &Resource, direction: Direct
         let mut items = old.iter().flat_map(|old| old.uncovered());
         items.any(|other| other.id == item.id && !other.accepted)
     };
-    let status = object.as_policy().and_then(|policy| policy.status.as_ref());
-    let violations = status.into_iter().flat_map(|status| &status.violations);
     let uncovered = object.uncovered().iter().map(|item| {
         let is_known = item.accepted || is_in_old(item);
         uncovered(item, direction, if is_known { Change::Same } else { Change::Uncovered })
     });
     uncovered
-        .chain(violations.map(violation))
-        .chain(object.evidence().iter().filter(|rule| rule.refused).map(|r| refused(r, direction)))
+        .chain(object.violations().iter().map(violation))
+        .chain(
+            object
+                .evidence()
+                .iter()
+                .filter(|rule| rule.refused)
+                .map(|rule| refused(rule, direction)),
+        )
         .chain(object.suggestions().iter().map(|suggestion| suggested(suggestion, direction)))
         .collect()
 }
@@ -31,35 +37,26 @@ fn uncovered(item: &UncoveredPeer, direction: Direction, change: Change) -> Line
         kind: if item.accepted { "accepted" } else { "uncovered" },
         direction,
         peer: peer_text(&item.peer),
-        port: item
-            .port
-            .map_or_else(|| item.protocol.to_string(), |port| format!("{port}/{}", item.protocol)),
+        port: port_name(item.port, None, item.protocol),
         rule: None,
         evidence: Evidence {
             id: Some(item.id.clone()),
             reason: Some(item.reason.to_string()),
             count: Some(item.count),
             last_seen: item.last_seen.clone(),
-            provenance: None,
-            declared_by: Vec::new(),
-            is_derived: false,
-            notes: item.notes.iter().map(ToString::to_string).collect(),
+            notes: item.notes.clone(),
+            ..Evidence::default()
         },
     }
 }
 
 fn violation(violation: &Violation) -> Line {
-    let peer = match violation.direction {
-        Direction::Egress => &violation.dest,
-        Direction::Ingress => &violation.source,
-    };
-    let port = violation.dst_port.map(|port| format!("{port}/")).unwrap_or_default();
     Line {
         change: Change::Uncovered,
         kind: "violation",
         direction: violation.direction,
-        peer: output::peer(peer),
-        port: format!("{port}{}", violation.protocol),
+        peer: output::peer(violation_peer(violation)),
+        port: port_name(violation.dst_port, None, violation.protocol),
         rule: None,
         evidence: Evidence {
             id: Some(violation.id.clone()),
@@ -72,10 +69,9 @@ fn violation(violation: &Violation) -> Line {
 }
 
 fn refused(rule: &RuleEvidence, direction: Direction) -> Line {
-    let port = match (rule.port, rule.end_port) {
-        (Some(first), Some(last)) => format!("{first}-{last}/{}", rule.protocol),
-        (Some(port), None) => format!("{port}/{}", rule.protocol),
-        (None, _) => format!("all {}", rule.protocol),
+    let port = match rule.port {
+        Some(_) => port_name(rule.port, rule.end_port, rule.protocol),
+        None => format!("all {}", rule.protocol),
     };
     Line {
         change: Change::Same,

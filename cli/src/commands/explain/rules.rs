@@ -23,10 +23,7 @@ pub(super) struct MeshRules {
 
 impl DirectionRules {
     pub(super) fn text(&self) -> String {
-        let name = match self.direction {
-            Direction::Egress => "egress",
-            Direction::Ingress => "ingress",
-        };
+        let name = self.direction.name();
         let isolated = format!("isolated by {}: denied unless a rule allows it", self.isolating());
         let isolation = match self.applying.isolation {
             Isolation::HostNetwork => "on the host network: policies do not apply".to_owned(),

@@ -119,7 +119,7 @@ enum Test {
     Port(u16),
     Protocol(String),
     Verdict(VerdictName),
-    Direction(DirectionName),
+    Direction(Direction),
 }
 
 // === impl FilterArgs ===
@@ -154,6 +154,11 @@ impl Filter {
         };
         let protocols =
             |texts: &[String]| texts.iter().map(|text| Test::Protocol(text.clone())).collect();
+        let direction = |name: &DirectionName| match name {
+            DirectionName::Ingress => Test::Direction(Direction::Ingress),
+            DirectionName::Egress => Test::Direction(Direction::Egress),
+        };
+        let directions = |names: &[DirectionName]| names.iter().map(direction).collect();
         filter.add(false, "either end", endpoints(&args.endpoints, Test::Either)?);
         filter.add(false, "sender", endpoints(&args.from, Test::From)?);
         filter.add(false, "receiver", endpoints(&args.to, Test::To)?);
@@ -161,22 +166,14 @@ impl Filter {
         filter.add(false, "port", args.port.iter().copied().map(Test::Port).collect());
         filter.add(false, "protocol", protocols(&args.protocol));
         filter.add(false, "verdict", args.verdict.iter().copied().map(Test::Verdict).collect());
-        filter.add(
-            false,
-            "direction",
-            args.direction.iter().copied().map(Test::Direction).collect(),
-        );
+        filter.add(false, "direction", directions(&args.direction));
         filter.add(true, "sender", endpoints(&args.not_from, Test::From)?);
         filter.add(true, "receiver", endpoints(&args.not_to, Test::To)?);
         filter.add(true, "either end", endpoints(&args.not_peer, Test::Either)?);
         filter.add(true, "port", args.not_port.iter().copied().map(Test::Port).collect());
         filter.add(true, "protocol", protocols(&args.not_protocol));
         filter.add(true, "verdict", args.not_verdict.iter().copied().map(Test::Verdict).collect());
-        filter.add(
-            true,
-            "direction",
-            args.not_direction.iter().copied().map(Test::Direction).collect(),
-        );
+        filter.add(true, "direction", directions(&args.not_direction));
         for (negated, patterns) in [(false, &args.matching), (true, &args.not_match)] {
             filter.add(negated, "either end", patterns.iter().cloned().map(Test::Name).collect());
         }
@@ -288,10 +285,7 @@ impl fmt::Display for Test {
                 VerdictName::Denied => "denied",
                 VerdictName::WouldDeny => "would-deny",
             }),
-            Self::Direction(direction) => formatter.write_str(match direction {
-                DirectionName::Ingress => "ingress",
-                DirectionName::Egress => "egress",
-            }),
+            Self::Direction(direction) => formatter.write_str(direction.name()),
         }
     }
 }
@@ -322,11 +316,7 @@ impl Test {
                     Reporter::Source => Direction::Egress,
                     Reporter::Destination => Direction::Ingress,
                 }));
-                matches!(
-                    (wanted, reported),
-                    (DirectionName::Ingress, Some(Direction::Ingress))
-                        | (DirectionName::Egress, Some(Direction::Egress))
-                )
+                reported == Some(*wanted)
             }
         }
     }

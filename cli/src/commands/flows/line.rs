@@ -34,11 +34,7 @@ pub(super) fn compact(flow: &Observation) -> String {
 /// The same with the date, the direction, the node and the reason of a denial.
 pub(super) fn wide(flow: &Observation) -> String {
     let time = time(flow, |time| time.to_string());
-    let direction = match flow.direction {
-        Some(Direction::Ingress) => "ingress",
-        Some(Direction::Egress) => "egress",
-        None => "-",
-    };
+    let direction = flow.direction.map_or("-", Direction::name);
     let node = flow.node.as_deref().unwrap_or("-");
     let reason = match (&flow.denied_by, &flow.drop_reason, &flow.error) {
         (Some(by), ..) => format!("{} {}", by.kind, by.name),

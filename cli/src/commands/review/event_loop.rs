@@ -210,7 +210,7 @@ impl<'a> Review<'a> {
     fn switch_context(&mut self, name: String) {
         match self.lend_terminal(|global| store::in_context(global, name)) {
             Ok(global) => self.ending = Some(Ending::Switch(global.into())),
-            Err(error) => self.handle(Message::Notice(Tone::Bad.line(store::describe(&error)))),
+            Err(error) => self.handle(Message::Notice(Tone::Bad.line(error.describe()))),
         }
     }
 

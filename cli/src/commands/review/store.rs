@@ -58,10 +58,3 @@ pub(super) fn is_forbidden(global: &GlobalArgs) -> bool {
         matches!(answer, Ok(false))
     })
 }
-
-/// An error with its causes and hints on one line.
-pub(super) fn describe(error: &CommandError) -> String {
-    let causes = error.causes().iter().map(|cause| format!(": {cause}"));
-    let hints = error.hints().iter().map(|hint| format!("; {hint}"));
-    [error.message().to_owned()].into_iter().chain(causes).chain(hints).collect()
-}

@@ -72,9 +72,7 @@ impl Worker {
             }
             self.control_flow()
         });
-        self.send_store(
-            result.err().map(|error| StoreEvent::Failed(store::describe(&error), None)),
-        );
+        self.send_store(result.err().map(|error| StoreEvent::Failed(error.describe(), None)));
     }
 
     fn on_listed(&self, listing: &Listing) {
@@ -97,7 +95,7 @@ impl Worker {
             self.control_flow()
         });
         if let Err(error) = result {
-            self.send(Message::Flows(FlowEvent::Failed(store::describe(&error), None)));
+            self.send(Message::Flows(FlowEvent::Failed(error.describe(), None)));
         }
     }
 

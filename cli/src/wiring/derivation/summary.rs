@@ -6,6 +6,7 @@ use netenf_api::Direction;
 use netenf_derive::{Derivation, Finding, FindingKind, Origin, Policy, Symbol};
 
 use super::Inputs;
+use crate::output::list_some;
 use crate::output::{escaped, pluralize, report};
 
 /// The most findings that are printed besides errors; the others are counted.
@@ -39,10 +40,7 @@ pub(crate) fn report_uncovered(policies: &[Policy<'_>]) {
         groups.entry(item.next_step()).or_default().insert(item.edge.to_string());
     }
     for (next_step, edges) in groups {
-        let more =
-            if edges.len() > 1 { format!(" and {} more", edges.len() - 1) } else { String::new() };
-        let first = edges.first().map_or("", String::as_str);
-        report(&escaped(&format!("warning: no rule for {first}{more}: {next_step}")));
+        report(&escaped(&format!("warning: no rule for {}: {next_step}", list_some(edges, 1))));
     }
 }
 

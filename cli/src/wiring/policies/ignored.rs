@@ -10,6 +10,8 @@ use netenf_objects::{Diagnostic, Object};
 use netenf_policy::{Layer, Policy};
 use serde_json::Value;
 
+use crate::output::list_some;
+
 /// The kinds of objects that control pods, and do not affect what policies decide.
 const CONTROLLERS: [&str; 7] = [
     "CronJob",
@@ -60,7 +62,7 @@ pub(super) fn find_ignored(
         }
     }
     let messages = names.into_iter().map(|((kind, message), names)| Diagnostic {
-        location: format!("{kind} {}", list(&names)),
+        location: format!("{kind} {}", list_some(names, 3)),
         message,
     });
     // Only the first diagnostics are printed, and no answer is right without these.
@@ -125,14 +127,6 @@ fn similar_kind(kind: &str) -> Option<&'static str> {
     let is_about_networks = kind.to_ascii_lowercase().contains("network");
     let similar = || similar_names(kind, supported()).first().copied();
     in_other_case.or_else(|| similar().filter(|_| is_about_networks))
-}
-
-fn list(names: &[String]) -> String {
-    let first = names[..names.len().min(3)].join(", ");
-    match names.len().saturating_sub(3) {
-        0 => first,
-        more => format!("{first} and {more} more"),
-    }
 }
 
 #[cfg(test)]

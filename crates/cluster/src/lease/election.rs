@@ -20,11 +20,7 @@ mod tests;
 
 /// The state of one replica in the election.
 pub(super) struct Election {
-    metadata: ObjectMeta,
-    identity: String,
-    timing: Timing,
-    annotation: Option<LeaseAnnotation>,
-    holder_annotations: Vec<(String, String)>,
+    config: ElectionConfig,
     /// The Lease as it was last read or written, and since when it has not changed.
     seen: Option<(Lease, Instant)>,
     /// Whether `seen` is up to date. False while the result of a write is unknown.
@@ -47,25 +43,11 @@ pub(super) enum LeaseAction {
 
 impl Election {
     pub(super) fn new(config: &ElectionConfig) -> Self {
-        let metadata = ObjectMeta {
-            namespace: Some(config.namespace.clone()),
-            name: Some(config.name.clone()),
-            ..ObjectMeta::default()
-        };
-        Self {
-            metadata,
-            identity: config.identity.clone(),
-            timing: config.timing,
-            annotation: config.annotation.clone(),
-            holder_annotations: config.holder_annotations.clone(),
-            seen: None,
-            is_current: false,
-            leads_until: None,
-        }
+        Self { config: config.clone(), seen: None, is_current: false, leads_until: None }
     }
 
     pub(super) fn name(&self) -> &str {
-        self.metadata.name.as_deref().unwrap_or_default()
+        &self.config.name
     }
 
     /// Whether the Lease must be read before the next action. A leader has the version that it
@@ -98,12 +80,15 @@ impl Election {
         self.is_current = false;
         let Some((lease, since)) = &self.seen else {
             let spec = self.next_spec(&LeaseSpec::default(), wall);
-            let metadata = self.annotated(self.metadata.clone(), None);
+            let (namespace, name) =
+                (Some(self.config.namespace.clone()), Some(self.config.name.clone()));
+            let metadata =
+                self.annotated(ObjectMeta { namespace, name, ..ObjectMeta::default() }, None);
             return LeaseAction::Create(Lease { metadata, spec: Some(spec) });
         };
         let spec = lease.spec.clone().unwrap_or_default();
         let is_free = holder(&spec).is_empty() || self.is_holder();
-        if !is_free && now < *since + duration(&spec, self.timing) {
+        if !is_free && now < *since + duration(&spec, self.config.timing) {
             return LeaseAction::Wait;
         }
         let spec = Some(self.next_spec(&spec, wall));
@@ -117,16 +102,16 @@ impl Election {
     pub(super) fn annotation(&self) -> Option<&str> {
         let (lease, _) = self.seen.as_ref()?;
         let annotations = lease.metadata.annotations.as_ref()?;
-        annotations.get(self.annotation.as_ref()?.key).map(String::as_str)
+        annotations.get(self.config.annotation.as_ref()?.key).map(String::as_str)
     }
 
     /// Sets the annotation to `value`. Without a value, keeps the existing one if its prefix is
     /// known, and otherwise sets the initial one.
     fn annotated(&self, mut metadata: ObjectMeta, value: Option<String>) -> ObjectMeta {
-        for (key, value) in self.holder_annotations.iter().cloned() {
+        for (key, value) in self.config.holder_annotations.iter().cloned() {
             metadata.annotations.get_or_insert_default().insert(key, value);
         }
-        let Some(LeaseAnnotation { key, initial_value, prefix }) = &self.annotation else {
+        let Some(LeaseAnnotation { key, initial_value, prefix }) = &self.config.annotation else {
             return metadata;
         };
         let annotations = metadata.annotations.get_or_insert_default();
@@ -140,7 +125,7 @@ impl Election {
     pub(super) fn record_renewal(&mut self, lease: Lease, sent: Instant) {
         self.is_current = true;
         self.seen = Some((lease, sent));
-        self.leads_until = Some(sent + self.timing.renew_deadline);
+        self.leads_until = Some(sent + self.config.timing.renew_deadline);
     }
 
     pub(super) fn leads_until(&self) -> Option<Instant> {
@@ -168,16 +153,16 @@ impl Election {
 
     fn is_holder(&self) -> bool {
         let spec = self.seen.as_ref().and_then(|(lease, _)| lease.spec.as_ref());
-        spec.is_some_and(|spec| holder(spec) == self.identity)
+        spec.is_some_and(|spec| holder(spec) == self.config.identity)
     }
 
     /// The spec that makes this replica the holder, or renews it.
     fn next_spec(&self, before: &LeaseSpec, wall: Timestamp) -> LeaseSpec {
-        let is_renewal = holder(before) == self.identity;
+        let is_renewal = holder(before) == self.config.identity;
         let transitions = before.lease_transitions.unwrap_or_default();
-        let seconds = self.timing.duration.as_secs().try_into().unwrap_or(i32::MAX);
+        let seconds = self.config.timing.duration.as_secs().try_into().unwrap_or(i32::MAX);
         LeaseSpec {
-            holder_identity: Some(self.identity.clone()),
+            holder_identity: Some(self.config.identity.clone()),
             lease_duration_seconds: Some(seconds),
             acquire_time: before
                 .acquire_time

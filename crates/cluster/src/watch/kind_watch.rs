@@ -177,16 +177,16 @@ where
         event: Event<K>,
         listed: &mut Option<ObjectNames>,
     ) -> Result<(), mpsc::error::SendError<Change>> {
+        let is_deleted = matches!(event, Event::Delete(_));
+        let unreadable = |object: Box<UnreadableObject>| {
+            Change::Unreadable(UnreadableObject { is_deleted, ..*object })
+        };
         match event {
             Event::Init => *listed = Some(ObjectNames::default()),
             Event::InitApply(object) => {
                 let namespace = object.namespace();
                 listed.get_or_insert_default().insert(namespace.as_deref(), &object.name_any());
-                self.send(
-                    self.read(object)
-                        .map_or_else(|object| Change::Unreadable(*object), Change::Applied),
-                )
-                .await?;
+                self.send(self.read(object).map_or_else(unreadable, Change::Applied)).await?;
             }
             Event::InitDone => {
                 self.send(Change::Listed(self.kind, listed.take().unwrap_or_default())).await?;
@@ -194,17 +194,10 @@ where
                 self.set_state(State::Synced);
             }
             Event::Apply(object) => {
-                self.send(
-                    self.read(object)
-                        .map_or_else(|object| Change::Unreadable(*object), Change::Applied),
-                )
-                .await?;
+                self.send(self.read(object).map_or_else(unreadable, Change::Applied)).await?;
                 self.count_change();
             }
             Event::Delete(object) => {
-                let unreadable = |object: Box<UnreadableObject>| {
-                    Change::Unreadable(UnreadableObject { is_deleted: true, ..*object })
-                };
                 self.send(self.read(object).map_or_else(unreadable, Change::Deleted)).await?;
                 self.count_change();
             }

@@ -10,7 +10,7 @@ use crate::kind::Kind;
 
 /// The metrics of [`Watches`](super::Watches). Each has a series for every kind from the start, so
 /// that none is missing instead of zero.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct Metrics {
     pub(super) changes: Family<KindLabel, Counter>,
     pub(super) lists: Family<KindLabel, Counter>,
@@ -37,13 +37,7 @@ impl KindLabel {
 impl Metrics {
     /// Registers the metrics.
     pub fn new(registry: &mut Registry) -> Self {
-        let metrics = Self {
-            changes: Family::default(),
-            lists: Family::default(),
-            errors: Family::default(),
-            unreadable: Family::default(),
-            synced: Family::default(),
-        };
+        let metrics = Self::default();
         for kind in Kind::all().map(KindLabel::new) {
             for family in [&metrics.changes, &metrics.lists, &metrics.errors, &metrics.unreadable] {
                 drop(family.get_or_create(&kind));

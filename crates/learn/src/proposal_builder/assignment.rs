@@ -162,8 +162,8 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
 
     pub(super) fn protocol(&self, entry: u32) -> Arc<str> {
         match self.entry(entry) {
-            TrafficEntry::Edge(key, _) => protocol_name(key.protocol).into(),
-            TrafficEntry::Ambiguous(key, _) => protocol_name(key.protocol).into(),
+            TrafficEntry::Edge(key, _) => key.protocol.name().into(),
+            TrafficEntry::Ambiguous(key, _) => key.protocol.name().into(),
             TrafficEntry::Unsupported((_, _, protocol), _) => protocol.clone(),
         }
     }
@@ -277,11 +277,8 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
 
 impl TrafficSummary {
     fn side(&self, direction: Direction) -> Side {
-        let (source, destination) = (self.source, self.destination);
-        match direction {
-            Direction::Egress => Side { subject: source, peer: destination, direction },
-            Direction::Ingress => Side { subject: destination, peer: source, direction },
-        }
+        let (subject, peer) = direction.subject_and_peer(self.source, self.destination);
+        Side { subject, peer, direction }
     }
 }
 
@@ -298,12 +295,4 @@ fn merge_unsupported<D>(
         merged.entry(key).or_insert(ObservationTotals::EMPTY).merge(totals);
     }
     merged.into_iter().collect()
-}
-
-fn protocol_name(protocol: Protocol) -> &'static str {
-    match protocol {
-        Protocol::Tcp => "TCP",
-        Protocol::Udp => "UDP",
-        Protocol::Sctp => "SCTP",
-    }
 }

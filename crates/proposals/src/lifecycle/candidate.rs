@@ -11,6 +11,7 @@ use super::identifier;
 use super::peer::violation_peer;
 use super::refusal::RefusalReason;
 use super::resource::Resource;
+use crate::convert::port_protocol;
 
 /// An entry that can be allowed.
 #[derive(Debug, Clone, PartialEq)]
@@ -42,11 +43,9 @@ enum Origin {
 pub(super) fn list(resource: &Resource) -> Vec<Candidate> {
     let mut entries: Vec<Candidate> =
         resource.uncovered().iter().map(Candidate::uncovered).collect();
-    if let Some(status) = resource.as_policy().and_then(|policy| policy.status.as_ref()) {
-        entries.extend(status.violations.iter().map(Candidate::violation));
-        let acknowledged = status.acknowledged_violations.iter();
-        entries.extend(acknowledged.map(|entry| Candidate::violation(&entry.violation)));
-    }
+    entries.extend(resource.violations().iter().map(Candidate::violation));
+    entries
+        .extend(resource.acknowledged().iter().map(|entry| Candidate::violation(&entry.violation)));
     entries.extend(resource.suggestions().iter().map(|suggestion| Candidate {
         id: suggestion.id.clone(),
         peer: suggestion.peer.clone(),
@@ -119,12 +118,8 @@ impl Candidate {
 
     /// The port of the new rule, or why there can be no rule.
     pub(super) fn port(&self) -> Result<u16, RefusalReason> {
-        match self.protocol {
-            Protocol::Tcp | Protocol::Udp | Protocol::Sctp => {}
-            Protocol::Icmp | Protocol::Other => {
-                return Err(RefusalReason::ProtocolWithoutRule { protocol: self.protocol });
-            }
-        }
+        let protocol = self.protocol;
+        port_protocol(protocol).ok_or(RefusalReason::ProtocolWithoutRule { protocol })?;
         match &self.origin {
             Origin::Uncovered(UncoveredReason::NodePort) => return Err(RefusalReason::NodePort),
             Origin::Violation(ViolationReason::DeniedByPolicy, by) => {

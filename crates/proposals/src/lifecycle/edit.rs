@@ -16,6 +16,7 @@ use super::refuse::{RuleKey, remove_rule};
 use super::resource::Resource;
 use crate::backend::network_policy::{block_peer, pod_peer};
 use crate::backend::rule;
+use crate::lifecycle::port_of;
 use crate::render::MAX_SERVICES_AND_NOTES;
 
 /// The most characters of a note.
@@ -43,7 +44,7 @@ pub fn edit_rule(resource: &Resource, key: &RuleKey, edit: RuleEdit) -> Result<R
         let (peer, mut new) = edited(written_peer(object, &old)?, &old, edit)?;
         remove_rule(object, key)?;
         absorb_contained(object, &mut new)?;
-        add_rules(object, vec![peer], &port(&new))?;
+        add_rules(object, vec![peer], &port_of(&new))?;
         let evidence = object.evidence_mut();
         evidence.insert(position.min(evidence.len()), new);
         Ok(())
@@ -57,7 +58,7 @@ pub fn restore(resource: &Resource, key: &RuleKey) -> Result<Resource, Refusal> 
         let entry = object.evidence()[position].clone();
         match object.capabilities().peers {
             PeerKind::Network => {
-                add_rules(object, learned_peers(&entry).ok_or_else(unknown)?, &port(&entry))?;
+                add_rules(object, learned_peers(&entry).ok_or_else(unknown)?, &port_of(&entry))?;
             }
             PeerKind::Identity => {
                 let (identity, port) = entry.peer.identity.zip(entry.port).ok_or_else(unknown)?;
@@ -155,7 +156,7 @@ fn set_network(block: &mut IPBlock, network: IpNet) {
 /// Removes the rules that `wide` contains, and adds their connections to it.
 fn absorb_contained(object: &mut Resource, wide: &mut RuleEvidence) -> Result<(), RefusalReason> {
     let is_contained = |entry: &&RuleEvidence| {
-        contains_peer(&wide.peer, entry) && rule::contains(&port(wide), &port(entry))
+        contains_peer(&wide.peer, entry) && rule::contains(&port_of(wide), &port_of(entry))
     };
     let contained: Vec<_> = object.evidence().iter().filter(is_contained).cloned().collect();
     for entry in contained {
@@ -189,7 +190,7 @@ fn written_peer(
         return Err(RefusalReason::NoRanges);
     }
     let direction = object.direction().ok_or(RefusalReason::NoDirection)?;
-    let found = locate::find_rules(object, direction, &entry.peer, &[port(entry)]);
+    let found = locate::find_rules(object, direction, &entry.peer, &[port_of(entry)]);
     let rules = object.network_rules(direction);
     let peer = locate::only_rule(&found, name)?.iter().find_map(|at| rules[*at].peers.first());
     peer.cloned().ok_or_else(|| RefusalReason::UnknownPeer { rule: name() })
@@ -218,10 +219,6 @@ fn add_rules(
         }
     });
     added.ok_or(RefusalReason::NoBody { backend: object.backend() })
-}
-
-fn port(entry: &RuleEvidence) -> NetworkPolicyPort {
-    rule::port(entry.protocol, entry.port, entry.end_port)
 }
 
 #[cfg(test)]

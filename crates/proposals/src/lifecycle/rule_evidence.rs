@@ -63,6 +63,14 @@ pub fn rules_with_evidence(object: &Resource) -> Vec<RuleWithEvidence<'_>> {
     found
 }
 
+impl RuleWithEvidence<'_> {
+    /// Whether one of `rules` has the same direction, peer and port.
+    pub fn is_in(&self, rules: &[RuleWithEvidence<'_>]) -> bool {
+        let own = (self.direction, &self.peer, &self.port);
+        rules.iter().any(|other| (other.direction, &other.peer, &other.port) == own)
+    }
+}
+
 /// Merges the ports of equal peers, without duplicates.
 fn group_by_peer(rules: &[PeerAndPorts]) -> Vec<PeerAndPorts> {
     let mut peers: Vec<PeerAndPorts> = Vec::new();
@@ -204,7 +212,8 @@ fn allows_port(port: Option<&NetworkPolicyPort>, entry: &RuleEvidence) -> bool {
     port.is_none_or(|port| rule::contains(port, &port_of(entry)))
 }
 
-fn port_of(entry: &RuleEvidence) -> NetworkPolicyPort {
+/// The port or the range of an entry, as a rule has it.
+pub(crate) fn port_of(entry: &RuleEvidence) -> NetworkPolicyPort {
     rule::port(entry.protocol, entry.port, entry.end_port)
 }
 

@@ -6,6 +6,7 @@ use netenf_api::{Direction, Protocol, Provenance, RuleEvidence, Suggestion};
 use netenf_learn::PeerKind;
 use netenf_objects::time::{earlier, later};
 
+use super::RuleKey;
 use super::allowed::Allowed;
 use super::candidate::Candidate;
 use super::locate;
@@ -13,6 +14,7 @@ use super::peer::{display_name, is_same_peer};
 use super::refusal::RefusalReason;
 use super::resource::Resource;
 use crate::backend::rule;
+use crate::convert::port_protocol;
 
 /// Replaces the ports of a peer with the range of the suggestion.
 pub(super) fn accept(resource: &Resource, candidate: &Candidate) -> Result<Allowed, RefusalReason> {
@@ -22,12 +24,8 @@ pub(super) fn accept(resource: &Resource, candidate: &Candidate) -> Result<Allow
     if resource.capabilities().peers == PeerKind::Identity {
         return Err(RefusalReason::NamesIdentities);
     }
-    match suggestion.protocol {
-        Protocol::Tcp | Protocol::Udp | Protocol::Sctp => {}
-        protocol @ (Protocol::Icmp | Protocol::Other) => {
-            return Err(RefusalReason::ProtocolWithoutRule { protocol });
-        }
-    }
+    let protocol = suggestion.protocol;
+    port_protocol(protocol).ok_or(RefusalReason::ProtocolWithoutRule { protocol })?;
     let direction = resource.direction().ok_or(RefusalReason::NoDirection)?;
     let mut object = resource.clone();
     widen_spec(&mut object, direction, &suggestion)?;
@@ -56,9 +54,10 @@ fn widen_spec(
         .filter(|rule| is_within(rule, suggestion) && !rule.refused)
         .map(|rule| rule::port(rule.protocol, rule.port, rule.end_port))
         .collect();
-    let name = || range_name(suggestion);
+    let Suggestion { peer, protocol, port, end_port, .. } = suggestion.clone();
+    let key = RuleKey { peer, protocol, port, end_port };
     let own = locate::find_rules(object, direction, &suggestion.peer, &listed);
-    let positions = locate::only_rule(&own, name)?.clone();
+    let positions = locate::only_rule(&own, || key.to_string())?.clone();
     let range = rule::port(suggestion.protocol, suggestion.port, suggestion.end_port);
     object.edit_network_rules(direction, |rules| {
         for (number, position) in positions.iter().enumerate() {
@@ -103,15 +102,6 @@ fn is_within(rule: &RuleEvidence, suggestion: &Suggestion) -> bool {
     let range = rule::port(suggestion.protocol, suggestion.port, suggestion.end_port);
     let port = rule::port(rule.protocol, rule.port, rule.end_port);
     is_same_peer(&rule.peer, &suggestion.peer) && rule::contains(&range, &port)
-}
-
-fn range_name(suggestion: &Suggestion) -> String {
-    let ports = match (suggestion.port, suggestion.end_port) {
-        (Some(first), Some(last)) => format!("{first}-{last}"),
-        (Some(first), None) => first.to_string(),
-        (None, _) => "*".to_owned(),
-    };
-    format!("{} {ports}/{}", display_name(&suggestion.peer), suggestion.protocol)
 }
 
 #[cfg(test)]

@@ -147,7 +147,7 @@ fn merge_counts(
 
 /// An uncovered item for a rule that was learned late. Its id is a hash of text that contains the
 /// `Debug` text of the peer and the selector.
-fn uncovered_rule(rule: &RuleEvidence) -> UncoveredPeer {
+pub(super) fn uncovered_rule(rule: &RuleEvidence) -> UncoveredPeer {
     let (peer, port, protocol, end_port) = evidence_key(rule);
     let selector = &rule.selector;
     let key = format!("{peer:?} {port:?} {protocol} {end_port:?} {selector:?} late");

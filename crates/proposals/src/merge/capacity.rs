@@ -19,6 +19,7 @@ use crate::backend::{Body, network_policy};
 use crate::render;
 
 /// What can still be added to a proposal, and what was left out.
+#[derive(Default)]
 pub(super) struct Capacity {
     limits: Limits,
     /// Number of ports of each peer in the spec.
@@ -51,16 +52,7 @@ impl Capacity {
         entries: usize,
         limits: Limits,
     ) -> Self {
-        Self {
-            limits,
-            ports: count_ports(spec, direction),
-            entries,
-            added: BTreeSet::new(),
-            peers_over_limit: OverLimit::default(),
-            ports_over_limit: BTreeMap::new(),
-            entries_over_limit: OverLimit::default(),
-            missing_evidence: 0,
-        }
+        Self { limits, ports: count_ports(spec, direction), entries, ..Self::default() }
     }
 
     /// Reserves space for a rule and its evidence, and returns whether there was any. Rules that

@@ -12,6 +12,7 @@ use netenf_api::{
 };
 use netenf_learn::name::short_hash;
 
+use super::after_promotion::uncovered_rule;
 use super::rule::mark_refused;
 use super::rule_match::RuleMatch;
 use super::status;
@@ -20,6 +21,7 @@ use crate::backend::network_policy::{all_pods_peer, block_peer, pod_peer};
 use crate::backend::rule::{self, Rule};
 use crate::condition::SELECTOR_INFERRED;
 use crate::lifecycle::peer::{address_blocks, is_same_peer, seen_note};
+use crate::lifecycle::port_of;
 use crate::policy_body::PolicyBody;
 use crate::render::{evidence_key, has_same_peer_key, learned_direction};
 
@@ -199,7 +201,7 @@ fn remove_undeclared(rules: &mut Vec<Rule>, entries: &mut Vec<RuleEvidence>, dec
     };
     let stale: Vec<RuleEvidence> = entries.extract_if(.., is_stale).collect();
     for old in stale {
-        let written = (written_peer(&old), port(&old));
+        let written = (written_peer(&old), port_of(&old));
         let blocks = address_blocks(&old.peer);
         let is_within = |entry: &RuleEvidence| {
             address_blocks(&entry.peer).iter().any(|own| blocks.iter().any(|it| it.contains(own)))
@@ -209,7 +211,7 @@ fn remove_undeclared(rules: &mut Vec<Rule>, entries: &mut Vec<RuleEvidence>, dec
         };
         if entries
             .iter()
-            .any(|entry| !entry.refused && port(entry) == written.1 && needs_rule(entry))
+            .any(|entry| !entry.refused && port_of(entry) == written.1 && needs_rule(entry))
         {
             continue;
         }
@@ -237,7 +239,7 @@ fn add_evidence<'a>(entries: &'a mut Vec<RuleEvidence>, new: &DeclaredRule) -> &
 /// Learning may know the same pods under another name, or only by their labels.
 fn is_entry_of(entry: &RuleEvidence, new: &DeclaredRule) -> bool {
     let is_unnamed = entry.peer.name.is_none() || new.evidence.peer.name.is_none();
-    port(entry) == port(&new.evidence)
+    port_of(entry) == port_of(&new.evidence)
         && (has_same_peer_key(&entry.peer, &new.evidence.peer)
             || (is_unnamed && new.peer.is_some() && written_peer(entry) == new.peer))
 }
@@ -251,14 +253,14 @@ fn is_written(rules: &[Rule], peer: Option<&NetworkPolicyPeer>, entry: &RuleEvid
     rules.iter().any(|rule| {
         (rule.peers.is_empty() || peer.is_some_and(|peer| rule.peers.contains(peer)))
             && (rule.ports.is_empty()
-                || rule.ports.iter().any(|own| rule::contains(own, &port(entry))))
+                || rule.ports.iter().any(|own| rule::contains(own, &port_of(entry))))
     })
 }
 
 fn add_rule(rules: &mut Vec<Rule>, new: &DeclaredRule) {
     match &new.peer {
-        Some(peer) => drop(rule::add(rules, peer.clone(), port(&new.evidence))),
-        None => rules.push(Rule { peers: Vec::new(), ports: vec![port(&new.evidence)] }),
+        Some(peer) => drop(rule::add(rules, peer.clone(), port_of(&new.evidence))),
+        None => rules.push(Rule { peers: Vec::new(), ports: vec![port_of(&new.evidence)] }),
     }
 }
 
@@ -273,10 +275,6 @@ fn written_peer(entry: &RuleEvidence) -> Option<NetworkPolicyPeer> {
     address_blocks(&entry.peer).first().map(block_peer)
 }
 
-fn port(entry: &RuleEvidence) -> NetworkPolicyPort {
-    rule::port(entry.protocol, entry.port, entry.end_port)
-}
-
 fn missing_rule(declared: &Declared, rule: &RuleEvidence) -> UncoveredPeer {
     let peer = crate::text::peer(&rule.peer);
     let places = rule.declared_by.iter().take(1).map(|place| format!("declared by {place}"));
@@ -289,16 +287,11 @@ fn missing_rule(declared: &Declared, rule: &RuleEvidence) -> UncoveredPeer {
     );
     UncoveredPeer {
         id: item_id(&identity),
-        peer: rule.peer.clone(),
-        port: rule.port,
-        selector: rule.selector.clone(),
-        protocol: rule.protocol,
-        reason: UncoveredReason::Late,
         count: 0,
         first_seen: None,
         last_seen: None,
         notes: places.chain(range).collect(),
-        accepted: false,
+        ..uncovered_rule(rule)
     }
 }
 

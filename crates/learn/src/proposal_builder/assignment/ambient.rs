@@ -21,10 +21,7 @@ use crate::resolve::{AMBIENT_PROBES, AMBIENT_TUNNEL_PORT};
 impl<D: ClusterLookup> Assigner<'_, D> {
     /// The port of the tunnel, if the connection from pod to pod may use it.
     pub(super) fn tunnel_port(&self, side: Side, (protocol, port): RulePort) -> Option<RulePort> {
-        let destination = match side.direction {
-            Direction::Egress => side.peer,
-            Direction::Ingress => side.subject,
-        };
+        let (_, destination) = side.direction.subject_and_peer(side.subject, side.peer);
         let is_pod = |id: u32| self.learner.identities[id as usize].identity.namespace().is_some();
         let is_tunneled = self.learner.config.backend.peers == PeerKind::Network
             && protocol == Protocol::Tcp

@@ -34,10 +34,7 @@ impl DnsRule {
 impl<D: ClusterLookup> Assigner<'_, D> {
     /// Whether the traffic is DNS, by the standard port or that of the cluster's DNS pods.
     pub(super) fn is_dns(&self, side: Side, (protocol, port): RulePort) -> bool {
-        let server = match side.direction {
-            Direction::Egress => side.peer,
-            Direction::Ingress => side.subject,
-        };
+        let (_, server) = side.direction.subject_and_peer(side.subject, side.peer);
         let is_pod_port = self.dns.pods.as_ref().is_some_and(|target| target.port == port);
         self.learner.config.backend.protocols.contains(&Protocol::Udp)
             && protocol != Protocol::Sctp

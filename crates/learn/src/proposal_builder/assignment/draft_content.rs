@@ -20,6 +20,7 @@ use crate::proposal_builder::identity_group::IdentityGroups;
 use crate::proposal_builder::{Sorted, peer};
 use crate::resolve::AMBIENT_TUNNEL_NOTE;
 use crate::totals::ObservationTotals;
+use crate::wording::list_some;
 
 /// The note on rules for a service's own port.
 const SERVICE_PORT_NOTE: &str = "compat: the network plugin checks the service's own port too";
@@ -188,18 +189,12 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         nodes.retain(|address| is_private_to_calico(*address) == is_private);
         nodes.sort_unstable();
         let cluster = &self.learner.cluster;
-        let shown = nodes.iter().take(MAX_NODES_IN_NOTE).map(|address| {
-            match cluster.address_owner(*address, None) {
-                Some(AddressOwner::Node { name, .. }) => format!("{address} ({name})"),
-                Some(AddressOwner::Pod(_) | AddressOwner::ApiServer) | None => address.to_string(),
-            }
+        let names = nodes.iter().map(|address| match cluster.address_owner(*address, None) {
+            Some(AddressOwner::Node { name, .. }) => format!("{address} ({name})"),
+            Some(AddressOwner::Pod(_) | AddressOwner::ApiServer) | None => address.to_string(),
         });
-        let shown = shown.collect::<Vec<_>>().join(", ");
-        let more = match nodes.len().saturating_sub(MAX_NODES_IN_NOTE) {
-            0 => String::new(),
-            more => format!(" and {more} more"),
-        };
-        (!nodes.is_empty()).then(|| format!("may be a node: {shown}{more}").into())
+        (!nodes.is_empty())
+            .then(|| format!("may be a node: {}", list_some(names, MAX_NODES_IN_NOTE)).into())
     }
 
     /// The addresses with which a user can allow an endpoint that no selector matches.
