@@ -50,7 +50,7 @@ pub struct Event {
 }
 
 /// The type of an Event.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, strum::Display)]
 pub enum EventType {
     /// Information that needs no action.
     Normal,

@@ -180,7 +180,7 @@ impl Writer {
         let result = with_timeout(request).await;
         let kind = K::kind(&()).into_owned();
         let outcome = result.as_ref().err().map_or("Done", Cause::name);
-        self.metrics.requests.get_or_create(&Labels { verb: verb.name(), kind, outcome }).inc();
+        self.metrics.requests.get_or_create(&Labels { verb: verb.into(), kind, outcome }).inc();
         result.map_err(|cause| write_error(verb, object, cause))
     }
 }

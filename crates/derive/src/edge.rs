@@ -63,8 +63,9 @@ pub enum Confidence {
 }
 
 /// Why a connection is derived.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, strum::IntoStaticStr)]
 #[serde(into = "&str")]
+#[strum(serialize_all = "kebab-case")]
 pub enum Rule {
     /// A NetworkIntent or an annotation asks for it.
     Intent,
@@ -160,27 +161,6 @@ impl Confidence {
             Self::Address => "T2",
             Self::Name => "T3",
             Self::Hint => "T4 hint",
-        }
-    }
-}
-
-// === impl Rule ===
-
-impl From<Rule> for &'static str {
-    fn from(rule: Rule) -> Self {
-        match rule {
-            Rule::Intent => "intent",
-            Rule::Address => "address",
-            Rule::Dns => "dns",
-            Rule::RoleBinding => "role-binding",
-            Rule::Exposure => "exposure",
-            Rule::Route => "route",
-            Rule::Replicas => "replicas",
-            Rule::Scrape => "scrape",
-            Rule::Operand => "operand",
-            Rule::Webhook => "webhook",
-            Rule::Sidecar => "sidecar",
-            Rule::UnknownClients => "unknown-clients",
         }
     }
 }

@@ -14,13 +14,15 @@ pub struct Finding {
 }
 
 /// The kinds of findings, the most severe first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
 pub enum FindingKind {
     /// A document cannot be read, so the result is incomplete.
     Invalid,
     /// Pods get no rules, and default-deny would block all of their traffic.
     Isolated,
     /// A workload has no labels that could select it.
+    #[strum(serialize = "no selector")]
     NoSelector,
     /// A name has several meanings.
     Ambiguous,
@@ -31,6 +33,7 @@ pub enum FindingKind {
     /// A Service has no declared client, or an address has no known reader.
     Undeclared,
     /// A Service selects no known workload.
+    #[strum(serialize = "no backend")]
     NoBackend,
     /// One end of an edge gets no policy, since it belongs to somebody else.
     Foreign,
@@ -39,6 +42,7 @@ pub enum FindingKind {
     /// The enforcer or this program cannot do what a manifest needs.
     Unsupported,
     /// A workload has a token for the API server, and no role.
+    #[strum(serialize = "unused token")]
     UnusedToken,
 }
 
@@ -46,20 +50,7 @@ pub enum FindingKind {
 
 impl FindingKind {
     /// The name in text output.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Invalid => "invalid",
-            Self::Isolated => "isolated",
-            Self::NoSelector => "no selector",
-            Self::Ambiguous => "ambiguous",
-            Self::Dangling => "dangling",
-            Self::Unreadable => "unreadable",
-            Self::Undeclared => "undeclared",
-            Self::NoBackend => "no backend",
-            Self::Foreign => "foreign",
-            Self::Broad => "broad",
-            Self::Unsupported => "unsupported",
-            Self::UnusedToken => "unused token",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }

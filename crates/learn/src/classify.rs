@@ -39,7 +39,7 @@ pub enum Class {
 }
 
 /// Why nothing is learned from an observation. The names appear in `status` and in metrics.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, strum::IntoStaticStr)]
 pub enum SkipReason {
     /// A packet or message from the answering side.
     Reply,
@@ -91,31 +91,8 @@ pub enum SkipReason {
 
 impl SkipReason {
     /// The name in `status -o json` and in metrics.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Reply => "Reply",
-            Self::Rejected => "Rejected",
-            Self::Denied => "Denied",
-            Self::Unanswered => "Unanswered",
-            Self::InvalidPort => "InvalidPort",
-            Self::Incomplete => "Incomplete",
-            Self::Icmp => "Icmp",
-            Self::Socket => "Socket",
-            Self::PolicyLog => "PolicyLog",
-            Self::Opened => "Opened",
-            Self::OtherSide => "OtherSide",
-            Self::UnknownVerdict => "UnknownVerdict",
-            Self::NodeLocal => "NodeLocal",
-            Self::AmbientProbe => "AmbientProbe",
-            Self::Health => "Health",
-            Self::SamePod => "SamePod",
-            Self::InconsistentEndpoint => "InconsistentEndpoint",
-            Self::TransientIdentity => "TransientIdentity",
-            Self::ClusterDns => "ClusterDns",
-            Self::NotSubject => "NotSubject",
-            Self::OutOfScope => "OutOfScope",
-            Self::Limit => "Limit",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 

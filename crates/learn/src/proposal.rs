@@ -222,7 +222,7 @@ pub struct Uncovered {
 }
 
 /// Why there is no rule for observed traffic.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr)]
 pub enum Reason {
     /// The peer is outside the cluster.
     External,
@@ -357,23 +357,8 @@ pub fn summarize_workloads(workloads: &[Workload]) -> String {
 
 impl Reason {
     /// The name in resources and in output.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::External => "External",
-            Self::Node => "Node",
-            Self::NodePort => "NodePort",
-            Self::HostNetwork => "HostNetwork",
-            Self::ApiServer => "ApiServer",
-            Self::LinkLocal => "LinkLocal",
-            Self::Unmanaged => "Unmanaged",
-            Self::UnknownOwner => "UnknownOwner",
-            Self::NoAddress => "NoAddress",
-            Self::Ambiguous => "Ambiguous",
-            Self::Unanswered => "Unanswered",
-            Self::NoSelector => "NoSelector",
-            Self::Truncated => "Truncated",
-            Self::Protocol => "Protocol",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -9,7 +9,7 @@ use netenf_proposals::condition;
 use netenf_proposals::lifecycle::ResourceKey;
 
 /// The status of a condition.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display)]
 pub(super) enum ConditionStatus {
     True,
     False,
@@ -61,25 +61,13 @@ pub(super) fn events(
     events
 }
 
-// === impl ConditionStatus ===
-
-impl ConditionStatus {
-    const fn as_str(self) -> &'static str {
-        match self {
-            Self::True => "True",
-            Self::False => "False",
-            Self::Unknown => "Unknown",
-        }
-    }
-}
-
 // === impl ConditionUpdate ===
 
 impl ConditionUpdate {
     fn to_condition(&self, generation: Option<i64>, now: &Time) -> Condition {
         Condition {
             type_: self.type_.to_string(),
-            status: self.status.as_str().to_owned(),
+            status: self.status.to_string(),
             reason: self.reason.to_string(),
             message: self.message.clone(),
             last_transition_time: now.clone(),

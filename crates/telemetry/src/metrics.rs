@@ -5,6 +5,7 @@ use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
+use strum::VariantArray as _;
 
 /// The event that a record describes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -14,7 +15,7 @@ pub(crate) enum Event {
 }
 
 /// How the delivery of a record ended.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr, strum::VariantArray)]
 pub(crate) enum Outcome {
     /// The collector accepted it.
     Delivered,
@@ -63,23 +64,6 @@ impl Event {
     }
 }
 
-// === impl Outcome ===
-
-impl Outcome {
-    const ALL: [Self; 5] =
-        [Self::Delivered, Self::Rejected, Self::Expired, Self::Overflowed, Self::Abandoned];
-
-    const fn name(self) -> &'static str {
-        match self {
-            Self::Delivered => "Delivered",
-            Self::Rejected => "Rejected",
-            Self::Expired => "Expired",
-            Self::Overflowed => "Overflowed",
-            Self::Abandoned => "Abandoned",
-        }
-    }
-}
-
 // === impl Metrics ===
 
 impl Metrics {
@@ -87,7 +71,7 @@ impl Metrics {
     pub fn new(registry: &mut Registry) -> Self {
         let metrics = Self::default();
         for event in [Event::Observed, Event::Acknowledged] {
-            for outcome in Outcome::ALL {
+            for &outcome in Outcome::VARIANTS {
                 drop(metrics.records.get_or_create(&labels(event, outcome)));
             }
         }
@@ -131,6 +115,6 @@ impl Drop for RecordTracker {
     }
 }
 
-const fn labels(event: Event, outcome: Outcome) -> Labels {
-    Labels { event: event.name(), outcome: outcome.name() }
+fn labels(event: Event, outcome: Outcome) -> Labels {
+    Labels { event: event.name(), outcome: outcome.into() }
 }

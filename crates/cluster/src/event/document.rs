@@ -74,7 +74,7 @@ impl PreparedEvent {
                 namespace: Some(self.namespace().to_owned()),
                 ..ObjectMeta::default()
             },
-            type_: Some(self.event.type_.as_str().to_owned()),
+            type_: Some(self.event.type_.to_string()),
             reason: Some(self.event.reason.clone()),
             action: Some(self.event.action.clone()),
             note: Some(self.event.note.clone()),
@@ -88,17 +88,6 @@ impl PreparedEvent {
     }
 }
 
-// === impl EventType ===
-
-impl EventType {
-    const fn as_str(self) -> &'static str {
-        match self {
-            Self::Normal => "Normal",
-            Self::Warning => "Warning",
-        }
-    }
-}
-
 /// How often the stored Event happened.
 pub(super) fn times(stored: &Document) -> u32 {
     stored.series.as_ref().map_or(1, |series| u32::try_from(series.count).unwrap_or(1))
@@ -108,7 +97,7 @@ pub(super) fn times(stored: &Document) -> u32 {
 fn hash(event: &Event, object: &ObjectReference, instance: &str) -> Id {
     let part = |text: &Option<String>| text.clone().unwrap_or_default();
     let parts = [
-        event.type_.as_str().to_owned(),
+        event.type_.to_string(),
         event.reason.clone(),
         event.action.clone(),
         event.note.clone(),

@@ -20,7 +20,8 @@ pub struct WriteError {
 }
 
 /// An operation on an object.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Verb {
     /// Patch or replace the status.
     PatchStatus,
@@ -37,7 +38,7 @@ pub enum Verb {
 }
 
 /// Why a request failed, by what the caller can do about it.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, strum::IntoStaticStr)]
 pub enum Cause {
     /// Another client changed the object or owns a field of it: read the object again.
     #[error("another client changed it: {0}")]
@@ -53,6 +54,7 @@ pub enum Cause {
     NotFound(String),
     /// Nothing can be created in the namespace any more.
     #[error("its namespace is being deleted")]
+    #[strum(serialize = "NotFound")]
     NamespaceTerminating,
     /// The agent has no permission for the request.
     #[error("missing permission: {0}")]
@@ -76,22 +78,6 @@ pub enum Cause {
     Failed(String),
 }
 
-// === impl Verb ===
-
-impl Verb {
-    /// The name in metrics.
-    pub(super) fn name(self) -> &'static str {
-        match self {
-            Self::PatchStatus => "patch-status",
-            Self::Create => "create",
-            Self::Replace => "replace",
-            Self::Delete => "delete",
-            Self::RemoveGate => "remove-gate",
-            Self::Confirm => "confirm",
-        }
-    }
-}
-
 impl fmt::Display for Verb {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
@@ -110,17 +96,7 @@ impl fmt::Display for Verb {
 impl Cause {
     /// The name in metrics.
     pub(super) fn name(&self) -> &'static str {
-        match self {
-            Self::Conflict(_) => "Conflict",
-            Self::AlreadyExists => "AlreadyExists",
-            Self::NotFound(_) | Self::NamespaceTerminating => "NotFound",
-            Self::NotLeading => "NotLeading",
-            Self::Forbidden(_) => "Forbidden",
-            Self::Invalid(_) => "Invalid",
-            Self::TooManyRequests { .. } => "TooManyRequests",
-            Self::Unreachable(_) => "Unreachable",
-            Self::Failed(_) => "Failed",
-        }
+        self.into()
     }
 
     pub(super) fn from_error(error: kube::Error) -> Self {
