@@ -8,6 +8,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use netenf_api::ConditionReason;
 use netenf_api::{Backend, Violation};
 use netenf_cluster::event::EventRecorder;
 use netenf_cluster::lease::Leadership;
@@ -136,7 +137,11 @@ impl Reconciler {
                 drop(cache);
                 let object = resource_key(key.namespace.clone(), key.name.clone());
                 let message = format!("cannot write what was learned: {}", error.cause);
-                self.publish_event(reconcile::Event::refused(object, message));
+                self.publish_event(reconcile::Event::new(
+                    object,
+                    ConditionReason::Refused,
+                    &message,
+                ));
             }
             _ => {}
         }

@@ -100,10 +100,6 @@ fn as_json(state: &LearnedState, funnel: &Funnel) -> serde_json::Value {
     value
 }
 
-fn total_skipped(funnel: &Funnel) -> u64 {
-    funnel.skipped.values().fold(0, |sum, count| sum.saturating_add(*count))
-}
-
 fn missing_nodes(state: &LearnedState) -> usize {
     state.nodes.values().filter(|word| *word != "Connected").count()
 }
@@ -131,7 +127,10 @@ fn text(session: &Session, state: &LearnedState, funnel: &Funnel) -> String {
     lines.push(format!("uncovered   {}", funnel.uncovered));
     lines.push(format!("violations  {}", funnel.violations));
     lines.push(format!("errors      {}", funnel.errors));
-    lines.push(format!("skipped     {}", total_skipped(funnel)));
+    lines.push(format!(
+        "skipped     {}",
+        funnel.skipped.values().copied().fold(0, u64::saturating_add)
+    ));
     let mut skipped: Vec<(&&str, &u64)> = funnel.skipped.iter().collect();
     skipped.sort_by(|a, b| b.1.cmp(a.1).then_with(|| a.0.cmp(b.0)));
     lines.extend(skipped.into_iter().map(|(reason, count)| format!("  {reason:<22}{count}")));

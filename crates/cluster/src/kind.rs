@@ -55,26 +55,28 @@ pub enum Presence {
 // === impl Kind ===
 
 impl Kind {
+    /// The kinds that every cluster serves.
+    const REQUIRED: [Self; 14] = [
+        Self::Namespace,
+        Self::Node,
+        Self::Pod,
+        Self::ReplicaSet,
+        Self::Deployment,
+        Self::StatefulSet,
+        Self::DaemonSet,
+        Self::Job,
+        Self::CronJob,
+        Self::Service,
+        Self::EndpointSlice,
+        Self::NetworkPolicy,
+        Self::Proposal,
+        Self::Policy,
+    ];
+
     /// Every kind.
     pub fn all() -> impl Iterator<Item = Self> {
-        let required = [
-            Self::Namespace,
-            Self::Node,
-            Self::Pod,
-            Self::ReplicaSet,
-            Self::Deployment,
-            Self::StatefulSet,
-            Self::DaemonSet,
-            Self::Job,
-            Self::CronJob,
-            Self::Service,
-            Self::EndpointSlice,
-            Self::NetworkPolicy,
-            Self::Proposal,
-            Self::Policy,
-        ];
         let evaluated = PolicyKind::evaluated().map(Self::Evaluated);
-        required.into_iter().chain(evaluated).chain([Self::AuthorizationPolicy])
+        Self::REQUIRED.into_iter().chain(evaluated).chain([Self::AuthorizationPolicy])
     }
 
     /// The name of its resource and group. It is also the name of its custom resource definition,
@@ -102,23 +104,7 @@ impl Kind {
 
     /// Whether every cluster must serve it.
     pub fn presence(self) -> Presence {
-        match self {
-            Self::Namespace
-            | Self::Node
-            | Self::Pod
-            | Self::ReplicaSet
-            | Self::Deployment
-            | Self::StatefulSet
-            | Self::DaemonSet
-            | Self::Job
-            | Self::CronJob
-            | Self::Service
-            | Self::EndpointSlice
-            | Self::NetworkPolicy
-            | Self::Proposal
-            | Self::Policy => Presence::Required,
-            Self::Evaluated(_) | Self::AuthorizationPolicy => Presence::Optional,
-        }
+        if Self::REQUIRED.contains(&self) { Presence::Required } else { Presence::Optional }
     }
 }
 

@@ -41,7 +41,7 @@ pub fn reconcile_acknowledgements(policy: &WorkloadNetworkPolicy, now: &Time) ->
     steps.extend(rejected.map(|one| {
         let about = crate::policy::policy_key(policy);
         let message = describe_refusal(&one.refusal);
-        Step::Event(Event::new(about, ConditionReason::AcknowledgementRejected, &message))
+        Step::event(about, ConditionReason::AcknowledgementRejected, &message)
     }));
     steps
 }

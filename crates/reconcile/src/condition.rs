@@ -54,8 +54,7 @@ pub(super) fn events(
         };
         if is_new && !reported.contains(&update.reason) {
             reported.push(update.reason);
-            let event = Event::new(about.clone(), update.reason, &update.message);
-            events.push(Step::Event(event));
+            events.push(Step::event(about.clone(), update.reason, &update.message));
         }
     }
     events

@@ -26,11 +26,7 @@ pub fn reconcile_decisions(stored: &Resource, refusal: Option<&str>) -> Vec<Step
     if !decisions.removed().is_empty() {
         let message =
             format!("cleared at the request of a user: {}", decisions.removed().join(", "));
-        steps.push(Step::Event(Event::new(
-            object.key(),
-            ConditionReason::ViolationsCleared,
-            &message,
-        )));
+        steps.push(Step::event(object.key(), ConditionReason::ViolationsCleared, &message));
     }
     // It has the version that writing the status returns.
     object.metadata_mut().resource_version = None;
@@ -40,8 +36,8 @@ pub fn reconcile_decisions(stored: &Resource, refusal: Option<&str>) -> Vec<Step
 
 fn reject(object: Resource, cause: &str) -> Vec<Step> {
     let message = format!("removed the invalid annotation {DECISIONS_ANNOTATION}: {cause}");
-    let event = Event::new(object.key(), ConditionReason::Refused, &message);
-    vec![Step::Replace(ManagedObject::CustomResource(object)), Step::Event(event)]
+    let event = Step::event(object.key(), ConditionReason::Refused, &message);
+    vec![Step::Replace(ManagedObject::CustomResource(object)), event]
 }
 
 fn export(before: &Resource, after: &Resource) -> Option<Step> {

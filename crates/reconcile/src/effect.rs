@@ -73,7 +73,7 @@ pub(super) fn warn_about_uncovered(
 }
 
 fn warning(about: ResourceKey, message: &str) -> Step {
-    Step::Event(Event::new(about, ConditionReason::DeniesObserved, message))
+    Step::event(about, ConditionReason::DeniesObserved, message)
 }
 
 #[cfg(test)]

@@ -4,9 +4,6 @@ use netenf_api::ConditionReason;
 
 use netenf_proposals::lifecycle::ResourceKey;
 
-/// The most bytes of the `note` of a Kubernetes Event.
-const MAX_NOTE: usize = 1024;
-
 /// The type of an Event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum EventKind {
@@ -67,21 +64,8 @@ impl EventKind {
 // === impl Event ===
 
 impl Event {
-    /// An Event about a refused write that no condition reports.
-    pub fn refused(about: ResourceKey, message: String) -> Self {
-        let reason = ConditionReason::Refused;
-        Self { object: about, kind: EventKind::of(reason), reason, message }
+    /// An Event of the type that belongs to its reason.
+    pub fn new(about: ResourceKey, reason: ConditionReason, message: &str) -> Self {
+        Self { object: about, kind: EventKind::of(reason), reason, message: message.to_owned() }
     }
-
-    pub(super) fn new(about: ResourceKey, reason: ConditionReason, message: &str) -> Self {
-        Self { object: about, kind: EventKind::of(reason), reason, message: cut(message) }
-    }
-}
-
-fn cut(message: &str) -> String {
-    const MARK: &str = "…";
-    if message.len() <= MAX_NOTE {
-        return message.to_owned();
-    }
-    message[..message.floor_char_boundary(MAX_NOTE - MARK.len())].to_owned() + MARK
 }

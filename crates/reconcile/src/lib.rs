@@ -81,10 +81,16 @@ pub enum Step {
     Event(Event),
 }
 
+impl Step {
+    fn event(about: ResourceKey, reason: ConditionReason, message: &str) -> Self {
+        Self::Event(Event::new(about, reason, message))
+    }
+}
+
 /// The Event for an object that this version cannot read. Nothing else is done for objects of its
 /// name, except for the condition of [`unreadable_conditions`].
 pub fn report_unreadable(about: ResourceKey, message: &str) -> Step {
-    Step::Event(Event::new(about, ConditionReason::Unreadable, &describe_unreadable(message)))
+    Step::event(about, ConditionReason::Unreadable, &describe_unreadable(message))
 }
 
 /// The conditions of an object that this version cannot read, with Ready among them; `None` if they

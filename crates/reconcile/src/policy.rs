@@ -157,8 +157,7 @@ impl PolicyState<'_> {
             "a change to the {} of this policy was reverted; change the policy instead",
             self.kind()
         );
-        let event = Event::new(policy_key(self.policy), ConditionReason::DriftReverted, &message);
-        Some(Step::Event(event))
+        Some(Step::event(policy_key(self.policy), ConditionReason::DriftReverted, &message))
     }
 
     fn status_steps(&self, updates: &[ConditionUpdate]) -> Vec<Step> {

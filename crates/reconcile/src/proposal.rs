@@ -74,9 +74,11 @@ fn finish(left: &WorkloadNetworkPolicyProposal, policy: &WorkloadNetworkPolicy) 
     if late {
         let message = "rules learned during the promotion are listed as Late in status.uncovered; allow those that \
                        you need";
-        let event =
-            Event::new(crate::policy::policy_key(policy), ConditionReason::LearnedLate, message);
-        steps.push(Step::Event(event));
+        steps.push(Step::event(
+            crate::policy::policy_key(policy),
+            ConditionReason::LearnedLate,
+            message,
+        ));
     }
     steps
 }
@@ -99,7 +101,7 @@ fn promotion(
     steps.extend(has_status.then_some(Step::ReplaceStatus(policy)));
     steps.push(Step::Delete(ManagedObject::CustomResource(Resource::from(proposal.clone()))));
     let message = format!("promoted from the proposal of this name to {mode} mode");
-    steps.push(Step::Event(Event::new(key.clone(), ConditionReason::Promoted, &message)));
+    steps.push(Step::event(key.clone(), ConditionReason::Promoted, &message));
     if mode == Mode::Protect {
         steps.extend(effect::warn_about_uncovered(proposal, key));
     }

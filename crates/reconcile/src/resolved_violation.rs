@@ -35,11 +35,7 @@ pub fn clear_allowed_violations(policy: &WorkloadNetworkPolicy, index: &Index) -
     let event = (count > 0).then(|| {
         let cleared = learn::wording::pluralize(count, "violation");
         let message = format!("{cleared} cleared: the policy now allows the traffic");
-        Step::Event(Event::new(
-            crate::policy::policy_key(policy),
-            ConditionReason::ViolationsCleared,
-            &message,
-        ))
+        Step::event(crate::policy::policy_key(policy), ConditionReason::ViolationsCleared, &message)
     });
     [Step::ReplaceStatus(Resource::from(cleared))].into_iter().chain(event).collect()
 }

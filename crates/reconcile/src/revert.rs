@@ -43,10 +43,10 @@ fn set_deadline(policy: WorkloadNetworkPolicy, deadline: Option<Timestamp>) -> S
 
 fn revert(policy: &WorkloadNetworkPolicy, cause: &str) -> Vec<Step> {
     let message = format!("returned to monitor mode: {cause}");
-    let event = Event::new(crate::policy::policy_key(policy), ConditionReason::Reverted, &message);
+    let event = Step::event(crate::policy::policy_key(policy), ConditionReason::Reverted, &message);
     let mut policy = policy.clone();
     policy.spec.mode = Mode::Monitor;
-    vec![set_deadline(policy, None), Step::Event(event)]
+    vec![set_deadline(policy, None), event]
 }
 
 #[cfg(test)]

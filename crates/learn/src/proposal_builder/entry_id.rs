@@ -36,10 +36,7 @@ pub(super) fn suggestion_id(prefix: &str, rule: &RulePeer, protocol: Protocol) -
 fn short_id(text: &str) -> String {
     const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
     let digest = Sha256::digest(text.as_bytes());
-    digest.iter().take(6).fold(String::new(), |mut id, byte| {
-        let _ = write!(id, "{}", char::from(ALPHABET[usize::from(byte & 31)]));
-        id
-    })
+    digest.iter().take(6).map(|byte| char::from(ALPHABET[usize::from(byte & 31)])).collect()
 }
 
 #[cfg(test)]

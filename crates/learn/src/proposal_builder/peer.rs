@@ -180,8 +180,3 @@ fn from_network(network: &Network) -> Peer {
     };
     Peer { kind: Some(kind.into()), namespace, name: Some(name), ..Peer::default() }
 }
-
-/// The range with only this address.
-pub(super) fn address_block(address: IpAddr) -> ipnet::IpNet {
-    address.into()
-}

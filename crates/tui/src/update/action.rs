@@ -4,6 +4,7 @@ use netenf_proposals::text::pluralize;
 
 use super::{change, decide, navigate};
 use crate::action::Action;
+use crate::command::Verb;
 use crate::dialog::{Control, Overlay, Question, Step, TextField};
 use crate::line::Tone;
 use crate::message::{Effect, Viewer};
@@ -47,10 +48,10 @@ fn dispatch(model: &mut Model, action: Action) {
         Action::Edit => decide::ask(model, "Edit", Question::Edit),
         Action::Note => decide::ask(model, "Note", Question::Note),
         Action::Resolve if pane == Pane::Rules => decide::resolve(model),
-        Action::Resolve => change::allow(model),
+        Action::Resolve => change::check_selection(model, Verb::Allow),
         Action::Write => change::preview_write(model),
         Action::Promote => change::promote(model),
-        Action::Demote => change::demote(model),
+        Action::Demote => change::check_selection(model, Verb::Demote(None)),
         Action::Acknowledge => change::acknowledge(model),
         Action::Undo if model.last_promotion.is_some() => change::undo_promotion(model),
         Action::Undo => decide::undo(model),

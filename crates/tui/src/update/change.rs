@@ -55,14 +55,8 @@ pub(super) fn promote(model: &mut Model) {
     model.open_dialog("Promote", body, Control::buttons(choices));
 }
 
-pub(super) fn demote(model: &mut Model) {
-    if let Some(command) = for_selection(model, Verb::Demote(None)) {
-        check(model, command);
-    }
-}
-
-pub(super) fn allow(model: &mut Model) {
-    if let Some(command) = for_selection(model, Verb::Allow) {
+pub(super) fn check_selection(model: &mut Model, verb: Verb) {
+    if let Some(command) = for_selection(model, verb) {
         check(model, command);
     }
 }

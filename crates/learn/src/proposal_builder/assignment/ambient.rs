@@ -57,7 +57,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             IpAddr::V4(_) => 32,
             IpAddr::V6(_) => self.learner.config.ambient_probe_v6_prefix,
         };
-        IpNet::new(address, prefix).unwrap_or_else(|_| peer::address_block(address)).trunc()
+        IpNet::new(address, prefix).unwrap_or_else(|_| IpNet::from(address)).trunc()
     }
 
     /// Whether the pods of the identity are in ambient mode. If the namespace is unknown, pods that

@@ -1,6 +1,7 @@
 //! Rules for DNS. They always allow UDP and TCP, because a client repeats a query over TCP if the
 //! answer is too long for UDP.
 
+use ipnet::IpNet;
 use netenf_policy::Protocol;
 
 use super::{Assigner, Side};
@@ -65,7 +66,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             .dns
             .node_addresses
             .iter()
-            .map(|address| (RulePeer::Block(peer::address_block(*address)), cluster_dns::PORT));
+            .map(|address| (RulePeer::Block(IpNet::from(*address)), cluster_dns::PORT));
         let rules = pods.chain(addresses).filter_map(|(rule, port)| {
             let peer = self.describe_dns(&rule)?;
             Some(DnsRule { rule, peer, port })

@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use ipnet::IpNet;
 use netenf_policy::{Protocol, Selector};
 
 use super::Assigner;
@@ -60,7 +61,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             }
             Identity::Node { name, workload: None } => match self.dns_address(name) {
                 Some(address) if is_dns_query(direction, port, cluster_dns::PORT) => {
-                    PeerRules::Dns(vec![RulePeer::Block(peer::address_block(address))])
+                    PeerRules::Dns(vec![RulePeer::Block(IpNet::from(address))])
                 }
                 Some(_) | None => PeerRules::Uncovered(Reason::Node, self.node_note(direction)),
             },
@@ -73,9 +74,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
                 self.rules_for_link_local(peer, *address, direction, port)
             }
             Identity::External(address) => match self.learner.config.external {
-                ExternalPeers::Addresses => {
-                    observed(RulePeer::Block(peer::address_block(*address)))
-                }
+                ExternalPeers::Addresses => observed(RulePeer::Block(IpNet::from(*address))),
                 ExternalPeers::Uncovered => PeerRules::Uncovered(Reason::External, None),
             },
             Identity::DnsName(_) => PeerRules::Uncovered(Reason::External, None),
@@ -143,7 +142,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         if direction == Direction::Ingress || addresses.is_empty() {
             return PeerRules::Uncovered(Reason::ApiServer, None);
         }
-        let blocks = addresses.iter().map(|one| RulePeer::Block(peer::address_block(*one)));
+        let blocks = addresses.iter().map(|address| RulePeer::Block(IpNet::from(*address)));
         PeerRules::Rules(blocks.collect(), Provenance::Infrastructure)
     }
 
@@ -186,7 +185,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
     ) -> PeerRules {
         let is_dns = is_dns_query(direction, port, cluster_dns::PORT);
         if is_dns && !self.learner.identities[peer as usize].is_node_address {
-            return PeerRules::Dns(vec![RulePeer::Block(peer::address_block(address))]);
+            return PeerRules::Dns(vec![RulePeer::Block(IpNet::from(address))]);
         }
         let note = (is_metadata(address) && !is_dns).then_some(METADATA_NOTE);
         PeerRules::Uncovered(Reason::LinkLocal, note)

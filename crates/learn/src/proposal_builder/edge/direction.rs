@@ -23,40 +23,35 @@ pub(super) fn infer<D: ClusterLookup>(
     edges: &mut EdgeMap,
 ) -> Ambiguous {
     for infer_from in [infer_from_declared_ports::<D>, infer_from_repetition::<D>] {
-        ambiguous = add_to_known_edges(ambiguous, edges);
-        ambiguous = infer_from(learner, ambiguous, edges);
+        add_to_known_edges(&mut ambiguous, edges);
+        infer_from(learner, &mut ambiguous, edges);
     }
-    add_to_known_edges(ambiguous, edges)
+    add_to_known_edges(&mut ambiguous, edges);
+    ambiguous
 }
 
-fn add_to_known_edges(ambiguous: Ambiguous, edges: &mut EdgeMap) -> Ambiguous {
-    let mut rest = Sorted::new();
-    for (key, totals) in ambiguous {
-        let mut candidates = [Some(key.edge()), key.reversed(&totals)].into_iter().flatten();
+fn add_to_known_edges(ambiguous: &mut Ambiguous, edges: &mut EdgeMap) {
+    ambiguous.retain(|key, totals| {
+        let mut candidates = [Some(key.edge()), key.reversed(totals)].into_iter().flatten();
         let known = candidates.find(|edge| edges.get(edge).is_some_and(Edge::may_work));
-        match known.and_then(|edge| edges.get_mut(&edge)) {
-            Some(edge) => edge.add_ambiguous(&totals),
-            None => drop(rest.insert(key, totals)),
-        }
-    }
-    rest
+        let Some(edge) = known.and_then(|edge| edges.get_mut(&edge)) else { return true };
+        edge.add_ambiguous(totals);
+        false
+    });
 }
 
 /// The server is the workload that declares the port.
 fn infer_from_declared_ports<D: ClusterLookup>(
     learner: &Learner<D>,
-    ambiguous: Ambiguous,
+    ambiguous: &mut Ambiguous,
     edges: &mut EdgeMap,
-) -> Ambiguous {
-    let mut rest = Sorted::new();
-    for (key, totals) in ambiguous {
-        let mut candidates = [Some(key.edge()), key.reversed(&totals)].into_iter().flatten();
-        match candidates.find(|edge| is_declared(learner, edge)) {
-            Some(edge) => edges.entry(edge).add_inferred(&totals, DECLARED_PORT_NOTE),
-            None => drop(rest.insert(key, totals)),
-        }
-    }
-    rest
+) {
+    ambiguous.retain(|key, totals| {
+        let mut candidates = [Some(key.edge()), key.reversed(totals)].into_iter().flatten();
+        let Some(edge) = candidates.find(|edge| is_declared(learner, edge)) else { return true };
+        edges.entry(edge).add_inferred(totals, DECLARED_PORT_NOTE);
+        false
+    });
 }
 
 /// The server's port is the one that is used with many ports of the other endpoint.
@@ -65,12 +60,12 @@ fn infer_from_declared_ports<D: ClusterLookup>(
 /// used with one port of the other endpoint.
 fn infer_from_repetition<D: ClusterLookup>(
     learner: &Learner<D>,
-    ambiguous: Ambiguous,
+    ambiguous: &mut Ambiguous,
     edges: &mut EdgeMap,
-) -> Ambiguous {
+) {
     // For each possible edge, the number of client ports and of connections that support it.
     let mut votes: Map<EdgeKey, (usize, u64)> = Map::default();
-    for (key, totals) in &ambiguous {
+    for (key, totals) in &*ambiguous {
         let candidates = [
             Some((key.edge(), totals.client_ports.len())),
             key.reversed_high(totals).map(|edge| (edge, 1)),
@@ -82,21 +77,15 @@ fn infer_from_repetition<D: ClusterLookup>(
         }
     }
     let min_client_ports = learner.config.min_client_ports.clamp(1, MAX_SET_SIZE);
-    let mut rest = Sorted::new();
-    for (key, totals) in ambiguous {
-        let candidates = [Some(key.edge()), key.reversed_high(&totals)].into_iter().flatten();
+    ambiguous.retain(|key, totals| {
+        let candidates = [Some(key.edge()), key.reversed_high(totals)].into_iter().flatten();
         let supported = candidates
             .filter_map(|edge| Some((edge, *votes.get(&edge)?)))
             .filter(|(_, (client_ports, _))| *client_ports >= min_client_ports);
-        match supported.max_by_key(|(_, vote)| *vote) {
-            Some((edge, (_, connections))) => {
-                let note = format!("direction inferred from {connections} flows");
-                edges.entry(edge).add_inferred(&totals, &note);
-            }
-            None => drop(rest.insert(key, totals)),
-        }
-    }
-    rest
+        let Some((edge, (_, flows))) = supported.max_by_key(|(_, vote)| *vote) else { return true };
+        edges.entry(edge).add_inferred(totals, &format!("direction inferred from {flows} flows"));
+        false
+    });
 }
 
 // === impl AmbiguousKey ===
@@ -112,14 +101,7 @@ impl AmbiguousKey {
     fn reversed(&self, totals: &AmbiguousTotals) -> Option<EdgeKey> {
         let mut ports = totals.client_ports.iter();
         let (port, None) = (*ports.next()?, ports.next()) else { return None };
-        let Self { client, server, protocol, .. } = *self;
-        Some(EdgeKey {
-            source: server,
-            destination: client,
-            port,
-            protocol,
-            before_translation: false,
-        })
+        Some(EdgeKey { source: self.server, destination: self.client, port, ..self.edge() })
     }
 
     /// The same, only where the assumed direction may be wrong because both ports are in the
