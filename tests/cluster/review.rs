@@ -106,6 +106,40 @@ fn a_viewer_gets_a_read_only_review_and_can_switch_contexts() {
     tmux.await_text("deployment/web");
 }
 
+#[test]
+fn the_dialog_shows_warnings_of_the_api_server() {
+    let name = "review-warnings";
+    let shop = with_proposal(admin(), name);
+    let apply = |kind: &str, spec: Value| {
+        let (version, metadata) = ("admissionregistration.k8s.io/v1", json!({"name": name}));
+        shop.apply(
+            &json!({"apiVersion": version, "kind": kind, "metadata": metadata, "spec": spec}),
+        );
+    };
+    let rule = json!({
+        "apiGroups": [netenf_api::GROUP], "apiVersions": ["*"], "operations": ["*"], "resources": ["*"],
+    });
+    let selector = json!({"matchLabels": {"kubernetes.io/metadata.name": name}});
+    let spec = json!({
+        "matchConstraints": {"resourceRules": [rule], "namespaceSelector": selector},
+        "validations": [{"expression": "false", "message": "frozen"}],
+    });
+    apply("ValidatingAdmissionPolicy", spec);
+    apply(
+        "ValidatingAdmissionPolicyBinding",
+        json!({"policyName": name, "validationActions": ["Warn"]}),
+    );
+    let change = "annotate wnpp/web a=b --dry-run=server --warnings-as-errors";
+    shop.wait("the API server warns", |kubectl| kubectl.try_run(change).is_err());
+
+    let Some(tmux) = Tmux::with_plugin(admin(), 140, 30) else { return };
+    tmux.run("netenf review -n review-warnings");
+    tmux.await_text("deployment/web");
+    let screen = tmux.press_until("p m", "Confirm");
+    let (dialog, below) = screen.split_once("Confirm").unwrap();
+    assert!(dialog.contains("frozen") && !below.contains("frozen"), "{screen}");
+}
+
 fn with_proposal<'a>(client: &'a Client, namespace: &'a str) -> Kubectl<'a> {
     let kubectl = Kubectl::in_new_namespace(client, namespace);
     kubectl.apply(&proposal("web"));

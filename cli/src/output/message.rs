@@ -47,8 +47,8 @@ impl Reporter {
     pub(crate) fn send(&self, messages: impl IntoIterator<Item = UserMessage>) {
         for message in messages {
             match &self.0 {
-                // This only fails after the job has ended.
-                Some(job) => drop(job.send(message)),
+                // After the job has ended, the status line shows the message.
+                Some(job) => job.send(message).unwrap_or_else(|unsent| report_message(unsent.0)),
                 None => report_message(message),
             }
         }

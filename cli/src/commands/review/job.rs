@@ -10,7 +10,7 @@ use netenf_workflow::{Level, Plan, StoreView as _, UserMessage};
 use super::store;
 use crate::args::{DryRun, GlobalArgs};
 use crate::error::{CommandError, Exit};
-use crate::output::Reporter;
+use crate::output::{Reporter, connection_log};
 use crate::wiring::session::Session;
 
 pub(super) fn run(global: &GlobalArgs, job: &Job) -> Outcome {
@@ -88,6 +88,7 @@ fn execute(
 ) -> Outcome {
     let (sender, messages) = mpsc::channel();
     let global = &GlobalArgs { reporter: Reporter(Some(sender)), ..global.clone() };
+    connection_log::send_warnings_to(&global.reporter);
     let mut outcome = Outcome::default();
     let exit = Session::open_for_change(global, "review", dry_run).and_then(|session| {
         let mut plan = make_plan(&session, global)?;
