@@ -11,7 +11,6 @@ use netenf_api::Backend;
 use crate::duration;
 use crate::listen_address::{ListenAddress, LoopbackAddress};
 use crate::log::Level;
-use crate::metrics_server::Security;
 use export::ExportArguments;
 use learning::LearningArguments;
 use metrics::MetricsArguments;

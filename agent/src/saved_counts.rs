@@ -11,7 +11,6 @@
 use std::collections::HashMap;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
-use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_learn::Timestamp;
 use netenf_proposals::lifecycle::Resource;
 use serde::{Deserialize, Serialize};

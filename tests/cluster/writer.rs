@@ -1,15 +1,12 @@
 //! Writing objects to a real API server.
 
-use std::collections::BTreeMap;
-
-use k8s_openapi::api::networking::v1::NetworkPolicy;
 use netenf_api::WorkloadNetworkPolicy;
 use netenf_cluster::writer::{Cause, Metrics, WriteError, Writer};
 use netenf_testkit::control_plane::{Client, ControlPlane};
 use prometheus_client::registry::Registry;
 use serde_json::json;
 
-use crate::{admin, apply, connect, create_namespace};
+use crate::{admin, connect, create_namespace};
 
 async fn writer(client: &Client) -> Writer {
     Writer::new(connect(client).await, Metrics::new(&mut Registry::default()))

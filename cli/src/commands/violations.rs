@@ -4,7 +4,7 @@ use clap::ValueEnum;
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::violation_list::{self, ListedViolation};
-use netenf_api::{Direction, Mode, Violation, ViolationReason};
+use netenf_api::{Violation, ViolationReason};
 use netenf_proposals::render::learned_direction;
 use netenf_proposals::text::port_name;
 use netenf_store::Stored;

@@ -244,7 +244,7 @@ fn other_istio_policies(objects: &[Object], evaluated: &[Arc<Policy>]) -> Vec<Ar
 fn report_replaced(state: &[Object], files: &[Object]) {
     let known: Vec<String> = state.iter().filter_map(policy_name).collect();
     for name in files.iter().filter_map(policy_name).filter(|name| known.contains(name)) {
-        report(&escaped(&format!("note: {name} of -f replaces the one of --cluster-state")));
+        report_note(&format!("{name} of -f replaces the one of --cluster-state"));
     }
 }
 
@@ -300,6 +300,11 @@ fn recorded_accounts(edges: &[ObservedEdge]) -> RecordedAccounts {
         }
     }
     accounts
+}
+
+/// Prints a note on standard error.
+pub(crate) fn report_note(note: &str) {
+    report(&escaped(&format!("note: {note}")));
 }
 
 // === impl LoadedPolicies ===

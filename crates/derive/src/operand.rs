@@ -14,7 +14,7 @@ use crate::port::Port;
 use crate::service::{Service, ServicePort};
 use crate::workload::{Origin, Workload};
 
-#[derive(Debug, Clone, Default, Deserialize, Default)]
+#[derive(Debug, Clone, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct OperandTable {
     kinds: Vec<OperandKind>,

@@ -1,7 +1,5 @@
 //! Names of proposals and policies, names that Kubernetes accepts, and DNS names.
 
-use std::fmt::Write as _;
-
 use sha2::{Digest as _, Sha256};
 
 use crate::identity::Workload;

@@ -18,7 +18,6 @@ use crate::cluster_lookup::ClusterLookup;
 use crate::gap::{NodeNames, without_cluster};
 use crate::identity::Workload;
 use crate::learner::{Learner, Snapshot};
-use crate::observation::Direction;
 use crate::proposal::{Denial, Funnel, LearningResult, Proposal};
 use crate::time::Timestamp;
 use crate::totals::ConnectionTotals;

@@ -3,7 +3,6 @@
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{ConditionReason, WorkloadNetworkPolicy, metadata};
 
-use crate::event::Event;
 use crate::policy::describe_refusal;
 use crate::{AcknowledgementExport, ManagedObject, Step};
 use netenf_proposals::lifecycle::{

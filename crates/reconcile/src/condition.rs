@@ -4,7 +4,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use netenf_api::{ConditionReason, ConditionType};
 
 use crate::Step;
-use crate::event::{Event, EventKind};
+use crate::event::EventKind;
 use netenf_proposals::condition;
 use netenf_proposals::lifecycle::ResourceKey;
 

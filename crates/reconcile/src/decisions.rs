@@ -4,7 +4,6 @@ use netenf_api::ConditionReason;
 use netenf_api::metadata::DECISIONS_ANNOTATION;
 use netenf_proposals::lifecycle::{Decisions, Resource};
 
-use crate::event::Event;
 use crate::{AcknowledgementExport, ManagedObject, Step};
 
 /// Writes the decisions to the status, exports new acknowledgements, and removes the annotation.

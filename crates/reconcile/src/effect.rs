@@ -12,7 +12,6 @@ use netenf_proposals::lifecycle::ResourceKey;
 
 use crate::Step;
 use crate::condition::{ConditionStatus, ConditionUpdate};
-use crate::event::Event;
 
 const UNCOVERED: &str = "the connections in status.uncovered; add rules for those that are needed, and accept the others";
 

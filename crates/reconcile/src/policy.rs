@@ -4,7 +4,6 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{Backend, ConditionReason, Mode, WorkloadNetworkPolicy};
 
 use crate::condition::{self, ConditionUpdate};
-use crate::event::Event;
 use crate::{ManagedObject, Step, effect};
 use netenf_analysis::root_policy::Reach;
 use netenf_objects::enforcer::Enforcer;

@@ -8,7 +8,6 @@ use netenf_api::{
 };
 
 use crate::condition::{self, ConditionStatus, ConditionUpdate};
-use crate::event::Event;
 use crate::policy::describe_refusal;
 use crate::{ManagedObject, Step, effect};
 use netenf_objects::istio::DryRunSupport;

@@ -7,7 +7,6 @@ use netenf_learn::{self as learn, Workload};
 use netenf_policy::{Endpoint, Layer, Policy, Transport};
 
 use crate::Step;
-use crate::event::Event;
 use netenf_objects::index::Index;
 use netenf_proposals::backend::Body;
 use netenf_proposals::lifecycle::peer::violation_peer;

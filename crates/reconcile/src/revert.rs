@@ -7,7 +7,6 @@ use netenf_api::{ConditionReason, Mode, WorkloadNetworkPolicy};
 use netenf_objects::time::parse_duration;
 use netenf_proposals::lifecycle::{Resource, set_time_limit};
 
-use crate::event::Event;
 use crate::{ManagedObject, Step};
 
 /// Turns a new time limit into a deadline, and returns the policy to monitor mode at the deadline.

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use jiff::Timestamp;
-use netenf_api::{Direction, PeerRef, Protocol};
+use netenf_api::{Direction, PeerRef};
 use netenf_proposals::lifecycle::{ResourceKey, RuleKey};
 use netenf_proposals::render::learned_direction;
 use netenf_proposals::text::port_name;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use netenf_api::Mode;
-use netenf_proposals::lifecycle::{self, Resource, Revision, RuleWithEvidence, Stored, Verb};
+use netenf_proposals::lifecycle::{self, Resource, Revision, Stored, Verb};
 use netenf_proposals::text::pluralize;
 
 use crate::message::{Level, RequestError};

@@ -16,7 +16,7 @@ use super::{Args, Format};
 use crate::args::GlobalArgs;
 use crate::commands::explain::{endpoint_json, endpoint_text};
 use crate::error::{CommandError, Exit};
-use crate::output::{self, colored, escaped, markdown_cell, print, report};
+use crate::output::{self, escaped, print, report};
 use crate::wiring::policies::{LoadedPolicies, PolicyInput};
 
 /// The flags for `--connectivity` and `--against-traffic`.

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::line::{Change, Line, Rule};
 use super::pair::Pair;
 use crate::error::CommandError;
-use crate::output::{self, colored, escaped, markdown_cell};
+use crate::output::{self, escaped, markdown_cell};
 
 pub(super) fn text(compared: &[(&Pair<'_>, Vec<Line>)]) -> String {
     let mut text = String::new();

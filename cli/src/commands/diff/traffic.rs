@@ -17,7 +17,7 @@ use super::format::markdown_table;
 use super::{Args, Format, no_graph};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, escaped, markdown_cell, print, report};
+use crate::output::{self, escaped, print, report};
 use crate::wiring::session::Session;
 
 /// The denied connections.

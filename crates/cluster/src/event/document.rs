@@ -9,7 +9,7 @@ use k8s_openapi::api::events::v1::{Event as Document, EventSeries};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{MicroTime, ObjectMeta};
 use sha2::{Digest as _, Sha256};
 
-use super::{Event, EventType};
+use super::Event;
 use crate::writer::FIELD_MANAGER;
 
 /// Maximum length of a note, in bytes.

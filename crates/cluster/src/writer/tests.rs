@@ -1,10 +1,8 @@
 use std::time::Duration;
 
-use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::core::Status;
 use kube::core::response::StatusDetails;
 use rstest::rstest;
-use serde_json::json;
 
 use super::Cause;
 

@@ -4,8 +4,6 @@
 
 use std::sync::Arc;
 
-use netenf_policy::Protocol;
-
 use super::Learner;
 use super::connection::OpenedConnection;
 use super::endpoint::ResolvedEndpoints;
@@ -34,7 +32,7 @@ impl<D: ClusterLookup> Learner<D> {
             }
             Some(target) => return self.open_backends(opened, &target),
             None if self.is_api_server(opened.observation, opened.endpoints) => {
-                self.open_api_server(opened)?
+                self.open_api_server(opened)?;
             }
             None => return Ok(false),
         }

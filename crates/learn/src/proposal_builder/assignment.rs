@@ -3,8 +3,6 @@
 
 use std::sync::Arc;
 
-use netenf_policy::Protocol;
-
 use crate::classify::SkipReason;
 use crate::cluster_lookup::{ApiServerTarget, ClusterLookup};
 use crate::config::Subjects;

@@ -1,8 +1,6 @@
 //! Ids of uncovered entries and suggestions. They are stored in objects, so they must stay the
 //! same.
 
-use std::fmt::Write as _;
-
 use netenf_policy::Protocol;
 use sha2::{Digest as _, Sha256};
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use netenf_api::{Direction, Protocol, Provenance, RuleEvidence, Suggestion};
+use netenf_api::{Direction, Provenance, RuleEvidence, Suggestion};
 use netenf_learn::PeerKind;
 use netenf_objects::time::{earlier, later};
 
@@ -10,7 +10,7 @@ use super::RuleKey;
 use super::allowed::Allowed;
 use super::candidate::Candidate;
 use super::locate;
-use super::peer::{display_name, is_same_peer};
+use super::peer::is_same_peer;
 use super::refusal::RefusalReason;
 use super::resource::Resource;
 use crate::backend::rule;

@@ -3,12 +3,12 @@
 //! As with learning, a person's edits stay and a rule that they removed is not added again. A rule
 //! that the manifests no longer declare is removed, unless it was observed or a person wrote it.
 
-use k8s_openapi::api::networking::v1::{NetworkPolicyPeer, NetworkPolicyPort, NetworkPolicySpec};
+use k8s_openapi::api::networking::v1::{NetworkPolicyPeer, NetworkPolicySpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use netenf_api::metadata::DERIVED_LABEL;
 use netenf_api::{
-    Direction, Provenance, RuleEvidence, TargetRef, UncoveredPeer, UncoveredReason,
-    WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal, WorkloadNetworkPolicyProposalSpec,
+    Direction, Provenance, RuleEvidence, TargetRef, UncoveredPeer, WorkloadNetworkPolicy,
+    WorkloadNetworkPolicyProposal, WorkloadNetworkPolicyProposalSpec,
 };
 use netenf_learn::name::short_hash;
 

@@ -1,7 +1,8 @@
 use k8s_openapi::api::core::v1::ObjectReference;
 use rstest::rstest;
 
-use super::{Event, EventType, PreparedEvent, escape_note};
+use super::{PreparedEvent, escape_note};
+use crate::event::{Event, EventType};
 
 fn event(object: &str, note: &str, instance: &str) -> PreparedEvent {
     let details = Event {

@@ -12,10 +12,8 @@ use netenf_policy::{Labels, Protocol};
 use super::{Assigner, Side};
 use crate::cluster_lookup::ClusterLookup;
 use crate::config::PeerKind;
-use crate::observation::Direction;
 use crate::proposal::{Peer, RulePeer};
 use crate::proposal_builder::draft::{Draft, RulePort};
-use crate::proposal_builder::peer;
 use crate::resolve::{AMBIENT_PROBES, AMBIENT_TUNNEL_PORT};
 
 impl<D: ClusterLookup> Assigner<'_, D> {

@@ -9,7 +9,6 @@ use crate::cluster_dns;
 use crate::cluster_lookup::{ClusterLookup, DnsTarget};
 use crate::config::PeerKind;
 use crate::identity::Identity;
-use crate::observation::Direction;
 use crate::proposal::{Peer, RulePeer};
 use crate::proposal_builder::draft::{Draft, RulePort};
 use crate::proposal_builder::peer;

@@ -14,7 +14,6 @@ use crate::identity::Identity;
 use crate::observation::{Direction, Network};
 use crate::proposal::{Provenance, Reason, RulePeer};
 use crate::proposal_builder::draft::RulePort;
-use crate::proposal_builder::peer;
 use crate::resolve::is_link_local;
 
 const METADATA_NOTE: &str = "cloud metadata: hands out credentials";
