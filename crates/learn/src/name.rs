@@ -1,7 +1,5 @@
 //! Names of proposals and policies, names that Kubernetes accepts, and DNS names.
 
-use std::fmt::Write as _;
-
 use sha2::{Digest as _, Sha256};
 
 use crate::identity::Workload;
@@ -17,10 +15,7 @@ const MAX_LENGTH: usize = 63;
 /// the SHA-256 of `namespace/kind/name` are added. So names stay valid, unique and stable.
 pub fn policy_name(workload: &Workload, direction: Direction) -> String {
     let kind = workload.kind.to_lowercase();
-    let suffix = match direction {
-        Direction::Ingress => "ingress",
-        Direction::Egress => "egress",
-    };
+    let suffix = direction.name();
     let plain = format!("{kind}-{}-{suffix}", workload.name);
     if plain.len() <= MAX_LENGTH {
         return plain;
@@ -74,10 +69,7 @@ fn is_bounded_by(text: &str, outer: impl Fn(char) -> bool) -> bool {
 /// The first 8 hex digits of the SHA-256 of `text`.
 pub fn short_hash(text: &str) -> String {
     let digest = Sha256::digest(text.as_bytes());
-    digest.iter().take(4).fold(String::new(), |mut hex, byte| {
-        let _ = write!(hex, "{byte:02x}");
-        hex
-    })
+    digest.iter().take(4).map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// Removes the resolver's search domain from a DNS name: `huggingface.co.ai.svc.cluster.local.`

@@ -12,6 +12,7 @@ use crate::config::Capabilities;
 use crate::identity::{Workload, WorkloadSelector};
 use crate::observation::{Direction, NodeState, PolicyRef};
 use crate::time::Timestamp;
+use crate::wording::list_some;
 
 mod count;
 mod key;
@@ -221,7 +222,7 @@ pub struct Uncovered {
 }
 
 /// Why there is no rule for observed traffic.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr)]
 pub enum Reason {
     /// The peer is outside the cluster.
     External,
@@ -346,38 +347,18 @@ pub struct Funnel {
 /// Lists a few workloads, followed by the number of the others.
 pub fn summarize_workloads(workloads: &[Workload]) -> String {
     const SHOWN: usize = 3;
-    let names = workloads.iter().take(SHOWN);
-    let mut text = names
-        .map(|workload| format!("{}/{}", workload.kind, workload.name))
-        .collect::<Vec<_>>()
-        .join(", ");
-    if let Some(more) = workloads.len().checked_sub(SHOWN).filter(|more| *more > 0) {
-        text.push_str(&format!(" and {more} more"));
-    }
-    text
+    list_some(
+        workloads.iter().map(|workload| format!("{}/{}", workload.kind, workload.name)),
+        SHOWN,
+    )
 }
 
 // === impl Reason ===
 
 impl Reason {
     /// The name in resources and in output.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::External => "External",
-            Self::Node => "Node",
-            Self::NodePort => "NodePort",
-            Self::HostNetwork => "HostNetwork",
-            Self::ApiServer => "ApiServer",
-            Self::LinkLocal => "LinkLocal",
-            Self::Unmanaged => "Unmanaged",
-            Self::UnknownOwner => "UnknownOwner",
-            Self::NoAddress => "NoAddress",
-            Self::Ambiguous => "Ambiguous",
-            Self::Unanswered => "Unanswered",
-            Self::NoSelector => "NoSelector",
-            Self::Truncated => "Truncated",
-            Self::Protocol => "Protocol",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 

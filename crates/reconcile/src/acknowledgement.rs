@@ -3,7 +3,6 @@
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{ConditionReason, WorkloadNetworkPolicy, metadata};
 
-use crate::event::Event;
 use crate::policy::describe_refusal;
 use crate::{AcknowledgementExport, ManagedObject, Step};
 use netenf_proposals::lifecycle::{
@@ -41,7 +40,7 @@ pub fn reconcile_acknowledgements(policy: &WorkloadNetworkPolicy, now: &Time) ->
     steps.extend(rejected.map(|one| {
         let about = crate::policy::policy_key(policy);
         let message = describe_refusal(&one.refusal);
-        Step::Event(Event::new(about, ConditionReason::AcknowledgementRejected, &message))
+        Step::event(about, ConditionReason::AcknowledgementRejected, &message)
     }));
     steps
 }

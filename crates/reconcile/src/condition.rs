@@ -4,12 +4,12 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use netenf_api::{ConditionReason, ConditionType};
 
 use crate::Step;
-use crate::event::{Event, EventKind};
+use crate::event::EventKind;
 use netenf_proposals::condition;
 use netenf_proposals::lifecycle::ResourceKey;
 
 /// The status of a condition.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display)]
 pub(super) enum ConditionStatus {
     True,
     False,
@@ -54,23 +54,10 @@ pub(super) fn events(
         };
         if is_new && !reported.contains(&update.reason) {
             reported.push(update.reason);
-            let event = Event::new(about.clone(), update.reason, &update.message);
-            events.push(Step::Event(event));
+            events.push(Step::event(about.clone(), update.reason, &update.message));
         }
     }
     events
-}
-
-// === impl ConditionStatus ===
-
-impl ConditionStatus {
-    const fn as_str(self) -> &'static str {
-        match self {
-            Self::True => "True",
-            Self::False => "False",
-            Self::Unknown => "Unknown",
-        }
-    }
 }
 
 // === impl ConditionUpdate ===
@@ -79,7 +66,7 @@ impl ConditionUpdate {
     fn to_condition(&self, generation: Option<i64>, now: &Time) -> Condition {
         Condition {
             type_: self.type_.to_string(),
-            status: self.status.as_str().to_owned(),
+            status: self.status.to_string(),
             reason: self.reason.to_string(),
             message: self.message.clone(),
             last_transition_time: now.clone(),

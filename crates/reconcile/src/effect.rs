@@ -12,7 +12,6 @@ use netenf_proposals::lifecycle::ResourceKey;
 
 use crate::Step;
 use crate::condition::{ConditionStatus, ConditionUpdate};
-use crate::event::Event;
 
 const UNCOVERED: &str = "the connections in status.uncovered; add rules for those that are needed, and accept the others";
 
@@ -73,7 +72,7 @@ pub(super) fn warn_about_uncovered(
 }
 
 fn warning(about: ResourceKey, message: &str) -> Step {
-    Step::Event(Event::new(about, ConditionReason::DeniesObserved, message))
+    Step::event(about, ConditionReason::DeniesObserved, message)
 }
 
 #[cfg(test)]

@@ -4,7 +4,6 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{Backend, ConditionReason, Mode, WorkloadNetworkPolicy};
 
 use crate::condition::{self, ConditionUpdate};
-use crate::event::Event;
 use crate::{ManagedObject, Step, effect};
 use netenf_analysis::root_policy::Reach;
 use netenf_objects::enforcer::Enforcer;
@@ -157,8 +156,7 @@ impl PolicyState<'_> {
             "a change to the {} of this policy was reverted; change the policy instead",
             self.kind()
         );
-        let event = Event::new(policy_key(self.policy), ConditionReason::DriftReverted, &message);
-        Some(Step::Event(event))
+        Some(Step::event(policy_key(self.policy), ConditionReason::DriftReverted, &message))
     }
 
     fn status_steps(&self, updates: &[ConditionUpdate]) -> Vec<Step> {

@@ -1,8 +1,6 @@
 //! Ids of uncovered entries and suggestions. They are stored in objects, so they must stay the
 //! same.
 
-use std::fmt::Write as _;
-
 use netenf_policy::Protocol;
 use sha2::{Digest as _, Sha256};
 
@@ -36,10 +34,7 @@ pub(super) fn suggestion_id(prefix: &str, rule: &RulePeer, protocol: Protocol) -
 fn short_id(text: &str) -> String {
     const ALPHABET: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
     let digest = Sha256::digest(text.as_bytes());
-    digest.iter().take(6).fold(String::new(), |mut id, byte| {
-        let _ = write!(id, "{}", char::from(ALPHABET[usize::from(byte & 31)]));
-        id
-    })
+    digest.iter().take(6).map(|byte| char::from(ALPHABET[usize::from(byte & 31)])).collect()
 }
 
 #[cfg(test)]

@@ -12,19 +12,14 @@ use netenf_policy::{Labels, Protocol};
 use super::{Assigner, Side};
 use crate::cluster_lookup::ClusterLookup;
 use crate::config::PeerKind;
-use crate::observation::Direction;
 use crate::proposal::{Peer, RulePeer};
 use crate::proposal_builder::draft::{Draft, RulePort};
-use crate::proposal_builder::peer;
 use crate::resolve::{AMBIENT_PROBES, AMBIENT_TUNNEL_PORT};
 
 impl<D: ClusterLookup> Assigner<'_, D> {
     /// The port of the tunnel, if the connection from pod to pod may use it.
     pub(super) fn tunnel_port(&self, side: Side, (protocol, port): RulePort) -> Option<RulePort> {
-        let destination = match side.direction {
-            Direction::Egress => side.peer,
-            Direction::Ingress => side.subject,
-        };
+        let (_, destination) = side.direction.subject_and_peer(side.subject, side.peer);
         let is_pod = |id: u32| self.learner.identities[id as usize].identity.namespace().is_some();
         let is_tunneled = self.learner.config.backend.peers == PeerKind::Network
             && protocol == Protocol::Tcp
@@ -60,7 +55,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             IpAddr::V4(_) => 32,
             IpAddr::V6(_) => self.learner.config.ambient_probe_v6_prefix,
         };
-        IpNet::new(address, prefix).unwrap_or_else(|_| peer::address_block(address)).trunc()
+        IpNet::new(address, prefix).unwrap_or_else(|_| IpNet::from(address)).trunc()
     }
 
     /// Whether the pods of the identity are in ambient mode. If the namespace is unknown, pods that

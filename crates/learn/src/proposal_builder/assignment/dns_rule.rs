@@ -1,6 +1,7 @@
 //! Rules for DNS. They always allow UDP and TCP, because a client repeats a query over TCP if the
 //! answer is too long for UDP.
 
+use ipnet::IpNet;
 use netenf_policy::Protocol;
 
 use super::{Assigner, Side};
@@ -8,7 +9,6 @@ use crate::cluster_dns;
 use crate::cluster_lookup::{ClusterLookup, DnsTarget};
 use crate::config::PeerKind;
 use crate::identity::Identity;
-use crate::observation::Direction;
 use crate::proposal::{Peer, RulePeer};
 use crate::proposal_builder::draft::{Draft, RulePort};
 use crate::proposal_builder::peer;
@@ -34,10 +34,7 @@ impl DnsRule {
 impl<D: ClusterLookup> Assigner<'_, D> {
     /// Whether the traffic is DNS, by the standard port or that of the cluster's DNS pods.
     pub(super) fn is_dns(&self, side: Side, (protocol, port): RulePort) -> bool {
-        let server = match side.direction {
-            Direction::Egress => side.peer,
-            Direction::Ingress => side.subject,
-        };
+        let (_, server) = side.direction.subject_and_peer(side.subject, side.peer);
         let is_pod_port = self.dns.pods.as_ref().is_some_and(|target| target.port == port);
         self.learner.config.backend.protocols.contains(&Protocol::Udp)
             && protocol != Protocol::Sctp
@@ -68,7 +65,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             .dns
             .node_addresses
             .iter()
-            .map(|address| (RulePeer::Block(peer::address_block(*address)), cluster_dns::PORT));
+            .map(|address| (RulePeer::Block(IpNet::from(*address)), cluster_dns::PORT));
         let rules = pods.chain(addresses).filter_map(|(rule, port)| {
             let peer = self.describe_dns(&rule)?;
             Some(DnsRule { rule, peer, port })

@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use ipnet::IpNet;
 use netenf_policy::{Protocol, Selector};
 
 use super::Assigner;
@@ -13,7 +14,6 @@ use crate::identity::Identity;
 use crate::observation::{Direction, Network};
 use crate::proposal::{Provenance, Reason, RulePeer};
 use crate::proposal_builder::draft::RulePort;
-use crate::proposal_builder::peer;
 use crate::resolve::is_link_local;
 
 const METADATA_NOTE: &str = "cloud metadata: hands out credentials";
@@ -60,7 +60,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             }
             Identity::Node { name, workload: None } => match self.dns_address(name) {
                 Some(address) if is_dns_query(direction, port, cluster_dns::PORT) => {
-                    PeerRules::Dns(vec![RulePeer::Block(peer::address_block(address))])
+                    PeerRules::Dns(vec![RulePeer::Block(IpNet::from(address))])
                 }
                 Some(_) | None => PeerRules::Uncovered(Reason::Node, self.node_note(direction)),
             },
@@ -73,9 +73,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
                 self.rules_for_link_local(peer, *address, direction, port)
             }
             Identity::External(address) => match self.learner.config.external {
-                ExternalPeers::Addresses => {
-                    observed(RulePeer::Block(peer::address_block(*address)))
-                }
+                ExternalPeers::Addresses => observed(RulePeer::Block(IpNet::from(*address))),
                 ExternalPeers::Uncovered => PeerRules::Uncovered(Reason::External, None),
             },
             Identity::DnsName(_) => PeerRules::Uncovered(Reason::External, None),
@@ -143,7 +141,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         if direction == Direction::Ingress || addresses.is_empty() {
             return PeerRules::Uncovered(Reason::ApiServer, None);
         }
-        let blocks = addresses.iter().map(|one| RulePeer::Block(peer::address_block(*one)));
+        let blocks = addresses.iter().map(|address| RulePeer::Block(IpNet::from(*address)));
         PeerRules::Rules(blocks.collect(), Provenance::Infrastructure)
     }
 
@@ -186,7 +184,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
     ) -> PeerRules {
         let is_dns = is_dns_query(direction, port, cluster_dns::PORT);
         if is_dns && !self.learner.identities[peer as usize].is_node_address {
-            return PeerRules::Dns(vec![RulePeer::Block(peer::address_block(address))]);
+            return PeerRules::Dns(vec![RulePeer::Block(IpNet::from(address))]);
         }
         let note = (is_metadata(address) && !is_dns).then_some(METADATA_NOTE);
         PeerRules::Uncovered(Reason::LinkLocal, note)
