@@ -10,6 +10,7 @@ export NO_COLOR ?= 1
 ALL := --workspace
 PURE := netenf-policy netenf-api netenf-learn netenf-objects netenf-proposals netenf-analysis netenf-workflow netenf-reconcile netenf-derive
 LOCAL_CLUSTER := $${CARGO_TARGET_DIR:-target}/debug/local-cluster
+BENCH := $${CARGO_TARGET_DIR:-target}/debug/xtask bench
 
 RELEASE ?= 42a0bf9a
 
@@ -22,7 +23,7 @@ DIST_BUILD ?= $(CURDIR)/target/dist-build
 # Where the archives will be published. Without it, krew needs --archive.
 DIST_URL ?= file://$(CURDIR)/target/dist
 
-.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance soak test-e2e test-kernel build static-agent image dist-tools dist demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench bench-agent bench-sources bench-plugin bench-review bench-cluster bench-node bench-derive score doc clean
+.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance soak test-e2e test-kernel build static-agent image dist-tools dist demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench-tools bench bench-review bench-cluster bench-node score doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -139,9 +140,8 @@ test-image: deps image ## The tests of the Helm chart and the local cluster with
 	$(CARGO) build --locked $(ALL) --bins --test chart
 	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked $(ALL) --test chart --test e2e
 
-soak: deps image ## The agent under churn on a local cluster for 30 minutes, or for MINUTES; writes target/soak
-	CI=1 NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" NETENF_SOAK_MINUTES=$${MINUTES:-30} \
-	  $(CARGO) test --locked $(ALL) --test e2e -- --nocapture soak::
+soak: deps image bench-tools ## The agent under churn on a local cluster for 30 minutes, or for MINUTES; writes target/soak and its section of docs/performance.md
+	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" NETENF_SOAK_MINUTES=$${MINUTES:-30} $(BENCH) soak
 
 conformance: deps ## Kubernetes' NetworkPolicy tests and those of network-policy-api on local clusters; writes docs/conformance.md
 	NETENF_TEST_VERSIONS=source $(CARGO) test --locked $(ALL) --test conformance -- --ignored --nocapture
@@ -163,46 +163,22 @@ generate: ## Write all generated files: CRDs, protocol bindings, completions, co
 	    > completions/kubectl-netenf.$$shell; \
 	done
 
-bench: toolchain ## Benchmarks beside their peers; see docs/performance.md
-	$(CARGO) bench --locked -p netenf-flows --bench replay
-	$(CARGO) bench --locked -p netenf-learn --bench learner
-	$(CARGO) bench --locked -p netenf-analysis --bench reach
-	$(CARGO) run --locked --quiet -p xtask -- bench
-	$(CARGO) run --locked --quiet -p xtask -- bench engine
-	$(CARGO) run --locked --quiet -p xtask -- bench objects
-	$(CARGO) run --locked --quiet -p xtask -- bench folder
-	$(CARGO) run --locked --quiet -p xtask -- bench verdicts
-	$(MAKE) bench-agent
-	$(MAKE) bench-sources
+# The programs that measure. xtask builds those that are measured.
+bench-tools: toolchain
+	$(CARGO) build --locked $(ALL) --bins --test cluster --test kernel --test e2e
 
-bench-agent: toolchain ## The agent at 10,000 pods and 100,000 edges on a genuine API server; about five minutes
-	$(CARGO) build --locked --release -p netenf-agent
-	$(CARGO) test --locked --release -p netenf-cluster-tests -- --ignored --nocapture scale::figures
+bench: bench-tools ## Measure beside the peers, and write docs/performance.md, or only its SECTIONS; about 20 minutes
+	$(BENCH) $(SECTIONS)
 
-bench-sources: toolchain ## Flows a second from Hubble, Goldmane and OTLP, beside the hubble CLI; about three minutes
-	[ -n "$${NETENF_BENCH_AGENT:-}" ] || $(CARGO) build --locked --release -p netenf-agent
-	$(CARGO) test --locked $(ALL) --test cluster -- --ignored --nocapture live::benchmark
+bench-review: bench-tools ## Write the section on the review: 10,000 proposals and 1,000 flows a second; about five minutes
+	$(BENCH) review
 
-bench-plugin: toolchain ## The start of the command line, and get on 5,000 proposals, beside kubectl
-	$(CARGO) build --locked --release -p kubectl-netenf
-	NETENF_BENCH_PLUGIN="$$PWD/target/release/kubectl-netenf" $(CARGO) test --locked $(ALL) --test cluster -- --ignored --nocapture store::benchmark
+bench-cluster: deps image bench-tools ## Write the section on the start of a local cluster and of the agent's pod, as root; about five minutes
+	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(BENCH) cluster
 
-bench-review: toolchain ## The review in tmux with 10,000 proposals and 1,000 flows a second; about five minutes
-	[ -n "$${NETENF_BENCH_PLUGIN:-}" ] || $(CARGO) build --locked --release -p kubectl-netenf
-	$(CARGO) build --locked $(ALL) --bin netenf-agent --test cluster
-	NETENF_BENCH_PLUGIN=$$(realpath "$${NETENF_BENCH_PLUGIN:-$${CARGO_TARGET_DIR:-target}/release/kubectl-netenf}") \
-	  $(CARGO) test --locked $(ALL) --test cluster -- --ignored --nocapture review::benchmark
-
-bench-cluster: deps image ## Start times of a local cluster and of the agent's pod, as root; about five minutes
-	CI=1 NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked $(ALL) --test e2e -- --ignored --nocapture
-
-bench-node: deps ## What the node agent costs the node and a connection, beside conntrack -E, as root; about six minutes
-	[ -n "$${NETENF_BENCH_AGENT:-}" ] || $(MAKE) static-agent
-	$(CARGO) build --locked $(ALL) --bins --test kernel
-	NETENF_BENCH_AGENT=$${NETENF_BENCH_AGENT:-$$PWD/target/image/netenf-agent} $(CARGO) test --locked $(ALL) --test kernel -- --ignored --nocapture
-
-bench-derive: toolchain ## derive on the manifests of Kubeflow, beside np-guard
-	$(CARGO) run --locked --quiet -p xtask -- bench derive
+bench-node: deps bench-tools ## Write the section on what the node agent costs, beside conntrack -E, as root; about six minutes
+	[ -n "$${NETENF_BENCH_PROGRAMS:-}" ] || $(MAKE) static-agent
+	NETENF_BENCH_PROGRAMS=$${NETENF_BENCH_PROGRAMS:-target/image} $(BENCH) node
 
 doc: ## Build the documentation of the crates
 	$(CARGO) doc --locked --workspace --no-deps

@@ -117,8 +117,13 @@ impl Feed {
 
     /// Sends a line in the format of any source.
     pub(crate) fn send_line(&self, line: &Value) {
-        self.sent.fetch_add(1, Ordering::Relaxed);
-        (&self.pipe).write_all(format!("{line}\n").as_bytes()).unwrap();
+        self.send_text(&format!("{line}\n"));
+    }
+
+    /// Sends whole lines.
+    pub(crate) fn send_text(&self, text: &str) {
+        self.sent.fetch_add(text.lines().count() as u64, Ordering::Relaxed);
+        (&self.pipe).write_all(text.as_bytes()).unwrap();
     }
 }
 

@@ -1,9 +1,11 @@
-//! Measures how long a cluster and the pods of the chart take to start; `make bench-cluster`.
+//! Measures how long a cluster and the pods of the chart take to start: the section `cluster` of
+//! `xtask bench`.
 
 use std::io::{Read as _, Write as _};
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
+use netenf_testkit::benchmark::{self, median, table};
 use netenf_testkit::cluster::{Cluster, Name, Options};
 use netenf_testkit::deadline::wait_for;
 use serde_json::json;
@@ -16,26 +18,36 @@ const RUNS: usize = 5;
 #[test]
 #[ignore = "a benchmark"]
 fn start_times() {
-    let clusters = [(); RUNS].map(|()| {
+    let cluster_times = |_| {
         let start = Instant::now();
         let cluster = Cluster::start(&Name::unique(), Options::default()).unwrap();
         let ready = Instant::now();
         drop(cluster);
         [ready - start, ready.elapsed()]
-    });
+    };
+    let clusters: Vec<_> = (0..benchmark::runs(RUNS)).map(cluster_times).collect();
     let _release = Release::exclusive().unwrap();
-    let pods = [(); RUNS].map(|()| {
+    let pod_times = |_| {
         [pod_start("controller-manager", 8081, "/readyz"), pod_start("otel-collector", 13133, "/")]
-    });
-    for (names, runs) in
-        [(["cluster start", "cluster removal"], clusters), (["agent", "collector"], pods)]
-    {
-        for (index, name) in names.iter().enumerate() {
-            let mut times = runs.map(|run| run[index]);
-            times.sort();
-            println!("{name}: median {:.1?} of {times:.1?}", times[RUNS / 2]);
-        }
-    }
+    };
+    let pods: Vec<_> = (0..benchmark::runs(RUNS)).map(pod_times).collect();
+    let row = |step: &str, runs: &[[Duration; 2]], column: usize| {
+        format!("{step} | {:.1}", median(runs.iter().map(|run| run[column].as_secs_f64())))
+    };
+    let rows = [
+        row("start of a cluster", &clusters, 0),
+        row("removal of a cluster", &clusters, 1),
+        row("start of the agent's pod", &pods, 0),
+        row("start of the OpenTelemetry Collector's pod, for comparison", &pods, 1),
+    ];
+    benchmark::publish(&(table("step | seconds", rows) + &image_size()));
+}
+
+/// A sentence with the size of the image, if that of a release is measured.
+fn image_size() -> String {
+    let Some(archive) = std::env::var_os("NETENF_TEST_IMAGE") else { return String::new() };
+    let megabytes = std::fs::metadata(archive).unwrap().len().div_ceil(1_000_000);
+    format!("The agent's image is an archive of {megabytes} MB.\n")
 }
 
 /// The time from the creation of a pod until the endpoint of its readiness probe succeeds.

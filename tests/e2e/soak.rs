@@ -6,6 +6,8 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use netenf_testkit::benchmark;
+
 use crate::namespace::{Namespace, POLICY, pod};
 use crate::release::{Agent, Release, await_settled};
 use crate::{REPOSITORY, await_equal, kubectl};
@@ -43,12 +45,13 @@ fn the_agent_stays_flat_under_churn() {
         fs::write(&file, curves::to_csv(&samples)).unwrap();
     }
 
-    println!("{}", curves::to_table(&samples));
-    assert_eq!(curves::rising(&samples), [""; 0]);
+    let table = curves::to_table(&samples);
+    assert_eq!(curves::rising(&samples), [""; 0], "{table}");
     assert_eq!(samples.last().unwrap().losses, samples[0].losses);
     let now = Agent::leader();
     assert_eq!((now.name(), now.restarts()), (leader.name(), leader.restarts()));
     await_settled();
+    benchmark::publish(&table);
 }
 
 /// Takes a new namespace from learning to protect mode, and deletes it.

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::PathBuf;
 use std::process::Command;
 
 use netenf_testkit::background::Background;
@@ -16,11 +15,10 @@ use crate::namespace::Namespace;
 
 /// Starts `netenf-agent node FLAGS` with only these capabilities, such as `+net_admin`.
 pub(crate) fn start(host: &Namespace, capabilities: &str, flags: &str) -> Background {
-    let measured = std::env::var_os("NETENF_BENCH_AGENT").map(PathBuf::from);
     let released = Release::from_environment().map(|release| release.program("netenf-agent"));
     let mut command = Command::new("setpriv");
     command.args(["--inh-caps=-all", &format!("--bounding-set=-all,{capabilities}")]);
-    command.arg(measured.or(released).unwrap_or_else(|| workspace_program("netenf-agent")));
+    command.arg(released.unwrap_or_else(|| workspace_program("netenf-agent")));
     command.args(["node", "--node-name=node-1"]).args(flags.split_whitespace());
     host.enter(|| Background::start(command))
 }

@@ -1,4 +1,5 @@
-//! What observing costs the node and a connection, beside `conntrack -E` and no observer.
+//! What observing costs the node and a connection, beside `conntrack -E` and no observer: the section
+//! `node` of `xtask bench`.
 
 use std::fs;
 use std::net::{TcpListener, TcpStream};
@@ -8,13 +9,14 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use netenf_testkit::background::Background;
+use netenf_testkit::benchmark::{self, grouped, median, table};
 
 use crate::agent;
 use crate::controller::Controller;
 use crate::node::{Node, SERVICE};
 
 const RATES: [u32; 3] = [100, 1_000, 20_000];
-const OBSERVERS: [&str; 4] = ["none", "agent", "agent, DNS names", "conntrack -E"];
+const OBSERVERS: [&str; 4] = ["none", "agent", "agent with `--dns-names`", "`conntrack -E`"];
 const RUNS: usize = 5;
 const SECONDS: u32 = 5;
 
@@ -30,28 +32,24 @@ fn figures() {
     let node = Node::create().expect("run make bench-node as root");
     let controller = Controller::start(&node.host);
     let servers = [(SERVICE, node.db.listen(8080)), ("10.96.0.21:80", node.db.listen(8081))];
-    println!(
-        "| connections/s | observer | reached | connect p50 µs | p99 µs | traffic's CPU µs | observer's % of a core | MB |"
-    );
+    let mut rows = Vec::new();
     for rate in RATES {
-        let runs: Vec<_> = (0..RUNS)
-            .map(|_| {
-                OBSERVERS.map(|name| {
-                    measure(&node, &servers, rate, start(&node, &controller, name).as_ref())
-                })
-            })
-            .collect();
+        let run = |name| measure(&node, &servers, rate, start(&node, &controller, name).as_ref());
+        let runs: Vec<_> = (0..benchmark::runs(RUNS)).map(|_| OBSERVERS.map(run)).collect();
         for (index, name) in OBSERVERS.iter().enumerate() {
-            let [reached, p50, p99, traffic, cpu, memory] = std::array::from_fn(|column| {
-                let mut values: Vec<f64> = runs.iter().map(|run| run[index][column]).collect();
-                values.sort_by(f64::total_cmp);
-                values[RUNS / 2]
-            });
-            println!(
-                "| {rate} | {name} | {reached:.0} | {p50:.1} | {p99:.0} | {traffic:.1} | {cpu:.2} | {memory:.1} |"
-            );
+            let [reached, p50, p99, traffic, cpu, memory] =
+                std::array::from_fn(|column| median(runs.iter().map(|run| run[index][column])));
+            let (rate, reached) = (grouped(rate), grouped(reached));
+            rows.push(format!(
+                "{rate} | {name} | {reached} | {p50:.0} | {p99:.0} | {traffic:.0} | {cpu:.2} | {memory:.0}"
+            ));
         }
     }
+    benchmark::publish(&table(
+        "connections/s | observer | reached | `connect` p50 µs | p99 µs | \
+         CPU µs per connection, in the pods | observer's % of a core | observer's MB",
+        rows,
+    ));
 }
 
 fn start(node: &Node, controller: &Controller, observer: &str) -> Option<Background> {
@@ -59,7 +57,7 @@ fn start(node: &Node, controller: &Controller, observer: &str) -> Option<Backgro
     let (capabilities, flags) = match observer {
         "none" => return None,
         "agent" => ("+net_admin", ""),
-        "agent, DNS names" => ("+net_admin,+net_raw", "--dns-servers=10.96.0.10"),
+        "agent with `--dns-names`" => ("+net_admin,+net_raw", "--dns-servers=10.96.0.10"),
         _ => {
             let mut command = Command::new("sh");
             command.args(["-c", "exec /usr/sbin/conntrack -E --buffer-size 16777216 >/dev/null"]);

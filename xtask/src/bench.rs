@@ -1,70 +1,155 @@
-//! `cargo run -p xtask -- bench`: compares `kubectl-netenf` with `hubble` on the same recording.
+//! `xtask bench [SECTION]...`: measures the programs, and writes the tables of docs/performance.md.
 //!
 //! ```text
-//! generate-flows -> synthetic recording -> netenf learn and hubble observe, in turn, on one core
-//!                -> long pipe           -> netenf learn: peak memory
+//! one release build -> for each section: benchmark -> tables -> docs/performance.md -> README.md
 //! ```
 //!
-//! The results are printed to standard output, as the tables of docs/performance.md, and the
-//! progress to standard error. Missing tools are an error that names their Debian packages.
+//! A benchmark that needs an API server or nodes is a test. It is built without optimizations, and
+//! starts the measured programs.
 
-use std::fmt::Write as _;
-use std::fs::File;
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::time::Instant;
+use std::{env, fs};
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, ensure};
+use netenf_testkit::benchmark::{PROGRAMS_VARIABLE, TABLES_VARIABLE, trial_divisor};
+use netenf_testkit::command::run as output;
+use netenf_testkit::generate::Traffic;
+use serde_json::Value;
 
-use self::measure::{Measurement, median};
+use self::Benchmark::{Function, ImageTest, Test};
 use crate::root;
 
-pub mod derive;
-pub mod engine;
-pub mod folder;
+mod derive;
+mod engine;
+mod folder;
 mod measure;
-pub mod objects;
-pub mod verdicts;
+mod objects;
+mod page;
+mod recording;
+mod verdicts;
+
+/// The name of a section, and what measures it.
+type Section = (&'static str, Benchmark);
+
+/// The sections of a run that names none.
+const DEFAULT_SECTIONS: [Section; 11] = [
+    ("recording", Function(recording::compare)),
+    ("memory", Function(recording::measure_memory)),
+    ("folder", Function(folder::run)),
+    ("objects", Function(objects::run)),
+    ("derive", Function(derive::run)),
+    ("verdicts", Function(verdicts::run)),
+    ("monitor", Test("cluster", "scale::monitor_benchmark::figures")),
+    ("agent", Test("cluster", "scale::benchmark::figures")),
+    ("sources", Test("cluster", "live::benchmark::figures")),
+    ("plugin", Test("cluster", "store::benchmark::figures")),
+    ("engine", Function(engine::run)),
+];
+
+/// The sections that need root or many minutes.
+const OTHER_SECTIONS: [Section; 4] = [
+    ("review", Test("cluster", "review::benchmark::figures")),
+    ("node", Test("kernel", "benchmark::figures")),
+    ("cluster", ImageTest("benchmark::start_times")),
+    ("soak", ImageTest("soak::the_agent_stays_flat_under_churn")),
+];
+
+/// The arguments of cargo that build all measured programs and the generators of their input.
+const BUILD: &str = "build --locked --release --bins \
+    -p kubectl-netenf -p netenf-agent -p netenf-testkit -p measure-engine";
+
+/// The arguments of cargo that build the tests, as the Makefile does. With other targets, cargo
+/// compiles libraries again.
+const BUILD_TESTS: &str = "build --locked --workspace --bins \
+    --test cluster --test kernel --test e2e --message-format json-render-diagnostics";
 
 /// The measuring tools, and their Debian packages.
-const TOOLS: [(&str, &str); 3] =
-    [("/usr/bin/time", "time"), ("taskset", "util-linux"), ("hyperfine", "hyperfine")];
+const TOOLS: [(&str, &str); 2] = [("/usr/bin/time", "time"), ("taskset", "util-linux")];
 
-/// How often each command runs. The commands run in turn.
-const ROUNDS: usize = 5;
+/// The start of the last line of a section that a trial wrote.
+const TRIAL: &str = "A trial";
 
-/// How many lines of the recording are checked for hubble's exact format.
-const CHECKED_LINES: usize = 5_000;
-
-/// Options of `generate-flows` for a cluster with 5,000 workloads.
-const LARGE_CLUSTER: &str = "--workloads 5000 --namespaces 100 --nodes 100";
-
-/// The numbers of edges and flows in the recordings of that cluster.
-const RECORDINGS: [(u64, u64); 4] =
-    [(50_000, 1_000_000), (50_000, 10_000_000), (100_000, 1_000_000), (100_000, 10_000_000)];
-
-/// The paths of the measured programs.
-struct Programs {
-    netenf: PathBuf,
-    generator: PathBuf,
-    hubble: PathBuf,
+#[derive(Clone, Copy)]
+enum Benchmark {
+    /// Returns the tables.
+    Function(fn(&Setup) -> anyhow::Result<String>),
+    /// A test program, and the test in it that publishes the tables.
+    Test(&'static str, &'static str),
+    /// A test of `tests/e2e`, which measures the image in `NETENF_TEST_IMAGE`.
+    ImageTest(&'static str),
 }
 
-/// Runs the benchmark.
-pub fn run() -> anyhow::Result<()> {
+/// The folders of a benchmark.
+struct Setup {
+    /// Has the measured programs and the generators.
+    programs: PathBuf,
+    /// Is empty at the start, and removed at the end.
+    work: PathBuf,
+}
+
+/// Measures and writes the sections with these names, or the default ones.
+///
+/// # Errors
+/// If a section fails. It keeps its old tables, and the others are still written.
+pub fn run(names: &[&str]) -> anyhow::Result<()> {
+    let sections = select(names)?;
     check_tools()?;
-    let programs = Programs::build()?;
-    let folder = target_folder()?.join("bench");
-    std::fs::create_dir_all(&folder)?;
-    let flows = folder.join("flows.jsonl");
-    programs.record(&flows)?;
-    programs.check_format(&flows)?;
-    let mut report = describe_machine()?;
-    programs.compare(&flows, &mut report)?;
-    programs.measure_memory(&mut report)?;
-    programs.measure_start(&folder, &mut report)?;
-    let _ = writeln!(report, "\nLoad average at the end: {}.", load_average()?);
-    std::io::stdout().write_all(report.as_bytes()).context("cannot print the results")
+    let (target, last_line) = (target_folder()?, describe_run()?);
+    let programs = match env::var_os(PROGRAMS_VARIABLE) {
+        Some(folder) => fs::canonicalize(folder)
+            .with_context(|| format!("cannot open the folder in {PROGRAMS_VARIABLE}"))?,
+        None => {
+            if !sections.iter().all(|(_, benchmark)| matches!(benchmark, ImageTest(_))) {
+                wait_for(cargo().args(BUILD.split(' ')).env("CARGO_TARGET_DIR", &target))?;
+            }
+            target.join("release")
+        }
+    };
+    run_each(&sections, |name, benchmark| {
+        let work = tempfile::Builder::new().prefix("bench-").tempdir_in(&target)?;
+        let setup = Setup { programs: programs.clone(), work: work.path().to_owned() };
+        let tables = format!("{}\n\n{last_line}", setup.measure(benchmark)?.trim_end());
+        let _ = writeln!(std::io::stdout(), "{tables}\n");
+        page::write_section(root(), name, &tables)
+    })
+}
+
+fn select(names: &[&str]) -> anyhow::Result<Vec<Section>> {
+    if names.is_empty() {
+        return Ok(DEFAULT_SECTIONS.to_vec());
+    }
+    let all = || DEFAULT_SECTIONS.into_iter().chain(OTHER_SECTIONS);
+    let find = |name: &&str| {
+        all().find(|(known, _)| known == name).with_context(|| {
+            let known: Vec<&str> = all().map(|(known, _)| known).collect();
+            format!("there is no section {name:?}; choose from {}", known.join(", "))
+        })
+    };
+    names.iter().map(find).collect()
+}
+
+/// Runs all sections, also after one has failed.
+fn run_each(
+    sections: &[Section],
+    mut run: impl FnMut(&str, Benchmark) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
+    let mut failed = Vec::new();
+    for (name, benchmark) in sections {
+        print_progress(&format!("measuring {name}"));
+        let start = Instant::now();
+        match run(name, *benchmark) {
+            Ok(()) => print_progress(&format!("{name} took {:.0?}", start.elapsed())),
+            Err(error) => {
+                print_progress(&format!("{name} failed: {error:#}"));
+                failed.push(*name);
+            }
+        }
+    }
+    ensure!(failed.is_empty(), "these sections failed: {}", failed.join(" "));
+    Ok(())
 }
 
 fn check_tools() -> anyhow::Result<()> {
@@ -79,22 +164,40 @@ fn check_tools() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Builds what `selection` names with optimizations, and returns the folder of the programs.
-fn build_release(selection: &[&str]) -> anyhow::Result<PathBuf> {
-    let mut build = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    build.args(["build", "--locked", "--quiet", "--release"]).args(selection).current_dir(root());
-    output(build.env("CARGO_TARGET_DIR", target_folder()?))?;
-    Ok(target_folder()?.join("release"))
+/// Cargo, without the variables that `cargo run` sets: build scripts would run again for them.
+fn cargo() -> Command {
+    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    for (name, _) in env::vars() {
+        if name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_") {
+            cargo.env_remove(name);
+        }
+    }
+    cargo.current_dir(root());
+    cargo
+}
+
+/// Builds the tests, and returns the command that runs those of one program.
+fn test_program(name: &str) -> anyhow::Result<Command> {
+    let messages = output(cargo().args(BUILD_TESTS.split(' ')).stderr(Stdio::inherit()))?;
+    let executable = |line: &str| {
+        let message: Value = serde_json::from_str(line).ok()?;
+        let path = message["executable"].as_str().filter(|_| message["target"]["name"] == name)?;
+        Some(Command::new(path))
+    };
+    let mut program = messages.lines().find_map(executable).context("cargo built no such test")?;
+    program.current_dir(root().join("tests/cluster"));
+    Ok(program)
 }
 
 /// Builds a peer of `tests/peers`, and returns its path.
 fn peer_program(name: &str) -> anyhow::Result<PathBuf> {
-    Ok(output(Command::new(root().join("tests/peers/build.sh")).arg(name))?.trim().into())
+    let mut build = Command::new(root().join("tests/peers/build.sh"));
+    Ok(output(build.arg(name).stderr(Stdio::inherit()))?.trim().into())
 }
 
 /// The target folder of cargo, which contains this program in the folder of a profile.
 fn target_folder() -> anyhow::Result<PathBuf> {
-    let program = std::env::current_exe()?;
+    let program = env::current_exe()?;
     let target = program.parent().and_then(Path::parent).context("xtask was not built by cargo")?;
     Ok(target.to_owned())
 }
@@ -103,176 +206,82 @@ fn print_progress(progress: &str) {
     let _ = writeln!(std::io::stderr(), "bench: {progress}");
 }
 
-fn load_average() -> anyhow::Result<String> {
-    let load = std::fs::read_to_string("/proc/loadavg").context("cannot read the load average")?;
-    Ok(load.split(' ').next().unwrap_or_default().to_owned())
-}
-
-/// Describes the machine, with the date.
-fn describe_machine() -> anyhow::Result<String> {
-    let processors =
-        std::fs::read_to_string("/proc/cpuinfo").context("cannot read /proc/cpuinfo")?;
-    let models = processors.lines().filter_map(|line| line.strip_prefix("model name"));
-    let models: Vec<&str> =
-        models.map(|model| model.trim_start_matches([':', ' ', '\t'])).collect();
-    let model = models.first().unwrap_or(&"unknown");
-    let date = output(Command::new("date").args(["-u", "+%F"]))?;
+/// The last line of each section. It names the machine, since sections can be measured apart.
+fn describe_run() -> anyhow::Result<String> {
+    if let Some(divisor) = trial_divisor() {
+        return Ok(format!("{TRIAL} with sizes divided by {divisor}. Do not commit it."));
+    }
+    let field = |path: &str, name: &str| {
+        let text = fs::read_to_string(path).ok()?;
+        let value = text.lines().find_map(|line| line.strip_prefix(name))?;
+        Some(value.trim_start_matches([':', ' ', '\t']).to_owned())
+    };
+    let model = field("/proc/cpuinfo", "model name").unwrap_or_else(|| env::consts::ARCH.into());
+    let memory = field("/proc/meminfo", "MemTotal").context("cannot read /proc/meminfo")?;
+    let gibibytes = memory.trim_end_matches(" kB").parse::<u64>()?.div_ceil(1 << 20);
     let kernel = output(Command::new("uname").arg("-sr"))?;
-    Ok(format!(
-        "{}, {} × {model}, {}, load average {} at the start.\n",
-        date.trim(),
-        models.len(),
-        kernel.trim(),
-        load_average()?
-    ))
+    let kernel: Vec<&str> = kernel.trim().split(['.', '-']).take(2).collect();
+    let cores = std::thread::available_parallelism()?;
+    Ok(format!("Machine: {cores} cores of {model}, {gibibytes} GiB, {}.", kernel.join(".")))
 }
 
-fn output(command: &mut Command) -> anyhow::Result<String> {
-    let name = command.get_program().to_string_lossy().into_owned();
-    let output =
-        command.stderr(Stdio::inherit()).output().with_context(|| format!("cannot run {name}"))?;
-    ensure!(output.status.success(), "{name} failed: {}", output.status);
-    String::from_utf8(output.stdout).with_context(|| format!("{name} printed no text"))
+/// Runs a command that prints to the terminal.
+fn wait_for(command: &mut Command) -> anyhow::Result<()> {
+    let name = command.get_program().display().to_string();
+    let status = command.status().with_context(|| format!("cannot start {name}"))?;
+    ensure!(status.success(), "{name} failed: {status}");
+    Ok(())
 }
 
-// === impl Programs ===
-
-impl Programs {
-    fn build() -> anyhow::Result<Self> {
-        print_progress("building kubectl-netenf and generate-flows (release)");
-        let release = build_release(&["-p", "kubectl-netenf", "-p", "netenf-testkit", "--bins"])?;
-        Ok(Self {
-            netenf: release.join("kubectl-netenf"),
-            generator: release.join("generate-flows"),
-            hubble: peer_program("hubble")?,
-        })
-    }
-
-    /// Writes the recording for the comparison.
-    fn record(&self, flows: &Path) -> anyhow::Result<()> {
-        print_progress(&format!("writing {}", flows.display()));
-        let file =
-            File::create(flows).with_context(|| format!("cannot write {}", flows.display()))?;
-        let status = Command::new(&self.generator).stdout(file).status()?;
-        ensure!(status.success(), "generate-flows failed: {status}");
-        Ok(())
-    }
-
-    /// Checks that hubble prints every line of the recording unchanged, so that the recording has
-    /// exactly hubble's format.
-    fn check_format(&self, flows: &Path) -> anyhow::Result<()> {
-        print_progress("checking that the recording has hubble's format");
-        let mut expected = Vec::new();
-        let mut reader = BufReader::new(File::open(flows)?);
-        for _ in 0..CHECKED_LINES {
-            reader.read_until(b'\n', &mut expected)?;
-        }
-        let part = flows.with_extension("part.jsonl");
-        std::fs::write(&part, &expected)?;
-        let mut observe = Command::new(&self.hubble);
-        observe.args(["observe", "-o", "json", "--input-file"]).arg(&part);
-        let printed = output(&mut observe)?;
-        ensure!(printed.as_bytes() == expected, "the recording does not have hubble's format");
-        Ok(())
-    }
-
-    /// Measures both programs on the same file, in turn.
-    fn compare(&self, flows: &Path, report: &mut String) -> anyhow::Result<()> {
-        let size = std::fs::metadata(flows)?.len();
-        let lines = measure::count_lines(flows)?;
-        let netenf: [&[&str]; 2] = [&["learn", "-o", "json"], &["learn"]];
-        let hubble: [&[&str]; 2] = [&["observe", "-o", "json"], &["observe"]];
-        let commands: Vec<(&Path, &[&str])> = netenf
-            .iter()
-            .map(|arguments| (self.netenf.as_path(), *arguments))
-            .chain(hubble.iter().map(|arguments| (self.hubble.as_path(), *arguments)))
-            .collect();
-        let mut runs: Vec<Vec<Measurement>> = vec![Vec::new(); commands.len()];
-        for round in 1..=ROUNDS {
-            print_progress(&format!("round {round} of {ROUNDS}, load average {}", load_average()?));
-            for (runs, (program, arguments)) in runs.iter_mut().zip(&commands) {
-                runs.push(measure::run_with_file(program, arguments, flows)?);
+impl Setup {
+    /// Runs a benchmark, and returns its tables.
+    fn measure(&self, benchmark: Benchmark) -> anyhow::Result<String> {
+        match benchmark {
+            Function(run) => run(self),
+            Test(program, test) => {
+                self.run_test(test_program(program)?.env(PROGRAMS_VARIABLE, &self.programs), test)
+            }
+            ImageTest(test) => {
+                ensure!(
+                    env::var_os("NETENF_TEST_IMAGE").is_some() || trial_divisor().is_some(),
+                    "NETENF_TEST_IMAGE names no image; run make bench-cluster or make soak"
+                );
+                self.run_test(test_program("e2e")?.env_remove(PROGRAMS_VARIABLE), test)
             }
         }
-        let medians: Vec<Measurement> = runs.iter().map(|runs| median(runs)).collect();
-        let _ = write!(
-            report,
-            "\n{:.0} MB, {lines} flows, one core, medians of {ROUNDS} interleaved runs:\n\n\
-             | program | wall s (range) | user s | MB/s | flows/s | peak RSS MB | × json | × compact |\n\
-             |---|---|---|---|---|---|---|---|\n",
-            measure::megabytes(size)
-        );
-        for ((runs, median), (program, arguments)) in runs.iter().zip(&medians).zip(&commands) {
-            let name = program.file_name().unwrap_or_default().to_string_lossy();
-            let _ = writeln!(
-                report,
-                "| `{name} {}` | {} | {:.2} | {:.0} | {:.0} | {:.0} | {:.1} | {:.1} |",
-                arguments.join(" "),
-                measure::range(runs, median),
-                median.user,
-                measure::megabytes(size) / median.wall,
-                measure::to_float(lines) / median.wall,
-                median.peak,
-                medians[2].wall / median.wall,
-                medians[3].wall / median.wall,
-            );
-        }
-        Ok(())
     }
 
-    /// Measures the peak memory, which should depend on the edges and not on the flows.
-    fn measure_memory(&self, report: &mut String) -> anyhow::Result<()> {
-        let _ = write!(
-            report,
-            "\n`generate-flows {LARGE_CLUSTER} --edges E --flows N | kubectl-netenf learn --input-file - -o json`:\n\n\
-             | edges | flows | GB | wall s | user s | MB/s | peak RSS MB |\n|---|---|---|---|---|---|---|\n"
-        );
-        for (edges, flows) in RECORDINGS {
-            print_progress(&format!("piping {flows} flows of a cluster with {edges} edges"));
-            let mut generate = Command::new(&self.generator);
-            generate.args(LARGE_CLUSTER.split(' ')).args(["--edges", &edges.to_string()]);
-            generate.args(["--flows", &flows.to_string()]);
-            let mut generator = generate.stdout(Stdio::piped()).spawn()?;
-            let mut pipe = generator.stdout.take().context("generate-flows has no output")?;
-            let (measured, size) = measure::run_with_pipe(&self.netenf, &mut pipe)?;
-            ensure!(generator.wait()?.success(), "generate-flows failed");
-            let megabytes = measure::megabytes(size);
-            let _ = writeln!(
-                report,
-                "| {edges} | {flows} | {:.2} | {:.1} | {:.1} | {:.0} | {:.0} |",
-                megabytes / 1000.0,
-                measured.wall,
-                measured.user,
-                megabytes / measured.wall,
-                measured.peak
-            );
-        }
-        Ok(())
+    fn run_test(&self, program: &mut Command, test: &str) -> anyhow::Result<String> {
+        let tables = self.work.join("tables.md");
+        program.args(["--include-ignored", "--nocapture", "--exact", test]);
+        // With `CI`, a test that lacks a privilege fails and says so.
+        wait_for(program.env(TABLES_VARIABLE, &tables).env("CI", "1"))?;
+        fs::read_to_string(tables).with_context(|| format!("the test {test} published no tables"))
     }
 
-    /// Measures the start time of both programs.
-    fn measure_start(&self, folder: &Path, report: &mut String) -> anyhow::Result<()> {
-        print_progress("starting the command line");
-        let table = folder.join("start.md");
-        let mut hyperfine = Command::new("hyperfine");
-        hyperfine.args([
-            "--shell=none",
-            "--warmup=20",
-            "--runs=200",
-            "--style=none",
-            "--export-markdown",
-        ]);
-        hyperfine.arg(&table).args(["--command-name", "kubectl-netenf version"]);
-        hyperfine.arg(format!("{} version", self.netenf.display()));
-        hyperfine.args(["--command-name", "hubble version"]);
-        hyperfine.arg(format!("{} version", self.hubble.display()));
-        output(&mut hyperfine)?;
-        let mut text = String::new();
-        File::open(&table)?.read_to_string(&mut text)?;
-        if text.is_empty() {
-            bail!("hyperfine wrote no table");
-        }
-        let _ = write!(report, "\n`hyperfine --shell=none`:\n\n{text}");
-        Ok(())
+    /// The command `kubectl-netenf WORDS` in the folder for the work.
+    fn plugin(&self, words: &str) -> Command {
+        self.command(&self.programs.join("kubectl-netenf"), words)
+    }
+
+    fn command(&self, program: &Path, words: &str) -> Command {
+        let mut command = Command::new(program);
+        command.args(words.split(' ')).current_dir(&self.work);
+        command
+    }
+
+    /// The command that prints a recording.
+    fn generate_flows(&self, traffic: &Traffic) -> Command {
+        self.command(&self.programs.join("generate-flows"), &traffic.options())
+    }
+
+    /// Writes what a command prints to a file in the folder for the work. Returns its size in MB.
+    fn write_file(&self, name: &str, mut generator: Command) -> anyhow::Result<f64> {
+        let file = fs::File::create(self.work.join(name))?;
+        wait_for(generator.stdout(file.try_clone()?))?;
+        Ok(measure::megabytes(file.metadata()?.len()))
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -11,7 +11,7 @@ mod import_cycle;
 mod markdown;
 
 /// The crates of this repository that each of them may depend on, tests aside. ARCHITECTURE.md explains them.
-pub const ALLOWED: [(&str, &[&str]); 26] = [
+pub const ALLOWED: [(&str, &[&str]); 27] = [
     ("netenf-policy", &[]),
     ("netenf-learn", &["netenf-policy"]),
     ("netenf-api", &[]),
@@ -98,6 +98,7 @@ pub const ALLOWED: [(&str, &[&str]); 26] = [
             "netenf-workflow",
         ],
     ),
+    ("measure-engine", &["netenf-objects", "netenf-policy"]),
     ("xtask", &["netenf-api", "netenf-testkit"]),
 ];
 

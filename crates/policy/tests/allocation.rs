@@ -2,8 +2,7 @@
 
 #![allow(missing_docs, clippy::unwrap_used, clippy::cast_possible_truncation, reason = "a test")]
 
-#[path = "../benches/engine/world.rs"]
-#[allow(dead_code, unreachable_pub, reason = "shared with the benchmarks")]
+#[path = "allocation/world.rs"]
 mod world;
 
 use std::sync::Arc;
@@ -15,12 +14,12 @@ use netenf_policy::{
     DomainCache, DomainPattern, Engine, Packet, Peer, PodSet, Policy, PolicyObject, Port, Protocol,
     Rule, Selector, Tier, Transport,
 };
-use world::{Shape, Size, address, cluster, cluster_policy};
+use world::{Size, address, cluster, cluster_policy};
 
 /// An engine with peers and ports of every kind.
 fn engine() -> Engine {
     let size = Size { pods: 2_000, cluster_policies: 50, network_policies: 20 };
-    let mut cluster = cluster(size, Shape::Mixed);
+    let mut cluster = cluster(size);
     let resolver = address(1);
     cluster.dns = DomainCache::new(CacheSettings {
         scope: CacheScope::Pod,
@@ -28,7 +27,7 @@ fn engine() -> Engine {
         ..CacheSettings::default()
     });
     let mut engine = Engine::new(cluster);
-    let mut policy = cluster_policy(1_000, Shape::Mixed);
+    let mut policy = cluster_policy(1_000);
     policy.subject = PodSet::default();
     policy.priority = -1;
     let egress = policy.egress.as_mut().unwrap();
@@ -101,7 +100,7 @@ fn large_policy() -> Policy {
 #[test]
 fn a_large_policy_needs_little_memory() {
     let size = Size { pods: 2_000, cluster_policies: 0, network_policies: 0 };
-    let mut engine = Engine::new(cluster(size, Shape::Mixed));
+    let mut engine = Engine::new(cluster(size));
     let policy = Arc::new(large_policy());
     let measured = allocation_counter::measure(|| {
         engine.apply_policy(policy);

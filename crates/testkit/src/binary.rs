@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::{LazyLock, Mutex, PoisonError};
 
+use crate::benchmark::PROGRAMS_VARIABLE;
 use crate::command::run;
 
 /// Variables that save a quarter of the CPU time of a call of kubectl or Helm.
@@ -55,13 +56,17 @@ pub fn kubernetes_minor_version() -> u32 {
     MINOR.expect("kube-apiserver prints its version")
 }
 
-/// The path of a program of this workspace, which must be built before.
+/// The path of a program of this workspace, which must be built before. In a benchmark, it is in
+/// the folder of the measured programs.
 ///
 /// # Panics
 /// If the program is missing.
 #[must_use]
 pub fn workspace_program(name: &str) -> PathBuf {
-    built_program(name, &format!("cargo build -p {name}"))
+    match std::env::var_os(PROGRAMS_VARIABLE) {
+        Some(folder) => Path::new(&folder).join(name),
+        None => built_program(name, &format!("cargo build -p {name}")),
+    }
 }
 
 /// The path of an example of this workspace. `cargo test` builds those of the tested crate.

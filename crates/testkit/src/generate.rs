@@ -15,10 +15,12 @@ use self::cluster::Cluster;
 use self::conversation::{Conversation, Planner, Side};
 use self::random::Random;
 
+pub use self::cluster_policy::unmatched_cluster_policy;
 pub use self::generated_cluster::{GeneratedCluster, GeneratedPod, GeneratedWorkload};
 
 mod clock;
 mod cluster;
+mod cluster_policy;
 mod conversation;
 mod generated_cluster;
 mod goldmane;
@@ -169,6 +171,19 @@ fn write_conversations(
 }
 
 // === impl Traffic ===
+
+impl Traffic {
+    /// The options with which `generate-flows` writes this traffic.
+    pub fn options(&self) -> String {
+        let Self { seed, flows, workloads, edges, replicas, namespaces, nodes, rate, .. } = self;
+        let Self { replies, dns, external, drops, .. } = self;
+        format!(
+            "--seed {seed} --flows {flows} --workloads {workloads} --edges {edges} \
+             --replicas {replicas} --namespaces {namespaces} --nodes {nodes} --rate {rate} \
+             --replies {replies} --dns {dns} --external {external} --drops {drops}"
+        )
+    }
+}
 
 impl Default for Traffic {
     /// A medium recording of a medium cluster.

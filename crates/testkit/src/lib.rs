@@ -5,6 +5,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 pub mod background;
+pub mod benchmark;
 pub mod binary;
 pub mod cluster;
 pub mod collector;

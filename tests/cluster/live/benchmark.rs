@@ -1,7 +1,6 @@
-//! Throughput of the live sources, for docs/performance.md: `make bench-sources`.
+//! Throughput of the live sources: the section `sources` of `xtask bench`.
 //!
 //! Each run is a whole process on one core, from its start until it has handled all flows.
-#![expect(clippy::print_stdout, reason = "the benchmark prints its results")]
 #![expect(clippy::cast_precision_loss, reason = "all counts are small enough")]
 
 use std::fs::{self, File};
@@ -9,6 +8,7 @@ use std::process::Command;
 use std::time::Instant;
 
 use futures_util::{StreamExt as _, stream};
+use netenf_testkit::benchmark::{self, grouped, median, scaled, table};
 use netenf_testkit::binary::workspace_program;
 use netenf_testkit::control_plane::Client;
 use netenf_testkit::generate::{self, GeneratedCluster, RecordingFormat, Traffic};
@@ -32,12 +32,12 @@ use crate::plane;
 use crate::scale::usage::Usage;
 use crate::scale::workloads;
 
-const RUNS: usize = 5;
+const RUNS: usize = 3;
 
 /// Nearly all that the largest ring buffer holds.
-const HUBBLE_FLOWS: u64 = 65_000;
-const GOLDMANE_WINDOWS: i64 = 200;
-const ZTUNNEL_LINES: u64 = 300_000;
+const HUBBLE_FLOWS: usize = 65_000;
+const GOLDMANE_WINDOWS: usize = 200;
+const ZTUNNEL_LINES: usize = 300_000;
 
 struct Cluster {
     api: Api,
@@ -53,7 +53,7 @@ struct Run {
 }
 
 #[test]
-#[ignore = "a benchmark: make bench-sources"]
+#[ignore = "a benchmark"]
 fn figures() {
     let plane = plane();
     let cluster = Cluster { api: Api::of(&plane), account: account(&plane) };
@@ -61,33 +61,32 @@ fn figures() {
         .block_on(workloads::create(&cluster.api.0, &GeneratedCluster::of(&traffic(1)).unwrap()));
     let hubble = Hubble::start(&Options { ring: 65_535, ..Options::default() }).unwrap();
     let node = hubble.node(0);
-    node.send(&lines(RecordingFormat::Hubble, HUBBLE_FLOWS)).unwrap();
+    node.send(&lines(RecordingFormat::Hubble, scaled(HUBBLE_FLOWS) as u64)).unwrap();
     let (pki, windows, requests) = (Pki::create().unwrap(), windows(), requests());
 
     let cilium = provider("cilium", node.address());
     let istio = provider_with_tls("istio", "127.0.0.1:0", &pki.server());
     let round = |_| {
         [
-            cluster.run(&cilium, HUBBLE_FLOWS, |_| ()),
+            cluster.run(&cilium, scaled(HUBBLE_FLOWS) as u64, |_| ()),
             observe(node),
             cluster.run_goldmane(&pki, &windows),
-            cluster.run(&istio, ZTUNNEL_LINES, |agent| {
+            cluster.run(&istio, scaled(ZTUNNEL_LINES) as u64, |agent| {
                 export(&agent.address("otlp"), &pki, &requests);
             }),
         ]
     };
-    let rounds: Vec<[Run; 4]> = (0..RUNS).map(round).collect();
+    let rounds: Vec<[Run; 4]> = (0..benchmark::runs(RUNS)).map(round).collect();
 
-    println!(
-        "| client | flows | wall s | flows/s | CPU µs per flow | flows per CPU s | peak memory MB |"
-    );
-    println!("|---|---|---|---|---|---|---|");
     let names =
         ["agent, Hubble", "`hubble observe -o jsonpb`", "agent, Goldmane stand-in", "agent, OTLP"];
-    for (index, name) in names.into_iter().enumerate() {
-        print_medians(name, &rounds.iter().map(|round| &round[index]).collect::<Vec<_>>());
-    }
-    println!("\nload average: {}", fs::read_to_string("/proc/loadavg").unwrap());
+    let rows = names.into_iter().enumerate().map(|(index, name)| {
+        row_of_medians(name, &rounds.iter().map(|round| &round[index]).collect::<Vec<_>>())
+    });
+    benchmark::publish(&table(
+        "client | flows | wall s | flows/s | CPU µs per flow | flows per CPU s | peak memory MB",
+        rows,
+    ));
 }
 
 // === impl Cluster ===
@@ -95,10 +94,8 @@ fn figures() {
 impl Cluster {
     /// Measures a new agent in a cluster without proposals, until it has written them.
     fn run(&self, arguments: &[String], flows: u64, send: impl FnOnce(&Agent)) -> Run {
-        let release = || workspace_program("../release/netenf-agent").into();
-        let program = std::env::var_os("NETENF_BENCH_AGENT").unwrap_or_else(release);
         let mut command = Command::new("taskset");
-        command.args(["--cpu-list", "0"]).arg(program);
+        command.args(["--cpu-list", "0"]).arg(workspace_program("netenf-agent"));
         let mut all = vec!["--leader-elect", "--namespace=netenf", "--pod-name=one"];
         all.push("--learning-flush-interval=200ms");
         all.extend(arguments.iter().map(String::as_str));
@@ -138,8 +135,8 @@ fn observe(node: &Node) -> Run {
     let output = command.stdout(File::create(&printed).unwrap()).output().unwrap();
     let report = String::from_utf8(output.stderr).unwrap();
     let count = fs::read_to_string(printed).unwrap().lines().count();
-    assert_eq!(count as u64, HUBBLE_FLOWS, "{report}");
-    let numbers = report.lines().last().unwrap().split(' ').map(|it| it.parse().unwrap());
+    assert_eq!(count, scaled(HUBBLE_FLOWS), "{report}");
+    let numbers = report.lines().last().unwrap().split(' ').map(|number| number.parse().unwrap());
     let [wall, user, system, kilobytes] = numbers.collect::<Vec<f64>>()[..] else {
         panic!("{report}")
     };
@@ -177,9 +174,10 @@ fn lines(format: RecordingFormat, flows: u64) -> Vec<String> {
 fn windows() -> Vec<Window> {
     let lines = lines(RecordingFormat::Goldmane, 1_500);
     let flows: Vec<Value> = lines.iter().map(|line| serde_json::from_str(line).unwrap()).collect();
-    let first = window_start(-GOLDMANE_WINDOWS - 1);
+    let count = i64::try_from(scaled(GOLDMANE_WINDOWS)).unwrap();
+    let first = window_start(-count - 1);
     let window = |index| Window::new(first + index * WINDOW_SECONDS, &flows).unwrap();
-    (0..GOLDMANE_WINDOWS).map(window).collect()
+    (0..count).map(window).collect()
 }
 
 /// Encoded `ResourceLogs` with 1,000 lines each.
@@ -198,21 +196,22 @@ fn requests() -> Vec<Bytes> {
         let scope_logs = vec![ScopeLogs { log_records, ..ScopeLogs::default() }];
         ResourceLogs { scope_logs, ..ResourceLogs::default() }.encode_to_vec().into()
     };
-    lines(RecordingFormat::Ztunnel, ZTUNNEL_LINES).chunks(1_000).map(request).collect()
+    lines(RecordingFormat::Ztunnel, scaled(ZTUNNEL_LINES) as u64)
+        .chunks(1_000)
+        .map(request)
+        .collect()
 }
 
-fn print_medians(name: &str, runs: &[&Run]) {
-    let median = |field: fn(&Run) -> f64| {
-        let mut values: Vec<f64> = runs.iter().map(|run| field(run)).collect();
-        values.sort_by(f64::total_cmp);
-        values[values.len() / 2]
-    };
-    let (flows, wall, processor) = (runs[0].flows, median(|it| it.wall), median(|it| it.processor));
-    println!(
-        "| {name} | {flows} | {wall:.2} | {:.0} | {:.1} | {:.0} | {:.0} |",
-        flows / wall,
+fn row_of_medians(name: &str, runs: &[&Run]) -> String {
+    let median_of = |field: fn(&Run) -> f64| median(runs.iter().map(|run| field(run)));
+    let (wall, processor) = (median_of(|run| run.wall), median_of(|run| run.processor));
+    let flows = runs[0].flows;
+    format!(
+        "{name} | {} | {wall:.2} | {} | {:.1} | {} | {:.0}",
+        grouped(flows),
+        grouped(flows / wall),
         processor / flows * 1e6,
-        flows / processor,
-        median(|it| it.memory),
-    );
+        grouped(flows / processor),
+        median_of(|run| run.memory),
+    )
 }

@@ -1,13 +1,18 @@
 //! Writes generated flows at a constant rate, through a named pipe.
 
 use std::fs::OpenOptions;
-use std::io::{self, Write};
+use std::io::{BufRead as _, BufReader, BufWriter, Write as _};
 use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use netenf_testkit::generate::{self, RecordingFormat, Traffic};
+use netenf_testkit::binary::workspace_program;
+use netenf_testkit::generate::Traffic;
 use rustix::fs::{CWD, FileType, Mode, mknodat};
+
+const BUFFER_SIZE: usize = 64 << 10;
+const LINES_BETWEEN_PAUSES: u64 = 50;
 
 /// A recording that is a named pipe.
 pub(super) struct Feed {
@@ -28,36 +33,28 @@ impl Feed {
 
     /// Writes the flows of `traffic` at its rate. Returns the duration.
     pub(super) fn write(self, traffic: &Traffic) -> JoinHandle<Duration> {
-        let traffic = traffic.clone();
+        // A benchmark names an optimized generator. This program is too slow for its rate.
+        let mut command = Command::new(workspace_program("generate-flows"));
+        command.args(traffic.options().split(' ')).stdout(Stdio::piped());
+        let rate = traffic.rate;
         thread::spawn(move || {
             let pipe = OpenOptions::new().write(true).open(&self.path).unwrap();
-            let start = Instant::now();
-            let mut paced = RateLimited { pipe, start, lines: 0, rate: traffic.rate };
-            generate::write(RecordingFormat::Hubble, &traffic, &mut paced).unwrap();
+            let mut pipe = BufWriter::with_capacity(BUFFER_SIZE, pipe);
+            let mut generator = command.spawn().unwrap();
+            let mut flows = BufReader::with_capacity(BUFFER_SIZE, generator.stdout.take().unwrap());
+            let (start, mut line, mut sent) = (Instant::now(), String::new(), 0);
+            while flows.read_line(&mut line).unwrap() > 0 {
+                if sent % LINES_BETWEEN_PAUSES == 0 {
+                    let due = Duration::from_micros(sent * 1_000_000 / rate);
+                    thread::sleep(due.saturating_sub(start.elapsed()));
+                }
+                pipe.write_all(line.as_bytes()).unwrap();
+                line.clear();
+                sent += 1;
+            }
+            pipe.flush().unwrap();
+            assert!(generator.wait().unwrap().success());
             start.elapsed()
         })
-    }
-}
-
-/// Delays lines to keep the rate.
-struct RateLimited<W> {
-    pipe: W,
-    start: Instant,
-    lines: u64,
-    rate: u64,
-}
-
-impl<W: Write> Write for RateLimited<W> {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        let due = self.start + Duration::from_micros(self.lines * 1_000_000 / self.rate);
-        thread::sleep(due.saturating_duration_since(Instant::now()));
-        let length = self.pipe.write(bytes)?;
-        let ends = bytes.iter().take(length).filter(|byte| **byte == b'\n').count();
-        self.lines += u64::try_from(ends).unwrap();
-        Ok(length)
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        self.pipe.flush()
     }
 }

@@ -78,7 +78,7 @@ pub(super) fn to_table(samples: &[Sample]) -> String {
     });
     let (rounds, end) = (samples.len() - 1, samples.last().unwrap());
     format!(
-        "{rounds} rounds, {} flows and {} new edges in {} s\n\n\
+        "{rounds} rounds, {} flows and {} new edges in {} s.\n\n\
          | | curve from 0 | median: first third | second | last | maximum |\n|---|---|---|---|---|---|\n{}",
         end.flows - samples[0].flows,
         end.edges - samples[0].edges,

@@ -1,80 +1,51 @@
-//! `cargo run -p xtask -- bench derive`: derives the policies of Kubeflow, beside np-guard.
+//! The section `derive`: derives the policies of Kubeflow, beside np-guard.
 
 use std::fmt::Write as _;
-use std::io::Write as _;
-use std::path::{Path, PathBuf};
+use std::fs;
 
 use anyhow::Context as _;
+use netenf_testkit::benchmark::{at_most, grouped, table, targets};
 
-use super::measure::{self, Measurement, median};
-use super::{
-    build_release, check_tools, describe_machine, peer_program, print_progress, target_folder,
-};
+use super::measure::{self, COLUMNS};
+use super::{Setup, peer_program};
 use crate::root;
 
-/// How often each program runs, in turn.
-const ROUNDS: usize = 11;
+const RUNS: usize = 7;
 
 /// The length of Kubeflow's rendered manifests with their CRDs.
 const LINES_WITH_CRDS: usize = 215_000;
 
-/// Runs the benchmark, and prints a table.
-pub fn run() -> anyhow::Result<()> {
-    check_tools()?;
-    print_progress("building kubectl-netenf (release) and nettop");
-    let release = build_release(&["-p", "kubectl-netenf"])?;
-    let programs = [release.join("kubectl-netenf"), peer_program("nettop")?];
-    let plain = root().join("../shared/corpora/manifests/kubeflow/input/kubeflow.yaml");
-    anyhow::ensure!(
-        plain.exists(),
-        "the benchmark needs the shared test data at {}",
-        plain.display()
-    );
-    let mut report = describe_machine()?;
-    report.push_str(
-        "\n| lines | program | wall s (range) | user s | peak RSS MB |\n|---|---|---|---|---|\n",
-    );
-    for file in [plain.clone(), with_definitions(&plain)?] {
-        let path = file.to_str().context("the path is not UTF-8")?;
-        let arguments: [&[&str]; 2] = [
-            &["derive", "--enforcer", "calico", "-f", path],
-            &["-q", "-netpols", "-format", "yaml", "-dirpath", path],
-        ];
-        let mut runs: [Vec<Measurement>; 2] = Default::default();
-        for index in (0..2 * ROUNDS).map(|run| run % 2) {
-            runs[index].push(measure::run(&programs[index], arguments[index])?);
+pub(super) fn run(setup: &Setup) -> anyhow::Result<String> {
+    let path = root().join("../shared/corpora/manifests/kubeflow/input/kubeflow.yaml");
+    let plain = fs::read_to_string(&path)
+        .with_context(|| format!("cannot read the shared test data at {}", path.display()))?;
+    let commands = [
+        setup.plugin("derive --enforcer calico -f kubeflow.yaml"),
+        setup.command(&peer_program("nettop")?, "-q -netpols -format yaml -dirpath kubeflow.yaml"),
+    ];
+    let (mut rows, mut target_rows) = (Vec::new(), Vec::new());
+    for (manifests, limit) in [(&plain, 0.15), (&with_definitions(&plain)?, 1.0)] {
+        fs::write(setup.work.join("kubeflow.yaml"), manifests)?;
+        let medians = measure::in_turn(RUNS, &commands)?;
+        let lines = grouped(manifests.lines().count());
+        for (name, median) in ["kubectl-netenf derive", "nettop"].iter().zip(&medians) {
+            rows.push(format!("{lines} | `{name}` | {}", median.cells()));
         }
-        let lines = std::fs::read_to_string(&file)?.lines().count();
-        for (name, runs) in ["derive", "nettop"].iter().zip(&runs) {
-            let median = median(runs);
-            let wall = measure::range(runs, &median);
-            writeln!(
-                report,
-                "| {lines} | `{name}` | {wall} | {:.2} | {:.0} |",
-                median.user, median.peak
-            )?;
-        }
+        target_rows.push(at_most(&format!("{lines} lines: wall s"), medians[0].wall, limit));
     }
-    std::io::stdout().write_all(report.as_bytes()).context("cannot print the results")
+    Ok(table(&format!("lines | command | {COLUMNS}"), rows) + &targets(target_rows))
 }
 
-/// Writes the manifests with as many lines of CRDs as Kubeflow has. The test data lacks its own, so
-/// they are renamed copies of Cilium's.
-fn with_definitions(manifests: &Path) -> anyhow::Result<PathBuf> {
-    let definition = std::fs::read_to_string(
-        peer_program("hubble")?.with_file_name("data/ciliumnetworkpolicies.yaml"),
-    )?;
-    let mut text = std::fs::read_to_string(manifests)?;
-    for number in 0..(LINES_WITH_CRDS - text.lines().count()).div_ceil(definition.lines().count()) {
-        write!(
-            text,
-            "\n---\n{}",
-            definition.replace("cilium.io", &format!("copy{number}.example.com"))
-        )?;
+/// The manifests with as many lines of CRDs as Kubeflow has. The test data lacks its own, so they
+/// are renamed copies of Cilium's.
+fn with_definitions(manifests: &str) -> anyhow::Result<String> {
+    let path = peer_program("hubble")?.with_file_name("data/ciliumnetworkpolicies.yaml");
+    let definition = fs::read_to_string(path)?;
+    let missing_lines = LINES_WITH_CRDS - manifests.lines().count();
+    let mut text = manifests.to_owned();
+    for number in 0..missing_lines.div_ceil(definition.lines().count()) {
+        let copy = definition.replace("cilium.io", &format!("copy{number}.example.com"));
+        write!(text, "\n---\n{copy}")?;
     }
-    let folder = target_folder()?.join("bench");
-    std::fs::create_dir_all(&folder)?;
-    let file = folder.join("kubeflow-with-crds.yaml");
-    std::fs::write(&file, text)?;
-    Ok(file)
+    Ok(text)
 }

@@ -1,145 +1,69 @@
-//! `cargo run -p xtask -- bench verdicts`: `violations` and the preflight, beside few and beside
-//! many cluster-wide policies.
+//! The section `verdicts`: `violations` and the preflight, beside few and beside many cluster-wide
+//! policies.
 
-use std::fmt::Write as _;
-use std::fs::{self, File};
-use std::io::Write as _;
-use std::path::Path;
-use std::process::Command;
+use std::fs;
 
-use anyhow::Context as _;
+use netenf_testkit::benchmark::{at_most, grouped, scaled, table, targets};
+use netenf_testkit::generate::{Traffic, unmatched_cluster_policy};
 use serde_json::{Value, json};
 
-use super::measure::{self, Measurement, median};
-use super::{build_release, check_tools, describe_machine, output, print_progress, target_folder};
+use super::{Setup, measure, output};
 
-/// How often each command runs, in turn.
-const ROUNDS: usize = 5;
+const RUNS: usize = 3;
 
 /// The numbers of workloads. Each opens ten connections.
 const WORKLOADS: [usize; 2] = [1_000, 10_000];
 
-/// The numbers of `ClusterNetworkPolicy` objects that are compared.
-const POLICIES: [usize; 2] = [10, 1_000];
+/// The files of `ClusterNetworkPolicy` objects that are compared, with the number of objects.
+const POLICIES: [(&str, usize); 2] = [("few.json", 10), ("many.json", 1_000)];
 
 /// The commands. The first only reads the cluster-wide policies.
 const COMMANDS: [(&str, &str); 3] = [
-    ("reading", "learn --input-file {work}/one-flow.jsonl"),
-    ("`violations`", "violations -A --dir {work}/folder --input-file {work}/flows.jsonl"),
+    ("reading the policies", "learn --input-file one-flow.jsonl"),
+    ("`violations`", "violations -A --dir folder --input-file flows.jsonl"),
     (
         "preflight",
-        "promote --all -A --protect --dry-run --dir {work}/folder \
+        "promote --all -A --protect --dry-run --dir folder \
          --accept window,quiet,enforcer,dns,traffic --accept-uncovered all",
     ),
 ];
 
-/// Runs the benchmark, and prints a table.
-pub fn run() -> anyhow::Result<()> {
-    check_tools()?;
-    print_progress("building kubectl-netenf and generate-flows (release)");
-    let release = build_release(&["-p", "kubectl-netenf", "-p", "netenf-testkit", "--bins"])?;
-    let work = target_folder()?.join("bench/verdicts");
-    let work = work.to_str().context("the target folder is not UTF-8")?;
-    let mut report = describe_machine()?;
-    let [few, many] = POLICIES;
-    write!(
-        report,
-        "\nCPU seconds, medians of {ROUNDS} runs in turn, without reading the policies:\n\n\
-         | command | workloads | beside {few} | beside {many} | ratio |\n|---|---|---|---|---|\n"
-    )?;
-    for workloads in WORKLOADS {
-        print_progress(&format!("{workloads} workloads"));
-        prepare(&release, work, workloads)?;
-        let seconds = measure_commands(&release.join("kubectl-netenf"), work)?;
-        for ((name, _), [few, many]) in COMMANDS.iter().zip(&seconds).skip(1) {
-            let (few, many) = (few - seconds[0][0], many - seconds[0][1]);
-            writeln!(
-                report,
-                "| {name} | {workloads} | {few:.2} | {many:.2} | {:.2} |",
-                many / few
-            )?;
-        }
-        let [few, many] = seconds[0];
-        writeln!(report, "| reading the policies | | {few:.2} | {many:.2} | |")?;
-    }
-    std::io::stdout().write_all(report.as_bytes()).context("cannot print the results")
-}
-
-/// Writes a recording, a folder with its policies in monitor mode, and the cluster-wide policies.
-fn prepare(release: &Path, work: &str, workloads: usize) -> anyhow::Result<()> {
-    if Path::new(work).exists() {
-        fs::remove_dir_all(work)?;
-    }
-    fs::create_dir_all(work)?;
-    let (edges, flows) = (workloads * 10, workloads * 100);
-    for (file, options) in [
-        ("flows", format!("--workloads {workloads} --edges {edges} --flows {flows}")),
-        ("one-flow", "--flows 1".to_owned()),
-    ] {
-        let recording = File::create(format!("{work}/{file}.jsonl"))?;
-        output(
-            Command::new(release.join("generate-flows")).args(options.split(' ')).stdout(recording),
-        )?;
-    }
-    for command in [
-        "learn -A --dir {work}/folder --input-file {work}/flows.jsonl",
-        "promote --all -A --monitor --yes --dir {work}/folder",
-    ] {
-        output(Command::new(release.join("kubectl-netenf")).args(arguments(command, work)))?;
-    }
-    for count in POLICIES {
-        let items: Vec<Value> = (0..count).map(cluster_policy).collect();
+pub(super) fn run(setup: &Setup) -> anyhow::Result<String> {
+    let one_flow = Traffic { flows: 1, ..Traffic::default() };
+    setup.write_file("one-flow.jsonl", setup.generate_flows(&one_flow))?;
+    for (file, count) in POLICIES {
+        let items: Vec<Value> = (0..scaled(count)).map(unmatched_cluster_policy).collect();
         let list = json!({"apiVersion": "v1", "kind": "List", "items": items});
-        fs::write(format!("{work}/{count}.json"), list.to_string())?;
+        fs::write(setup.work.join(file), list.to_string())?;
     }
+    let commands = COMMANDS.iter().flat_map(|(_, words)| {
+        POLICIES.map(|(file, _)| setup.plugin(&format!("{words} --cluster-state {file}")))
+    });
+    let commands: Vec<_> = commands.collect();
+    let (mut rows, mut target_rows) = (Vec::new(), Vec::new());
+    for workloads in WORKLOADS.map(scaled) {
+        write_folder(setup, workloads)?;
+        let medians = measure::in_turn(RUNS, &commands)?;
+        fs::remove_dir_all(setup.work.join("folder"))?;
+        let (reading, workloads) = (&medians[..2], grouped(workloads));
+        for ((name, _), pair) in COMMANDS.iter().zip(medians.chunks(2)).skip(1) {
+            let [few, many] = [0, 1].map(|side| pair[side].cpu - reading[side].cpu);
+            rows.push(format!("{name} | {workloads} | {few:.2} | {many:.2}"));
+            let figure = format!("{name}, {workloads} workloads: ratio");
+            target_rows.push(at_most(&figure, many / few, 2.0));
+        }
+        let (name, few, many) = (COMMANDS[0].0, reading[0].cpu, reading[1].cpu);
+        rows.push(format!("{name} | {workloads} | {few:.2} | {many:.2}"));
+    }
+    Ok(table("command | workloads | CPU s beside few | beside many", rows) + &targets(target_rows))
+}
+
+/// Writes a recording, and a folder with its policies in monitor mode.
+fn write_folder(setup: &Setup, workloads: usize) -> anyhow::Result<()> {
+    let (edges, flows) = (workloads * 10, workloads as u64 * 100);
+    let traffic = Traffic { flows, workloads, edges, ..Traffic::default() };
+    setup.write_file("flows.jsonl", setup.generate_flows(&traffic))?;
+    output(&mut setup.plugin("learn -A --dir folder --input-file flows.jsonl"))?;
+    output(&mut setup.plugin("promote --all -A --monitor --yes --dir folder"))?;
     Ok(())
-}
-
-/// The median CPU seconds of each command, beside each number of policies.
-fn measure_commands(plugin: &Path, work: &str) -> anyhow::Result<[[f64; 2]; 3]> {
-    let mut runs: [[Vec<Measurement>; 2]; 3] = Default::default();
-    for _ in 0..ROUNDS {
-        for ((_, command), runs) in COMMANDS.iter().zip(&mut runs) {
-            for (count, runs) in POLICIES.iter().zip(runs) {
-                let words =
-                    arguments(&format!("{command} --cluster-state {{work}}/{count}.json"), work);
-                runs.push(measure::run(
-                    plugin,
-                    &words.iter().map(String::as_str).collect::<Vec<_>>(),
-                )?);
-            }
-        }
-    }
-    Ok(runs.map(|runs| runs.map(|runs| median(&runs)).map(|median| median.user + median.system)))
-}
-
-fn arguments(command: &str, work: &str) -> Vec<String> {
-    command.split(' ').map(|word| word.replace("{work}", work)).collect()
-}
-
-/// A policy for every pod with 25 rules in each direction. Each rule has a peer of its own, and
-/// none matches.
-fn cluster_policy(number: usize) -> Value {
-    let peer = |index: usize, has_networks: bool| {
-        let rule = number * 25 + index;
-        let selector = json!({"matchLabels": {"unused": format!("value-{rule}")}});
-        match index % 3 {
-            0 if has_networks => {
-                json!({"networks": [format!("240.{}.{}.0/24", rule / 256, rule % 256)]})
-            }
-            1 => json!({"namespaces": selector}),
-            _ => json!({"pods": {"namespaceSelector": {}, "podSelector": selector}}),
-        }
-    };
-    let rules = |field: &str| -> Vec<Value> {
-        (0..25)
-            .map(|index| json!({"action": "Deny", field: [peer(index, field == "to")]}))
-            .collect()
-    };
-    json!({
-        "apiVersion": "policy.networking.k8s.io/v1alpha2",
-        "kind": "ClusterNetworkPolicy",
-        "metadata": {"name": format!("policy-{number}")},
-        "spec": {"tier": "Admin", "priority": number, "subject": {"namespaces": {}}, "ingress": rules("from"), "egress": rules("to")},
-    })
 }

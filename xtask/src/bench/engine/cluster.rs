@@ -19,7 +19,7 @@ pub(super) struct Size {
 
 /// The number of rules of a `ClusterNetworkPolicy`: the limit of its API.
 const RULES: u32 = 25;
-const NAMESPACES: u32 = 50;
+pub(super) const NAMESPACES: u32 = 50;
 /// The namespace of the NetworkPolicies, to whose pods all packets are sent.
 const POLICY_NAMESPACE: u32 = 1;
 const PACKETS: u32 = 2_000;

@@ -1,15 +1,10 @@
 //! Measures the engine's memory, and the time of verdicts and updates, on one cluster.
 //!
-//! Reads from standard input what `tests/peers/knp-oracle measure` reads, and prints the same figures:
-//! `cargo run -p xtask -- bench engine` runs both.
+//! Reads from standard input what `tests/peers/knp-oracle measure` reads, and prints the same
+//! figures: `xtask bench engine` runs both. It is a package of its own, so that the release build of
+//! the measured programs needs neither `xtask` nor the dependencies of tests.
 
-#![allow(
-    missing_docs,
-    clippy::unwrap_used,
-    clippy::print_stdout,
-    reason = "a program for measuring"
-)]
-#![allow(clippy::disallowed_methods, reason = "measuring needs a clock and the process's state")]
+#![expect(clippy::unwrap_used, clippy::print_stdout, reason = "a program for measuring")]
 
 use std::collections::BTreeMap;
 use std::hint::black_box;
@@ -50,7 +45,6 @@ struct Measured {
 /// Nanoseconds of one operation.
 #[derive(Serialize)]
 struct Times {
-    least: u64,
     median: u64,
     p99: u64,
 }
@@ -129,7 +123,7 @@ fn timed(work: impl FnOnce()) -> u64 {
 fn times(mut each: Vec<u64>) -> Times {
     each.sort_unstable();
     let last = each.len() - 1;
-    Times { least: each[0], median: each[last / 2], p99: each[last * 99 / 100] }
+    Times { median: each[last / 2], p99: each[last * 99 / 100] }
 }
 
 /// Resident memory in bytes.

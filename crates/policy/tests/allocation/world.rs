@@ -11,29 +11,19 @@ use netenf_policy::{
 
 /// The size of a cluster.
 #[derive(Debug, Clone, Copy)]
-pub struct Size {
+pub(crate) struct Size {
     /// Number of pods. A workload has 40 pods, and a node has 100.
-    pub pods: u32,
+    pub(crate) pods: u32,
     /// Number of ClusterNetworkPolicies, each with 25 rules for each direction.
-    pub cluster_policies: u32,
+    pub(crate) cluster_policies: u32,
     /// Number of NetworkPolicies, each for one workload.
-    pub network_policies: u32,
-}
-
-/// The kind of rules in the ClusterNetworkPolicies.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Shape {
-    /// Rules with peers of every kind, with and without ports.
-    Mixed,
-    /// Rules that apply to every pod and whose peers never match, as in the benchmark of
-    /// kube-network-policies.
-    Never,
+    pub(crate) network_policies: u32,
 }
 
 const NAMESPACES: u32 = 200;
 
 /// Labels by key and value.
-pub fn labels<const N: usize>(labels: [(&str, String); N]) -> Labels {
+pub(crate) fn labels<const N: usize>(labels: [(&str, String); N]) -> Labels {
     labels.into_iter().map(|(key, value)| (key.to_owned(), value)).collect()
 }
 
@@ -48,12 +38,12 @@ fn namespace(workload: u32) -> Arc<str> {
 }
 
 /// The address of a pod.
-pub fn address(pod: u32) -> IpAddr {
+pub(crate) fn address(pod: u32) -> IpAddr {
     IpAddr::V4(Ipv4Addr::from_bits(0x0A00_0000 + pod))
 }
 
 /// A pod. `revision` changes its labels like the hash of a pod template.
-pub fn pod(index: u32, revision: u32) -> Pod {
+pub(crate) fn pod(index: u32, revision: u32) -> Pod {
     let workload = index / 40;
     let web = NamedPort { name: "web".into(), protocol: Protocol::Tcp, number: 8_080 };
     Pod {
@@ -74,14 +64,14 @@ pub fn pod(index: u32, revision: u32) -> Pod {
 }
 
 /// A node.
-pub fn node(index: u32) -> Node {
+pub(crate) fn node(index: u32) -> Node {
     let addresses = vec![IpAddr::V4(Ipv4Addr::from_bits(0xAC10_0000 + index))];
     let labels = labels([("kubernetes.io/os", "linux".to_owned())]);
     Node { name: format!("node-{index}").into(), labels, addresses }
 }
 
 /// A NetworkPolicy for one workload.
-pub fn network_policy(index: u32) -> Policy {
+pub(crate) fn network_policy(index: u32) -> Policy {
     let namespace = namespace(index);
     let pods = |index| PodSet::in_namespace(&namespace, select("app", format!("app-{index}")));
     let ports = vec![Port::numbers(Protocol::Tcp, 8_080, 8_080)];
@@ -92,17 +82,13 @@ pub fn network_policy(index: u32) -> Policy {
     }
 }
 
-fn rule(policy: u32, index: u32, shape: Shape) -> Rule {
+fn rule(policy: u32, index: u32) -> Rule {
     let number = policy * 25 + index;
     let everywhere = |pods| Peer::Pods(PodSet::by_labels(Selector::default(), pods));
     let within = |key: &str, value| {
         let namespaces = select(key, value);
         Peer::Pods(PodSet::by_labels(namespaces, Selector::default()))
     };
-    if shape == Shape::Never {
-        let peers = vec![within("never", "x".to_owned())];
-        return Rule { name: None, action: Action::Deny, peers, ports: None };
-    }
     let low = u8::try_from(number % 256).unwrap_or_default();
     let high = u8::try_from(number / 256 % 256).unwrap_or_default();
     let peer = match index % 5 {
@@ -126,11 +112,11 @@ fn rule(policy: u32, index: u32, shape: Shape) -> Rule {
 }
 
 /// A ClusterNetworkPolicy. Half of them apply to every pod.
-pub fn cluster_policy(index: u32, shape: Shape) -> Policy {
-    let rules = || Some((0..25).map(|rule| self::rule(index, rule, shape)).collect());
-    let pods = match (shape, index % 2) {
-        (Shape::Mixed, 1) => select("team", format!("team-{}", index % 50)),
-        (Shape::Mixed | Shape::Never, _) => Selector::default(),
+pub(crate) fn cluster_policy(index: u32) -> Policy {
+    let rules = || Some((0..25).map(|rule| self::rule(index, rule)).collect());
+    let pods = match index % 2 {
+        1 => select("team", format!("team-{}", index % 50)),
+        _ => Selector::default(),
     };
     Policy {
         object: PolicyObject::cluster_wide("ClusterNetworkPolicy", &format!("policy-{index}")),
@@ -144,7 +130,7 @@ pub fn cluster_policy(index: u32, shape: Shape) -> Policy {
 }
 
 /// A cluster of this size.
-pub fn cluster(size: Size, shape: Shape) -> Cluster {
+pub(crate) fn cluster(size: Size) -> Cluster {
     let mut cluster = Cluster::default();
     for index in 0..NAMESPACES {
         let name: Arc<str> = format!("namespace-{index}").into();
@@ -157,7 +143,7 @@ pub fn cluster(size: Size, shape: Shape) -> Cluster {
     for pod in (0..size.pods).map(|index| pod(index, 0)) {
         cluster.pods.insert((pod.namespace.clone(), pod.name.clone()), pod);
     }
-    let cluster_wide = (0..size.cluster_policies).map(|index| cluster_policy(index, shape));
+    let cluster_wide = (0..size.cluster_policies).map(cluster_policy);
     for policy in (0..size.network_policies).map(network_policy).chain(cluster_wide) {
         cluster.policies.insert(policy.object.clone(), Arc::new(policy));
     }
