@@ -50,7 +50,7 @@ pub(crate) struct AgentStatus {
     pub(crate) audited: AuditedFlows,
     /// Number of edges in memory.
     pub(crate) edges: usize,
-    pub(crate) nodes: BTreeMap<Arc<str>, Node>,
+    pub(crate) nodes: BTreeMap<Arc<str>, ReportedNode>,
     /// The latest losses, the newest first.
     pub(crate) losses: VecDeque<LostEvents>,
     /// Total number of observations at several times, the oldest first.
@@ -59,7 +59,7 @@ pub(crate) struct AgentStatus {
 
 /// The state of a node, as the source reports it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Node {
+pub(crate) struct ReportedNode {
     pub(crate) state: NodeState,
     pub(crate) message: Arc<str>,
     /// The last known version of the node's agent.
@@ -151,7 +151,9 @@ impl SharedStatus {
             let message = update.message.clone().unwrap_or_default();
             let last_version = status.nodes.get(name).and_then(|node| node.version.clone());
             let version = update.version.clone().or(last_version);
-            status.nodes.insert(name.clone(), Node { state: update.state, message, version });
+            status
+                .nodes
+                .insert(name.clone(), ReportedNode { state: update.state, message, version });
         }
     }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use netenf_learn::Timestamp;
 use netenf_learn::observation::{
-    Endpoint, Event, Observation, PodName, Provider, ReportedIdentity, TcpFlags, Transport,
+    Event, FlowEndpoint, Observation, PodName, Provider, ReportedIdentity, TcpFlags, Transport,
     Verdict, WorkloadName,
 };
 
@@ -27,7 +27,7 @@ pub(crate) fn opened_connection(
 }
 
 /// A pod of the Deployment `name`, with an address that depends on the name.
-fn endpoint(name: &str) -> Endpoint {
+fn endpoint(name: &str) -> FlowEndpoint {
     let host = name.bytes().fold(7_u8, |hash, byte| hash.wrapping_mul(31) ^ byte);
     let identity = ReportedIdentity {
         namespace: Some("shop".into()),
@@ -36,7 +36,7 @@ fn endpoint(name: &str) -> Endpoint {
         labels: vec![("app".into(), name.into())],
         ..ReportedIdentity::default()
     };
-    Endpoint {
+    FlowEndpoint {
         identity: Arc::new(identity),
         address: Some([10, 0, 0, host].into()),
         names: Vec::new(),

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use anyhow::Context as _;
-use netenf_image::{Entry, Image};
+use netenf_image::{Image, ImageFile};
 use netenf_testkit::binary::peer_program;
 use netenf_testkit::cluster::{Cluster, image};
 
@@ -42,14 +42,14 @@ pub(crate) fn run(cluster: &Cluster, sctp: Sctp, logs: &Path) -> anyhow::Result<
 fn agnhost(sctp: Sctp) -> anyhow::Result<Image> {
     let mut image = image::agnhost()?;
     IMAGE.clone_into(&mut image.name);
-    let entrypoint = Entry::Program(include_bytes!("policy_api/agnhost.sh").into());
+    let entrypoint = ImageFile::Program(include_bytes!("policy_api/agnhost.sh").into());
     let program = image.files.insert("agnhost".into(), entrypoint).context("agnhost is missing")?;
     image.files.insert("bin/agnhost".into(), program);
     image
         .files
-        .insert("bin/bash".into(), Entry::Program("#!/bin/sh\nexec /bin/sh \"$@\"\n".into()));
+        .insert("bin/bash".into(), ImageFile::Program("#!/bin/sh\nexec /bin/sh \"$@\"\n".into()));
     if sctp == Sctp::Missing {
-        image.files.insert("no-sctp".into(), Entry::Data(Vec::new()));
+        image.files.insert("no-sctp".into(), ImageFile::Data(Vec::new()));
     }
     Ok(image)
 }

@@ -10,7 +10,7 @@ use netenf_api::Mode;
 use netenf_flows::protobuf_timestamp;
 use netenf_learn::proposal::Peer;
 use netenf_learn::{
-    Direction, Endpoint, Icmp, LostEvents, NodeState, Observation, PodName, Transport, Verdict,
+    Direction, FlowEndpoint, Icmp, LostEvents, NodeState, Observation, PodName, Transport, Verdict,
 };
 use netenf_objects::translation::api_tier;
 use netenf_policy::{DecisionReason, ExplainedDecision, PolicyObject, RuleId, Tier};
@@ -145,7 +145,7 @@ fn text(text: Option<&Arc<str>>) -> String {
 
 /// Converts a resolved peer, with the pod, address and names that the source reported for the
 /// endpoint.
-fn peer(peer: &Peer, endpoint: &Endpoint) -> v1::Peer {
+fn peer(peer: &Peer, endpoint: &FlowEndpoint) -> v1::Peer {
     let reported = &*endpoint.identity;
     let identity = peer.identity.as_ref().or(reported.mesh_identity.as_ref());
     let address: Option<IpAddr> = endpoint.address.or(peer.address);

@@ -6,7 +6,7 @@
 use netenf_analysis::endpoint::EndpointPattern;
 use netenf_analysis::flow::{EvaluatedFlow, FlowOutcome};
 use netenf_flows::timestamp;
-use netenf_learn::{Endpoint, Observation, Timestamp};
+use netenf_learn::{FlowEndpoint, Observation, Timestamp};
 use netenf_objects::Index;
 use netenf_proposals::render;
 use netenf_proto::netenf::v1;
@@ -176,7 +176,7 @@ impl Filter {
         let is_direction_of_flow = is_reversed == flow.is_reversed;
         let resolved = is_direction_of_flow.then(|| render::peer(&flow.destination));
         let port = flow.port.filter(|_| is_direction_of_flow).or(port);
-        let matches = |pattern: &EndpointPattern, endpoint: &Endpoint| {
+        let matches = |pattern: &EndpointPattern, endpoint: &FlowEndpoint| {
             pattern.matches(endpoint, index, observation.time)
         };
         let is_opener = |pattern: &EndpointPattern| matches(pattern, opener);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use netenf_analysis::flow::EvaluatedFlow;
 use netenf_learn::proposal::Peer;
-use netenf_learn::{Endpoint, Entities, Network, Observation, Subjects, WorkloadName};
+use netenf_learn::{Entities, FlowEndpoint, Network, Observation, Subjects, WorkloadName};
 
 pub(super) fn json(observation: &Observation, flow: &EvaluatedFlow) -> String {
     let mut record = observation.clone();
@@ -20,7 +20,7 @@ pub(super) fn json(observation: &Observation, flow: &EvaluatedFlow) -> String {
     netenf_flows::netenf::encode_flow(record)
 }
 
-fn identify(endpoint: &mut Endpoint, peer: &Peer) {
+fn identify(endpoint: &mut FlowEndpoint, peer: &Peer) {
     let identity = Arc::make_mut(&mut endpoint.identity);
     let is_pod = identity.namespace.is_some();
     // The address and port are those of a Service, not of the workload behind it.

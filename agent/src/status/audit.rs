@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use netenf_api::AuditedPolicy;
 use netenf_learn::classify::policy_protocol;
-use netenf_learn::{Endpoint, Event, Network, Observation, PodName, PolicyRef, Provider};
+use netenf_learn::{Event, FlowEndpoint, Network, Observation, PodName, PolicyRef, Provider};
 use netenf_proposals::render;
 
 /// Maximum number of policies. Further ones are counted as if the source named none.
@@ -50,7 +50,7 @@ fn describe(flow: &Observation) -> String {
     }
 }
 
-fn name(endpoint: &Endpoint) -> String {
+fn name(endpoint: &FlowEndpoint) -> String {
     let identity = &endpoint.identity;
     let namespace = identity.namespace.as_deref().unwrap_or_default();
     match (&identity.pod, &identity.network) {

@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 mod edge;
 
-use edge::Edge;
+use edge::SavedEdge;
 
 /// Every command reads the whole file, and a malicious recording can have any number of names.
 const LIMITS: Limits = Limits { edges: 200_000, unassigned: 10_000, nodes: 10_000 };
@@ -54,7 +54,7 @@ pub(crate) struct LearnedState {
     /// The last reported state of each node.
     pub(crate) nodes: BTreeMap<String, String>,
     #[serde(deserialize_with = "edge::read_edges")]
-    edges: Vec<Edge>,
+    edges: Vec<SavedEdge>,
     #[serde(rename = "unplaced")]
     pub(crate) unassigned: Vec<Unassigned>,
     /// Connections that policies of others denied, the latest first.
@@ -175,7 +175,7 @@ impl LearnedState {
 
     fn add_edges(&mut self, edges: &[ObservedEdge], limit: usize) {
         let mut endpoints = HashMap::new();
-        self.edges.extend(edges.iter().map(|edge| Edge::new(edge, &mut endpoints)));
+        self.edges.extend(edges.iter().map(|edge| SavedEdge::new(edge, &mut endpoints)));
         // The sort is stable: stored edges stay before equal new ones, which are merged into them.
         self.edges.sort_by(|one, other| one.key().cmp(&other.key()));
         self.edges.dedup_by(|edge, previous| {
@@ -238,7 +238,7 @@ impl LearnedState {
 
     /// All recorded connections.
     pub(crate) fn edges(&self) -> Vec<ObservedEdge> {
-        self.edges.iter().filter_map(Edge::to_observed).collect()
+        self.edges.iter().filter_map(SavedEdge::to_observed).collect()
     }
 }
 

@@ -11,7 +11,7 @@ use netenf_api::ViolationReason;
 use netenf_learn::classify::{Class, SkipReason, classify};
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer, Reason};
 use netenf_learn::{
-    ClusterLookup as _, Config, Direction, Endpoint, Observation, Reporter, Timestamp, Workload,
+    ClusterLookup as _, Config, Direction, FlowEndpoint, Observation, Reporter, Timestamp, Workload,
 };
 use netenf_policy::{ExplainedDecision, Protocol};
 
@@ -142,7 +142,7 @@ impl EvaluatedFlow {
         let edge = endpoints.map(|((protocol, _), (source, destination))| {
             observed_edge(index, flow, (source, destination), (protocol, port.unwrap_or_default()))
         });
-        let named = |found: Option<ObservedEndpoint>, endpoint: &Endpoint| {
+        let named = |found: Option<ObservedEndpoint>, endpoint: &FlowEndpoint| {
             found.map_or_else(|| unknown_peer(endpoint), |found| found.peer)
         };
         let mut evaluated = Self {
@@ -234,14 +234,14 @@ fn direction(flow: &Observation, source: Option<&ObservedEndpoint>) -> Direction
 /// itself.
 fn resolve(
     index: &Index,
-    endpoint: &Endpoint,
+    endpoint: &FlowEndpoint,
     time: Option<Timestamp>,
 ) -> Option<ObservedEndpoint> {
     netenf_learn::resolve_endpoint(index, endpoint, time).ok()
 }
 
 /// An unknown endpoint, described by its address.
-fn unknown_peer(endpoint: &Endpoint) -> Peer {
+fn unknown_peer(endpoint: &FlowEndpoint) -> Peer {
     Peer { kind: Some("Unknown".into()), address: endpoint.address, ..Peer::default() }
 }
 

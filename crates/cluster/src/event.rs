@@ -25,7 +25,7 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep_until, timeout};
 
 use document::PreparedEvent;
-use queue::{Entry, EventQueue};
+use queue::{EventQueue, QueuedEvent};
 
 mod document;
 mod queue;
@@ -138,7 +138,7 @@ impl Shared {
     }
 
     /// Waits for the next Event that is due.
-    async fn next(&self) -> Entry {
+    async fn next(&self) -> QueuedEvent {
         loop {
             let changed = self.changed.notified();
             let (next, due) = {
@@ -157,7 +157,7 @@ impl Shared {
     }
 
     /// Creates the Event, or adds the occurrences to the count of the one that exists.
-    async fn write(&self, client: &Client, entry: &Entry) -> kube::Result<()> {
+    async fn write(&self, client: &Client, entry: &QueuedEvent) -> kube::Result<()> {
         let event = &entry.event;
         let events: Api<Document> = Api::namespaced(client.clone(), event.namespace());
         let published = self.queue().published_count(&event.id);

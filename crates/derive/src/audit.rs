@@ -12,7 +12,7 @@ use netenf_policy::{Endpoint, Labels, PodEndpoint, Policies, Protocol, Transport
 
 use crate::derivation::Derivation;
 use crate::edge::Edge;
-use crate::peer::{Peer, Symbol};
+use crate::peer::{EdgeEnd, Symbol};
 use crate::port::Port;
 use crate::workload::{Origin, Workload};
 
@@ -38,9 +38,9 @@ pub struct Audit<'a> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Undeclared {
     /// The client.
-    pub source: Peer,
+    pub source: EdgeEnd,
     /// The server.
-    pub destination: Peer,
+    pub destination: EdgeEnd,
     /// The ports.
     pub ports: TransportSet,
 }
@@ -59,7 +59,7 @@ pub fn audit<'a>(derivation: &'a Derivation<'a>, policies: &Policies<'_>) -> Aud
     let workloads =
         derivation.workloads.values().filter(|it| it.is_managed && it.origin != Origin::Service);
     for workload in workloads {
-        let own = Peer::Workload(workload.id.clone());
+        let own = EdgeEnd::Workload(workload.id.clone());
         for direction in derivation.options.default_deny.directions() {
             let allowed = match direction {
                 Direction::Ingress => allowed_ingress(derivation, policies, workload),
@@ -101,7 +101,7 @@ pub fn denials(
             let allowed = allowed(policies, direction, source, server);
             let has = |port| !has_ports(&to_set(port).difference(&allowed));
             match (edge.port, &edge.destination) {
-                (None, Peer::Symbol(Symbol::ApiServer)) => {
+                (None, EdgeEnd::Symbol(Symbol::ApiServer)) => {
                     !Port::API_SERVER.into_iter().any(|it| has(Some(it)))
                 }
                 (port, _) => !has(port),
@@ -132,26 +132,26 @@ pub fn pod(derivation: &Derivation<'_>, workload: &Workload<'_>) -> Endpoint {
 }
 
 /// What stands for a peer; `None` if that is unknown.
-pub fn endpoints(derivation: &Derivation<'_>, peer: &Peer) -> Option<Vec<Endpoint>> {
-    let endpoints = |peer: &Peer| {
+pub fn endpoints(derivation: &Derivation<'_>, peer: &EdgeEnd) -> Option<Vec<Endpoint>> {
+    let endpoints = |peer: &EdgeEnd| {
         let pod_with = |namespace: &str, labels: &Labels| {
             Endpoint::Pod(any_pod(derivation, &namespace.into(), labels))
         };
         Some(vec![match peer {
-            Peer::Workload(id) if derivation.workloads[id].is_host_network => {
-                return self::endpoints(derivation, &Peer::Symbol(Symbol::Nodes));
+            EdgeEnd::Workload(id) if derivation.workloads[id].is_host_network => {
+                return self::endpoints(derivation, &EdgeEnd::Symbol(Symbol::Nodes));
             }
-            Peer::Workload(id) => pod(derivation, &derivation.workloads[id]),
-            Peer::Pods(namespace, labels) => pod_with(namespace, labels),
-            Peer::AllPods => pod_with(OTHER_NAMESPACE, &Labels::default()),
-            Peer::Block(block) => Endpoint::Address(block.addr()),
-            Peer::World
-            | Peer::DomainName(_)
-            | Peer::Symbol(Symbol::ApiServer | Symbol::WebhookClients) => OUTSIDE,
-            Peer::Symbol(Symbol::Dns) => {
+            EdgeEnd::Workload(id) => pod(derivation, &derivation.workloads[id]),
+            EdgeEnd::Pods(namespace, labels) => pod_with(namespace, labels),
+            EdgeEnd::AllPods => pod_with(OTHER_NAMESPACE, &Labels::default()),
+            EdgeEnd::Block(block) => Endpoint::Address(block.addr()),
+            EdgeEnd::World
+            | EdgeEnd::DomainName(_)
+            | EdgeEnd::Symbol(Symbol::ApiServer | Symbol::WebhookClients) => OUTSIDE,
+            EdgeEnd::Symbol(Symbol::Dns) => {
                 pod_with(cluster_dns::NAMESPACE, &cluster_dns::most_usual_selector().labels)
             }
-            Peer::Symbol(_) => return None,
+            EdgeEnd::Symbol(_) => return None,
         }])
     };
     Some(derivation.bind(peer).into_iter().map(endpoints).collect::<Option<Vec<_>>>()?.concat())
@@ -174,7 +174,7 @@ fn allowed_ingress(
     derivation: &Derivation<'_>,
     policies: &Policies<'_>,
     workload: &Workload<'_>,
-) -> Vec<(Peer, TransportSet)> {
+) -> Vec<(EdgeEnd, TransportSet)> {
     let server = pod(derivation, workload);
     let own = policies.selecting(&server);
     let from =
@@ -182,11 +182,11 @@ fn allowed_ingress(
     let from_namespace =
         |name: &Arc<str>| from(&Endpoint::Pod(any_pod(derivation, name, &Labels::default())));
     let (world, all_pods) = (from(&OUTSIDE), from_namespace(&OTHER_NAMESPACE.into()));
-    let mut found = vec![(Peer::AllPods, all_pods.difference(&world)), (Peer::World, world)];
+    let mut found = vec![(EdgeEnd::AllPods, all_pods.difference(&world)), (EdgeEnd::World, world)];
     for namespace in derivation.namespace_labels.keys() {
         let ports = from_namespace(namespace);
         found.push((
-            Peer::Pods(Arc::clone(namespace), Labels::default()),
+            EdgeEnd::Pods(Arc::clone(namespace), Labels::default()),
             ports.difference(&all_pods),
         ));
         let clients = crate::inventory::workloads_in(&derivation.workloads, namespace);
@@ -195,7 +195,7 @@ fn allowed_ingress(
             let ports = from(&source).difference(&ports);
             if has_ports(&ports) {
                 let egress = allowed(policies, netenf_policy::Direction::Egress, &source, &server);
-                found.push((Peer::Workload(client.id.clone()), ports.intersection(&egress)));
+                found.push((EdgeEnd::Workload(client.id.clone()), ports.intersection(&egress)));
             }
         }
     }
@@ -207,26 +207,26 @@ fn allowed_egress(
     derivation: &Derivation<'_>,
     policies: &Policies<'_>,
     workload: &Workload<'_>,
-) -> Vec<(Peer, TransportSet)> {
+) -> Vec<(EdgeEnd, TransportSet)> {
     vec![(
-        Peer::World,
+        EdgeEnd::World,
         allowed(policies, netenf_policy::Direction::Egress, &pod(derivation, workload), &OUTSIDE),
     )]
 }
 
 /// The declared ports of each pair. An edge also declares the workloads that its ends name.
-fn declared_ports(derivation: &Derivation<'_>) -> BTreeMap<(Peer, Peer), TransportSet> {
-    let peers = |peer: &Peer| -> Vec<Peer> {
+fn declared_ports(derivation: &Derivation<'_>) -> BTreeMap<(EdgeEnd, EdgeEnd), TransportSet> {
+    let peers = |peer: &EdgeEnd| -> Vec<EdgeEnd> {
         let named =
-            derivation.workloads_of(peer).into_iter().map(|it| Peer::Workload(it.id.clone()));
-        let is_anywhere = *peer == Peer::Symbol(Symbol::WebhookClients)
+            derivation.workloads_of(peer).into_iter().map(|it| EdgeEnd::Workload(it.id.clone()));
+        let is_anywhere = *peer == EdgeEnd::Symbol(Symbol::WebhookClients)
             && !derivation.is_bound(Symbol::WebhookClients);
         named
             .chain(derivation.bind(peer).into_iter().cloned())
-            .chain(is_anywhere.then_some(Peer::World))
+            .chain(is_anywhere.then_some(EdgeEnd::World))
             .collect()
     };
-    let mut declared: BTreeMap<(Peer, Peer), TransportSet> = BTreeMap::new();
+    let mut declared: BTreeMap<(EdgeEnd, EdgeEnd), TransportSet> = BTreeMap::new();
     for edge in derivation.edges.iter().filter(|edge| derivation.is_accepted(edge)) {
         for source in peers(&edge.source) {
             for server in peers(&edge.destination) {
@@ -247,8 +247,8 @@ fn allowed(
     allowed_transports(&policies.transport_decisions(direction, source, server))
 }
 
-fn is_group(peer: &Peer) -> bool {
-    *peer == Peer::AllPods || peer.pods().is_some_and(|(_, selector)| selector.is_empty())
+fn is_group(peer: &EdgeEnd) -> bool {
+    *peer == EdgeEnd::AllPods || peer.pods().is_some_and(|(_, selector)| selector.is_empty())
 }
 
 fn has_ports(set: &TransportSet) -> bool {

@@ -10,7 +10,7 @@ use crate::edge::Evidence;
 use crate::finding::{Finding, FindingKind};
 use crate::inventory::Inventory;
 use crate::options::Options;
-use crate::peer::{Binding, Peer, Symbol, describe, describe_labels};
+use crate::peer::{Binding, EdgeEnd, Symbol, describe, describe_labels};
 use crate::port::Port;
 use crate::service::{PortChoice, Service, ServicePort};
 use crate::workload::{Origin, Workload};
@@ -27,7 +27,7 @@ pub(crate) struct Compiler<'a, 'b> {
     pub(crate) inventory: &'b Inventory<'a>,
     pub(crate) options: &'b Options,
     pub(crate) bindings: BTreeMap<Symbol, Vec<Binding>>,
-    pub(crate) edges: BTreeMap<(Peer, Peer, Option<Port>), BTreeSet<Evidence>>,
+    pub(crate) edges: BTreeMap<(EdgeEnd, EdgeEnd, Option<Port>), BTreeSet<Evidence>>,
     pub(crate) findings: BTreeSet<Finding>,
     /// The objects whose values a workload reads.
     pub(crate) read: BTreeSet<*const Document>,
@@ -51,14 +51,14 @@ impl<'a, 'b> Compiler<'a, 'b> {
     /// Adds an edge. Without a port, DNS and the API server get their own.
     pub(crate) fn add(
         &mut self,
-        source: &Peer,
-        destination: &Peer,
+        source: &EdgeEnd,
+        destination: &EdgeEnd,
         port: Option<Port>,
         evidence: &Evidence,
     ) {
         let bound = |symbol| self.bindings.get(&symbol).into_iter().flatten().map(|it| it.port);
         let ports: BTreeSet<Option<Port>> = match (destination, port) {
-            (Peer::Symbol(Symbol::Dns), None) => {
+            (EdgeEnd::Symbol(Symbol::Dns), None) => {
                 let mut numbers: Vec<u16> =
                     bound(Symbol::Dns).map(|it| it.map_or(53, |it| it.first)).collect();
                 numbers.extend(numbers.is_empty().then_some(53));
@@ -66,7 +66,7 @@ impl<'a, 'b> Compiler<'a, 'b> {
                     |number| [Protocol::Udp, Protocol::Tcp].map(|it| Some(Port::new(it, number)));
                 numbers.into_iter().flat_map(both).collect()
             }
-            (Peer::Symbol(Symbol::ApiServer), None)
+            (EdgeEnd::Symbol(Symbol::ApiServer), None)
                 if bound(Symbol::ApiServer).next().is_some() =>
             {
                 bound(Symbol::ApiServer).map(|port| port.or(Some(Port::tcp(443)))).collect()
@@ -95,7 +95,7 @@ impl<'a, 'b> Compiler<'a, 'b> {
     /// Adds the edges from `source` to what stands behind a Service.
     pub(crate) fn connect(
         &mut self,
-        source: &Peer,
+        source: &EdgeEnd,
         service: &Service<'a>,
         choice: PortChoice<'_>,
         evidence: &Evidence,
@@ -108,7 +108,7 @@ impl<'a, 'b> Compiler<'a, 'b> {
     /// Like [`Self::connect`], for a Service that a field names.
     pub(crate) fn connect_by_name(
         &mut self,
-        source: &Peer,
+        source: &EdgeEnd,
         (namespace, name): (&str, &str),
         choice: PortChoice<'_>,
         evidence: &Evidence,
@@ -120,7 +120,7 @@ impl<'a, 'b> Compiler<'a, 'b> {
         }
     }
 
-    pub(crate) fn report_unknown_service(&mut self, source: &Peer, evidence: &Evidence) {
+    pub(crate) fn report_unknown_service(&mut self, source: &EdgeEnd, evidence: &Evidence) {
         let message = format!(
             "{} names a Service that is unknown ({}); add its manifest or the cluster's objects",
             evidence.matched,
@@ -132,11 +132,11 @@ impl<'a, 'b> Compiler<'a, 'b> {
     /// The peers and pod ports behind a Service.
     pub(crate) fn servers(
         &mut self,
-        source: &Peer,
+        source: &EdgeEnd,
         service: &Service<'a>,
         choice: PortChoice<'_>,
         evidence: &Evidence,
-    ) -> Vec<(Peer, Option<Port>)> {
+    ) -> Vec<(EdgeEnd, Option<Port>)> {
         let mut service = service;
         for _ in 0..MAX_ALIASES {
             let Some(alias) = service.external_name else {
@@ -154,7 +154,7 @@ impl<'a, 'b> Compiler<'a, 'b> {
                     };
                     return ports.into_iter().map(|port| (peer.clone(), port)).collect();
                 }
-                Host::ApiServer => return vec![(Peer::Symbol(Symbol::ApiServer), None)],
+                Host::ApiServer => return vec![(EdgeEnd::Symbol(Symbol::ApiServer), None)],
                 Host::UnknownService | Host::Other => break,
             }
         }
@@ -166,11 +166,11 @@ impl<'a, 'b> Compiler<'a, 'b> {
 
     fn endpoints(
         &mut self,
-        source: &Peer,
+        source: &EdgeEnd,
         service: &Service<'a>,
         choice: PortChoice<'_>,
         evidence: &Evidence,
-    ) -> Vec<(Peer, Option<Port>)> {
+    ) -> Vec<(EdgeEnd, Option<Port>)> {
         let mut found = self.manual_endpoints(service, choice);
         for backend in service.backends.iter().map(|id| &self.inventory.workloads[id]) {
             let ports = if service.is_headless && !matches!(choice, PortChoice::Name(_)) {
@@ -183,7 +183,7 @@ impl<'a, 'b> Compiler<'a, 'b> {
                     .collect()
             };
             found.extend(
-                ports.into_iter().map(|port| (Peer::Workload(backend.id.clone()), Some(port))),
+                ports.into_iter().map(|port| (EdgeEnd::Workload(backend.id.clone()), Some(port))),
             );
             self.report_unknown_backend(service, backend);
         }
@@ -208,11 +208,11 @@ impl<'a, 'b> Compiler<'a, 'b> {
         &self,
         service: &Service<'a>,
         choice: PortChoice<'_>,
-    ) -> Vec<(Peer, Option<Port>)> {
+    ) -> Vec<(EdgeEnd, Option<Port>)> {
         let pod = |name: &str| {
             let mut workloads = self.inventory.workloads_in(&service.namespace);
             let pod = workloads.find(|it| (&*it.id.kind, &*it.id.name) == ("Pod", name))?;
-            Some(Peer::Workload(pod.id.clone()))
+            Some(EdgeEnd::Workload(pod.id.clone()))
         };
         let mut found = Vec::new();
         for endpoints in &service.endpoints {
@@ -221,7 +221,7 @@ impl<'a, 'b> Compiler<'a, 'b> {
             {
                 let peers = endpoints.addresses.iter();
                 let peers =
-                    peers.map(|(block, name)| name.and_then(pod).unwrap_or(Peer::Block(*block)));
+                    peers.map(|(block, name)| name.and_then(pod).unwrap_or(EdgeEnd::Block(*block)));
                 found.extend(peers.map(|peer| (peer, Some(port))));
             }
         }

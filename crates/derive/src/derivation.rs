@@ -10,7 +10,7 @@ use crate::edge::Edge;
 use crate::finding::Finding;
 use crate::inventory::workloads_in;
 use crate::options::{DefaultDeny, Hints, Options};
-use crate::peer::{Binding, Peer, Symbol, WorkloadId};
+use crate::peer::{Binding, EdgeEnd, Symbol, WorkloadId};
 use crate::workload::Workload;
 
 /// What the manifests declare. It is equal for the same objects in any order.
@@ -53,16 +53,17 @@ impl<'a> Derivation<'a> {
     }
 
     /// The peers that a bound symbol stands for, or else the peer itself.
-    pub(crate) fn bind<'b>(&'b self, peer: &'b Peer) -> Vec<&'b Peer> {
-        let bound = if let Peer::Symbol(symbol) = peer { self.bindings.get(symbol) } else { None };
+    pub(crate) fn bind<'b>(&'b self, peer: &'b EdgeEnd) -> Vec<&'b EdgeEnd> {
+        let bound =
+            if let EdgeEnd::Symbol(symbol) = peer { self.bindings.get(symbol) } else { None };
         bound.map_or(vec![peer], |all| all.iter().map(|binding| &binding.peer).collect())
     }
 
     /// The workloads that a peer names. A whole namespace or all pods name none: such a rule opens
     /// one end only.
-    pub(crate) fn workloads_of(&self, peer: &Peer) -> Vec<&Workload<'a>> {
-        let named = |peer: &Peer| match (peer, peer.pods()) {
-            (Peer::Workload(id), _) => vec![&self.workloads[id]],
+    pub(crate) fn workloads_of(&self, peer: &EdgeEnd) -> Vec<&Workload<'a>> {
+        let named = |peer: &EdgeEnd| match (peer, peer.pods()) {
+            (EdgeEnd::Workload(id), _) => vec![&self.workloads[id]],
             (_, Some((namespace, selector))) if !selector.is_empty() => {
                 workloads_in(&self.workloads, namespace)
                     .filter(|it| selector.matches(&it.labels))

@@ -6,16 +6,16 @@ use std::sync::Arc;
 use serde::Serialize;
 
 use crate::document::Document;
-use crate::peer::Peer;
+use crate::peer::EdgeEnd;
 use crate::port::Port;
 
 /// A connection that the manifests declare.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Edge {
     /// The client.
-    pub source: Peer,
+    pub source: EdgeEnd,
     /// The server.
-    pub destination: Peer,
+    pub destination: EdgeEnd,
     /// The port of the server's pods; `None` for every port, or if a symbol's port is unknown.
     pub port: Option<Port>,
     /// Where it is declared, the most certain place first. Never empty.

@@ -44,7 +44,7 @@ pub use enforcer::NoEnforcer;
 pub use finding::{Finding, FindingKind};
 pub use netenf_objects::{Language, Plugin};
 pub use options::{DefaultDeny, Hints, Options, UnknownClients};
-pub use peer::{Binding, InvalidPeer, Peer, Symbol, WorkloadId};
+pub use peer::{Binding, EdgeEnd, InvalidPeer, Symbol, WorkloadId};
 pub use policy::{Policy, Uncovered};
 pub use port::Port;
 pub use rules::derive;

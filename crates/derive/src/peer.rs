@@ -15,7 +15,7 @@ pub use netenf_learn::Workload as WorkloadId;
 
 /// One end of an edge.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Peer {
+pub enum EdgeEnd {
     /// A workload.
     Workload(WorkloadId),
     /// The pods of a namespace that have these labels.
@@ -57,7 +57,7 @@ pub enum Symbol {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Binding {
     /// The peer.
-    pub peer: Peer,
+    pub peer: EdgeEnd,
     /// Its port.
     pub port: Option<Port>,
 }
@@ -70,9 +70,9 @@ pub struct Binding {
 )]
 pub struct InvalidPeer(String);
 
-// === impl Peer ===
+// === impl EdgeEnd ===
 
-impl Peer {
+impl EdgeEnd {
     /// The selector of [`Self::Pods`], with its namespace.
     pub(crate) fn pods(&self) -> Option<(&Arc<str>, Selector)> {
         let Self::Pods(namespace, labels) = self else { return None };
@@ -93,7 +93,7 @@ impl Peer {
     }
 }
 
-impl fmt::Display for Peer {
+impl fmt::Display for EdgeEnd {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Workload(id) => formatter.write_str(&describe(id)),
@@ -150,7 +150,7 @@ impl FromStr for Binding {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let (peer, port) = split_port(text);
-        let peer = Peer::parse(peer).ok_or_else(|| InvalidPeer(text.to_owned()))?;
+        let peer = EdgeEnd::parse(peer).ok_or_else(|| InvalidPeer(text.to_owned()))?;
         Ok(Self { peer, port })
     }
 }
@@ -192,16 +192,16 @@ pub(crate) fn is_domain_name(text: &str) -> bool {
         && top.bytes().all(|byte| byte.is_ascii_lowercase())
 }
 
-fn parse_name(text: &str) -> Option<Peer> {
+fn parse_name(text: &str) -> Option<EdgeEnd> {
     let Some((first, rest)) = text.split_once('/') else {
         let name = text.trim_end_matches('.').to_ascii_lowercase();
-        return is_domain_name(&name).then_some(Peer::DomainName(name));
+        return is_domain_name(&name).then_some(EdgeEnd::DomainName(name));
     };
     if matches!(first, "namespace" | "ns") && is_namespace_name(rest) {
-        return Some(Peer::Pods(rest.into(), Labels::default()));
+        return Some(EdgeEnd::Pods(rest.into(), Labels::default()));
     }
     let labels = rest
         .split(',')
         .map(|pair| pair.split_once('=').filter(|(key, value)| is_label(key, value)));
-    is_namespace_name(first).then_some(Peer::Pods(first.into(), labels.collect::<Option<_>>()?))
+    is_namespace_name(first).then_some(EdgeEnd::Pods(first.into(), labels.collect::<Option<_>>()?))
 }

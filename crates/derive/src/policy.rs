@@ -14,7 +14,7 @@ use netenf_proposals::render::learned_direction;
 
 use crate::derivation::Derivation;
 use crate::edge::{Edge, Rule};
-use crate::peer::{Peer, Symbol};
+use crate::peer::{EdgeEnd, Symbol};
 use crate::port::Port;
 use crate::workload::{Origin, Workload};
 
@@ -36,7 +36,7 @@ pub struct Uncovered<'a> {
     /// The connection.
     pub edge: &'a Edge,
     /// Its other end.
-    pub peer: &'a Peer,
+    pub peer: &'a EdgeEnd,
     /// Why it has no rule.
     pub reason: UncoveredReason,
 }
@@ -44,7 +44,7 @@ pub struct Uncovered<'a> {
 #[derive(Debug, Clone)]
 pub(crate) struct Allowed<'a> {
     pub(crate) edge: &'a Edge,
-    pub(crate) peer: &'a Peer,
+    pub(crate) peer: &'a EdgeEnd,
     pub(crate) target: Target,
 }
 
@@ -106,7 +106,7 @@ impl<'a> Derivation<'a> {
     }
 
     /// The workloads of a whole namespace, or all.
-    fn members(&self, group: &Peer) -> Vec<&Workload<'a>> {
+    fn members(&self, group: &EdgeEnd) -> Vec<&Workload<'a>> {
         let is_member = |it: &&Workload<'_>| {
             group.pods().is_none_or(|(namespace, _)| it.id.namespace == *namespace)
         };
@@ -117,9 +117,9 @@ impl<'a> Derivation<'a> {
             .collect()
     }
 
-    fn add(&'a self, policy: &mut Policy<'a>, edge: &'a Edge, peer: &'a Peer, form: Form) {
+    fn add(&'a self, policy: &mut Policy<'a>, edge: &'a Edge, peer: &'a EdgeEnd, form: Form) {
         let keeps_symbol =
-            matches!(peer, Peer::Symbol(Symbol::Dns | Symbol::ApiServer | Symbol::Nodes));
+            matches!(peer, EdgeEnd::Symbol(Symbol::Dns | Symbol::ApiServer | Symbol::Nodes));
         for peer in if keeps_symbol { vec![peer] } else { self.bind(peer) } {
             let targets = if self.is_accepted(edge) {
                 self.targets(peer, form)
@@ -137,10 +137,10 @@ impl<'a> Derivation<'a> {
         }
     }
 
-    fn targets(&self, peer: &Peer, form: Form) -> Result<Vec<Target>, UncoveredReason> {
+    fn targets(&self, peer: &EdgeEnd, form: Form) -> Result<Vec<Target>, UncoveredReason> {
         let is_cilium = form == Form::Native(Language::Cilium);
         Ok(match peer {
-            Peer::Workload(id) => match &self.workloads[id] {
+            EdgeEnd::Workload(id) => match &self.workloads[id] {
                 workload if workload.is_host_network => {
                     return self
                         .symbol_targets(Symbol::Nodes, form)
@@ -151,19 +151,19 @@ impl<'a> Derivation<'a> {
                 }
                 workload => vec![Target::Pods(id.namespace.clone(), workload.selector.clone())],
             },
-            Peer::Pods(namespace, labels) => {
+            EdgeEnd::Pods(namespace, labels) => {
                 vec![Target::Pods(namespace.clone(), Selector::of_labels(labels.clone()))]
             }
-            Peer::AllPods => vec![Target::AllPods],
-            Peer::World if is_cilium => vec![Target::Entity("world")],
-            Peer::World => vec![
+            EdgeEnd::AllPods => vec![Target::AllPods],
+            EdgeEnd::World if is_cilium => vec![Target::Entity("world")],
+            EdgeEnd::World => vec![
                 Target::Block(IpNet::V4(ipnet::Ipv4Net::default())),
                 Target::Block(IpNet::V6(ipnet::Ipv6Net::default())),
             ],
-            Peer::Block(block) => vec![Target::Block(*block)],
-            Peer::DomainName(name) if is_cilium => vec![Target::DomainName(name.clone())],
-            Peer::DomainName(_) => return Err(UncoveredReason::External),
-            Peer::Symbol(symbol) => return self.symbol_targets(*symbol, form),
+            EdgeEnd::Block(block) => vec![Target::Block(*block)],
+            EdgeEnd::DomainName(name) if is_cilium => vec![Target::DomainName(name.clone())],
+            EdgeEnd::DomainName(_) => return Err(UncoveredReason::External),
+            EdgeEnd::Symbol(symbol) => return self.symbol_targets(*symbol, form),
         })
     }
 
@@ -189,7 +189,7 @@ impl<'a> Derivation<'a> {
                 let peers = bindings
                     .iter()
                     .map(|binding| &binding.peer)
-                    .filter(|peer| !matches!(peer, Peer::Symbol(_)));
+                    .filter(|peer| !matches!(peer, EdgeEnd::Symbol(_)));
                 let targets: Result<Vec<_>, _> =
                     peers.map(|peer| self.targets(peer, form)).collect();
                 Some(targets?.concat()).filter(|targets| !targets.is_empty()).ok_or(reason(symbol))
@@ -199,7 +199,7 @@ impl<'a> Derivation<'a> {
     }
 
     fn is_on_nodes(&self, symbol: Symbol) -> bool {
-        let (own, nodes) = (Peer::Symbol(symbol), Peer::Symbol(Symbol::Nodes));
+        let (own, nodes) = (EdgeEnd::Symbol(symbol), EdgeEnd::Symbol(Symbol::Nodes));
         self.bind(&own).iter().any(|peer| self.bind(&nodes).contains(peer))
     }
 }
@@ -230,7 +230,7 @@ impl Policy<'_> {
         let mut rules: BTreeMap<&Target, BTreeSet<Option<Port>>> = BTreeMap::new();
         for Allowed { edge, target, .. } in &self.allowed {
             let ports = match (edge.port, &edge.destination) {
-                (None, Peer::Symbol(Symbol::ApiServer)) => Port::API_SERVER.map(Some).to_vec(),
+                (None, EdgeEnd::Symbol(Symbol::ApiServer)) => Port::API_SERVER.map(Some).to_vec(),
                 (port, _) => vec![port],
             };
             rules.entry(target).or_default().extend(ports);
@@ -268,7 +268,7 @@ impl Uncovered<'_> {
                 "this is a guess; accept all with --accept-hints, or declare it in an intent"
                     .to_owned()
             }
-            (_, Peer::Symbol(symbol)) => format!("say who this is with {}", symbol.flag()),
+            (_, EdgeEnd::Symbol(symbol)) => format!("say who this is with {}", symbol.flag()),
             (UncoveredReason::HostNetwork, _) => {
                 format!("it uses the network of its nodes; name them with {}", Symbol::Nodes.flag())
             }

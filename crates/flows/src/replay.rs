@@ -15,7 +15,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 pub use self::error::ReplayError;
-use self::input_reader::{Entry, InputReader, TextRef};
+use self::input_reader::{InputPart, InputReader, TextRef};
 pub use self::summary::{InputSummary, Location, Progress, Summary};
 use crate::content::identify_format;
 use crate::{Content, Decode, DecodeError, Format, Record};
@@ -225,15 +225,15 @@ impl Replay {
             Ok(entry) => entry,
             Err(source) => return Err(self.read_error(source)),
         };
-        self.summary.lines += u64::from(entry != Entry::End);
+        self.summary.lines += u64::from(entry != InputPart::End);
         match entry {
-            Entry::Text(text) => self.decode(text),
-            Entry::Blank => {
+            InputPart::Text(text) => self.decode(text),
+            InputPart::Blank => {
                 self.summary.blank += 1;
                 Ok(Step::Skipped)
             }
-            Entry::Bad(reason) => self.count_unreadable(reason),
-            Entry::End => Ok(Step::End),
+            InputPart::Bad(reason) => self.count_unreadable(reason),
+            InputPart::End => Ok(Step::End),
         }
     }
 

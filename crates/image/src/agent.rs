@@ -2,7 +2,7 @@
 
 use anyhow::ensure;
 
-use crate::oci::{Archive, Compression, Entry, Image};
+use crate::oci::{Archive, Compression, Image, ImageFile};
 
 /// The name that the image gets when a container runtime imports the archive.
 pub const NAME: &str = concat!("localhost/netenf-agent:", env!("CARGO_PKG_VERSION"));
@@ -22,7 +22,7 @@ pub fn pack(program: Vec<u8>, certificates: Vec<u8>) -> anyhow::Result<Archive> 
         "there are no CA certificates: set CA_BUNDLE to a PEM file"
     );
     image.user = USER;
-    image.files.insert(CERTIFICATES.into(), Entry::Data(certificates));
+    image.files.insert(CERTIFICATES.into(), ImageFile::Data(certificates));
     image.pack(Compression::Gzip)
 }
 

@@ -3,4 +3,4 @@
 pub mod agent;
 mod oci;
 
-pub use oci::{Archive, Compression, Entry, Image, digest};
+pub use oci::{Archive, Compression, Image, ImageFile, digest};

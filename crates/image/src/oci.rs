@@ -22,13 +22,13 @@ pub struct Image {
     /// The arguments of its process, unless a container has its own.
     pub arguments: Vec<String>,
     /// The files, by path without the leading slash.
-    pub files: BTreeMap<PathBuf, Entry>,
+    pub files: BTreeMap<PathBuf, ImageFile>,
     entrypoint: String,
     architecture: &'static str,
 }
 
 /// A file of an image.
-pub enum Entry {
+pub enum ImageFile {
     /// An executable file.
     Program(Vec<u8>),
     /// A file that everybody can read.
@@ -71,7 +71,7 @@ impl Image {
             arguments: Vec::new(),
             entrypoint: format!("/{file}"),
             architecture: architecture(&program)?,
-            files: [(file.into(), Entry::Program(program))].into(),
+            files: [(file.into(), ImageFile::Program(program))].into(),
         })
     }
 
@@ -102,16 +102,19 @@ impl Image {
             "org.opencontainers.image.ref.name": self.name.rsplit(':').next(),
         });
         let index = json!({"schemaVersion": 2, "manifests": [descriptor]});
-        files.insert("index.json".into(), Entry::Data(serde_json::to_vec(&index)?));
-        files.insert("oci-layout".into(), Entry::Data(br#"{"imageLayoutVersion":"1.0.0"}"#.into()));
+        files.insert("index.json".into(), ImageFile::Data(serde_json::to_vec(&index)?));
+        files.insert(
+            "oci-layout".into(),
+            ImageFile::Data(br#"{"imageLayoutVersion":"1.0.0"}"#.into()),
+        );
         Ok(Archive { bytes: to_tar(&files)?, digest })
     }
 }
 
 /// Stores `content` under its digest, and returns its descriptor.
-fn add_blob(files: &mut BTreeMap<PathBuf, Entry>, kind: &str, content: Vec<u8>) -> Value {
+fn add_blob(files: &mut BTreeMap<PathBuf, ImageFile>, kind: &str, content: Vec<u8>) -> Value {
     let (digest, size) = (digest(&content), content.len());
-    files.insert(Path::new("blobs").join(digest.replace(':', "/")), Entry::Data(content));
+    files.insert(Path::new("blobs").join(digest.replace(':', "/")), ImageFile::Data(content));
     json!({"mediaType": format!("application/vnd.oci.image.{kind}"), "digest": digest, "size": size})
 }
 
@@ -122,16 +125,16 @@ fn compress(content: &[u8]) -> std::io::Result<Vec<u8>> {
 }
 
 /// Archives the files and their folders: sorted, owned by root, and without times.
-fn to_tar(files: &BTreeMap<PathBuf, Entry>) -> std::io::Result<Vec<u8>> {
+fn to_tar(files: &BTreeMap<PathBuf, ImageFile>) -> std::io::Result<Vec<u8>> {
     let paths: BTreeSet<&Path> = files.keys().flat_map(|path| path.ancestors()).collect();
     let mut archive = tar::Builder::new(Vec::new());
     for path in paths.into_iter().filter(|path| path.file_name().is_some()) {
         let mut header = Header::new_ustar();
         let (kind, mode, content) = match files.get(path) {
             None => (EntryType::Directory, 0o755, &[][..]),
-            Some(Entry::Program(content)) => (EntryType::Regular, 0o755, &content[..]),
-            Some(Entry::Data(content)) => (EntryType::Regular, 0o644, &content[..]),
-            Some(Entry::Link(target)) => {
+            Some(ImageFile::Program(content)) => (EntryType::Regular, 0o755, &content[..]),
+            Some(ImageFile::Data(content)) => (EntryType::Regular, 0o644, &content[..]),
+            Some(ImageFile::Link(target)) => {
                 header.set_link_name(target)?;
                 (EntryType::Symlink, 0o777, &[][..])
             }

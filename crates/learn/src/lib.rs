@@ -62,9 +62,9 @@ pub use gap::{INTERRUPTED, join_outages, without_cluster};
 pub use identity::{DeletedWorkload, Identity, SelectorOrigin, Workload, WorkloadSelector};
 pub use learner::{Learner, Sizes, Snapshot};
 pub use observation::{
-    Direction, DnsAnswer, DropReason, Endpoint, Entities, Event, Icmp, Interruption, LostEvents,
-    Network, NodeState, NodeStatus, Observation, PodName, PolicyRef, Provider, ReportedIdentity,
-    Reporter, ServiceRef, TcpFlags, Transport, Verdict, WorkloadName,
+    Direction, DnsAnswer, DropReason, Entities, Event, FlowEndpoint, Icmp, Interruption,
+    LostEvents, Network, NodeState, NodeStatus, Observation, PodName, PolicyRef, Provider,
+    ReportedIdentity, Reporter, ServiceRef, TcpFlags, Transport, Verdict, WorkloadName,
 };
 pub use proposal_builder::{Proposals, Traffic, TrafficState, describe_endpoint, resolve_endpoint};
 pub use resolve::{AMBIENT_TUNNEL_NOTE, AMBIENT_TUNNEL_PORT, is_ambient_tunnel_note};

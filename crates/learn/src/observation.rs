@@ -42,9 +42,9 @@ pub struct Observation {
     /// The kind of event.
     pub event: Event,
     /// The endpoint that sent the packet, or that opened the connection for [`Event::Connection`].
-    pub source: Endpoint,
+    pub source: FlowEndpoint,
     /// The other endpoint.
-    pub destination: Endpoint,
+    pub destination: FlowEndpoint,
     /// The transport protocol, with its details about this packet.
     pub transport: Transport,
     /// The sender's port, if the source reports it.
@@ -87,7 +87,7 @@ pub struct Observation {
 
 /// One endpoint of a flow, as the source describes it at that time.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Endpoint {
+pub struct FlowEndpoint {
     /// The reported identity; shared by all flows of the same endpoint.
     pub identity: Arc<ReportedIdentity>,
     /// The address in the packet.
@@ -288,8 +288,8 @@ impl Observation {
     pub const fn new(
         provider: Provider,
         event: Event,
-        source: Endpoint,
-        destination: Endpoint,
+        source: FlowEndpoint,
+        destination: FlowEndpoint,
     ) -> Self {
         Self {
             provider,
@@ -320,7 +320,8 @@ impl Observation {
 
     /// Whether a node agent reports it without saying what its endpoints are.
     pub fn has_only_addresses(&self) -> bool {
-        let is_unnamed = |endpoint: &Endpoint| *endpoint.identity == ReportedIdentity::default();
+        let is_unnamed =
+            |endpoint: &FlowEndpoint| *endpoint.identity == ReportedIdentity::default();
         self.provider == Provider::Node && is_unnamed(&self.source) && is_unnamed(&self.destination)
     }
 

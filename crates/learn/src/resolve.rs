@@ -14,7 +14,7 @@ use crate::classify::SkipReason;
 use crate::cluster_lookup::{AddressOwner, ClusterLookup, PodEntry};
 use crate::identity::{Identity, Workload};
 use crate::name::{is_label, is_namespace_name, is_object_name};
-use crate::observation::{Endpoint, Entities, Network, PodName, ReportedIdentity};
+use crate::observation::{Entities, FlowEndpoint, Network, PodName, ReportedIdentity};
 use crate::time::Timestamp;
 
 mod reported;
@@ -51,7 +51,7 @@ impl ResolvedIdentity {
 /// Resolves `endpoint` as it was at `time`.
 pub(crate) fn resolve(
     cluster: &dyn ClusterLookup,
-    endpoint: &Endpoint,
+    endpoint: &FlowEndpoint,
     time: Option<Timestamp>,
 ) -> Result<ResolvedIdentity, SkipReason> {
     let reported = &*endpoint.identity;
@@ -80,7 +80,7 @@ pub(crate) fn resolve(
 }
 
 /// Whether the endpoint's identity can be different at another time.
-pub(crate) fn depends_on_time(cluster: &dyn ClusterLookup, endpoint: &Endpoint) -> bool {
+pub(crate) fn depends_on_time(cluster: &dyn ClusterLookup, endpoint: &FlowEndpoint) -> bool {
     let reported = &*endpoint.identity;
     let is_resolved_by_name = match (&reported.namespace, &reported.pod, &reported.workload) {
         (Some(namespace), Some(pod), _) => cluster.pod(namespace, pod).is_some(),
@@ -109,7 +109,7 @@ pub(crate) fn is_remote(node: Option<&str>, reported: &ReportedIdentity) -> bool
 }
 
 /// Whether a DNS name is all that is known about the endpoint.
-pub(crate) fn has_only_dns_name(endpoint: &Endpoint) -> bool {
+pub(crate) fn has_only_dns_name(endpoint: &FlowEndpoint) -> bool {
     let reported = &*endpoint.identity;
     endpoint.address.is_none()
         && !endpoint.names.is_empty()
@@ -189,7 +189,7 @@ fn workload_or_pod_name(reported: &ReportedIdentity) -> Option<Arc<str>> {
 
 fn resolve_pod(
     cluster: &dyn ClusterLookup,
-    endpoint: &Endpoint,
+    endpoint: &FlowEndpoint,
     namespace: &Arc<str>,
     pod: &PodName,
     time: Option<Timestamp>,
@@ -260,7 +260,7 @@ fn resolve_workload(
 
 fn resolve_address(
     cluster: &dyn ClusterLookup,
-    endpoint: &Endpoint,
+    endpoint: &FlowEndpoint,
     address: IpAddr,
     time: Option<Timestamp>,
 ) -> Option<ResolvedIdentity> {
@@ -278,7 +278,7 @@ fn resolve_address(
 }
 
 /// Resolves an endpoint that is not a known pod, by its reserved identities or its network.
-fn resolve_outside_pods(endpoint: &Endpoint) -> Result<ResolvedIdentity, SkipReason> {
+fn resolve_outside_pods(endpoint: &FlowEndpoint) -> Result<ResolvedIdentity, SkipReason> {
     let reported = &*endpoint.identity;
     let has_entity = |entity| reported.entities.contains(entity);
     if let Some(network) = &reported.network {

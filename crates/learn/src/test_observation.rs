@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use crate::observation::{
-    Endpoint, Entities, Event, Icmp, Observation, PodName, Provider, ReportedIdentity, TcpFlags,
-    Transport, Verdict, WorkloadName,
+    Entities, Event, FlowEndpoint, Icmp, Observation, PodName, Provider, ReportedIdentity,
+    TcpFlags, Transport, Verdict, WorkloadName,
 };
 use crate::time::Timestamp;
 
@@ -56,7 +56,7 @@ fn add_word(packet: &mut Observation, word: &str) {
     }
 }
 
-fn endpoint(text: &str) -> (Endpoint, Option<u16>) {
+fn endpoint(text: &str) -> (FlowEndpoint, Option<u16>) {
     let (name, port) = match text.rsplit_once(':') {
         Some((name, port)) => (name, port.parse().ok()),
         None => (text, None),
@@ -70,7 +70,7 @@ fn endpoint(text: &str) -> (Endpoint, Option<u16>) {
             Err(_) => (pod(name), Some(address(name))),
         },
     };
-    (Endpoint { identity: Arc::new(identity), address, names: Vec::new() }, port)
+    (FlowEndpoint { identity: Arc::new(identity), address, names: Vec::new() }, port)
 }
 
 /// A pod of the Deployment `name` in the namespace shop.

@@ -6,14 +6,14 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use netenf_learn::{
-    Config, Endpoint, Event, Learner, NoObjects, Observation, Provider, ReportedIdentity, TcpFlags,
-    Timestamp, Transport, Verdict, WorkloadName,
+    Config, Event, FlowEndpoint, Learner, NoObjects, Observation, Provider, ReportedIdentity,
+    TcpFlags, Timestamp, Transport, Verdict, WorkloadName,
 };
 
 const EDGES: u32 = 100_000;
 const WORKLOADS: u32 = 5_000;
 
-fn endpoint(number: u32) -> Endpoint {
+fn endpoint(number: u32) -> FlowEndpoint {
     let name = format!("workload-{number}");
     let identity = ReportedIdentity {
         namespace: Some(format!("namespace-{}", number % 100).into()),
@@ -22,12 +22,12 @@ fn endpoint(number: u32) -> Endpoint {
         ..ReportedIdentity::default()
     };
     let address = Some(IpAddr::from((0x0a00_0000 + number).to_be_bytes()));
-    Endpoint { identity: Arc::new(identity), address, names: Vec::new() }
+    FlowEndpoint { identity: Arc::new(identity), address, names: Vec::new() }
 }
 
 /// Opens a connection on each of [`EDGES`] edges.
 fn observe_all(learner: &mut Learner<NoObjects>, second: i64) {
-    let endpoints: Vec<Endpoint> = (0..WORKLOADS).map(endpoint).collect();
+    let endpoints: Vec<FlowEndpoint> = (0..WORKLOADS).map(endpoint).collect();
     let at = |number: u32| endpoints[usize::try_from(number % WORKLOADS).unwrap()].clone();
     for number in 0..EDGES {
         let (source, destination) = (at(number), at(number / WORKLOADS + number + 1));

@@ -16,7 +16,7 @@ use crate::socket_filter::{FIND_ATTRIBUTE, Instruction, Operation, Target, Test,
 
 pub(crate) mod entry;
 
-use entry::{ATTRIBUTES, Entry, Key, SEEN_REPLY, STATUS};
+use entry::{ATTRIBUTES, ConntrackEntry, Key, SEEN_REPLY, STATUS};
 
 /// The multicast groups of new and of destroyed entries. The kernel builds each event while the
 /// packet waits, and a TCP connection has five updates, so those are left out.
@@ -70,14 +70,17 @@ impl Events {
     }
 
     /// Passes some of the waiting events to `handle`.
-    pub(crate) fn read(&mut self, mut handle: impl FnMut(Change, &Entry)) -> io::Result<Progress> {
+    pub(crate) fn read(
+        &mut self,
+        mut handle: impl FnMut(Change, &ConntrackEntry),
+    ) -> io::Result<Progress> {
         for _ in 0..MAX_EVENTS {
             match self.netlink.receive() {
                 Ok(None) => return Ok(Progress::Done),
                 Ok(Some(datagram)) => netlink::messages(datagram).for_each(|message| {
                     let change =
                         if message.kind == DELETE { Change::Destroyed } else { Change::New };
-                    match Entry::parse(message.payload) {
+                    match ConntrackEntry::parse(message.payload) {
                         Some(entry) => handle(change, &entry),
                         None => self.unreadable += 1,
                     }
@@ -127,7 +130,8 @@ impl Lookup {
     pub(crate) fn is_answered(&mut self, key: &Key) -> bool {
         let reply = self.0.request(GET, &key.to_request()).and_then(|()| self.0.receive());
         let message = reply.ok().flatten().and_then(|datagram| netlink::messages(datagram).next());
-        let entry = message.filter(|it| it.kind == ENTRY).and_then(|it| Entry::parse(it.payload));
+        let entry =
+            message.filter(|it| it.kind == ENTRY).and_then(|it| ConntrackEntry::parse(it.payload));
         entry.is_some_and(|entry| entry.is_answered)
     }
 }
@@ -140,10 +144,13 @@ impl Dump {
     }
 
     /// Passes the next entries to `handle`; `None` is one that cannot be read.
-    pub(crate) fn read(&mut self, mut handle: impl FnMut(Option<Entry>)) -> io::Result<Progress> {
+    pub(crate) fn read(
+        &mut self,
+        mut handle: impl FnMut(Option<ConntrackEntry>),
+    ) -> io::Result<Progress> {
         for _ in 0..MAX_DATAGRAMS {
             let progress = self.0.continue_dump(|message| {
-                handle(Entry::parse(message.payload));
+                handle(ConntrackEntry::parse(message.payload));
             })?;
             if progress == Progress::Done {
                 return Ok(progress);

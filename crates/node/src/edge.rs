@@ -6,15 +6,15 @@ use std::sync::Arc;
 use netenf_learn::Timestamp;
 use netenf_learn::classify::FIRST_CLIENT_PORT;
 
-use crate::conntrack::entry::{Endpoint, Entry, TCP, UDP};
+use crate::conntrack::entry::{AddressPort, ConntrackEntry, TCP, UDP};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(crate) struct Edge {
+pub(crate) struct NodeEdge {
     pub(crate) client: IpAddr,
-    pub(crate) server: Endpoint,
+    pub(crate) server: AddressPort,
     pub(crate) protocol: u8,
     /// What the client called, if the node translated it.
-    pub(crate) service: Option<Endpoint>,
+    pub(crate) service: Option<AddressPort>,
     /// Set only if the server may have opened the connection.
     pub(crate) client_port: Option<u16>,
     pub(crate) zone: u16,
@@ -50,12 +50,12 @@ pub(crate) struct Totals {
     pub(crate) names: Box<[Arc<str>]>,
 }
 
-// === impl Edge ===
+// === impl NodeEdge ===
 
-impl Edge {
+impl NodeEdge {
     /// The edge of a connection; `None` on the loopback interface, where no pod is involved.
-    pub(crate) fn of(entry: &Entry) -> Option<Self> {
-        let Entry { key, server, .. } = *entry;
+    pub(crate) fn of(entry: &ConntrackEntry) -> Option<Self> {
+        let ConntrackEntry { key, server, .. } = *entry;
         let service = (key.called != server).then_some(key.called);
         // The kernel takes any packet that it has no entry for as the first one. That may be the
         // middle of a TCP connection, or a late answer to a client's UDP port.

@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, UdpSocket};
 use std::path::Path;
 use std::time::Duration;
 
-use crate::conntrack::entry::{Entry, SCTP, TcpState, UDP};
+use crate::conntrack::entry::{ConntrackEntry, SCTP, TcpState, UDP};
 use crate::problem::Problem;
 
 mod bridge;
@@ -72,7 +72,7 @@ impl Timeouts {
 
     /// For how long an entry has had no packet; 0 for states that last only seconds. It is up
     /// to a second too long, which keeps the last packet of a Job before the end of its pod.
-    pub(crate) fn idle_time(&self, entry: &Entry) -> Duration {
+    pub(crate) fn idle_time(&self, entry: &ConntrackEntry) -> Duration {
         let remaining = entry.timeout.unwrap_or(u32::MAX);
         let full = match entry.tcp_state {
             Some(TcpState::Established) if remaining > self.unacknowledged => self.established,

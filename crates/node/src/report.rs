@@ -6,7 +6,7 @@ use netenf_flows::protobuf_timestamp;
 use netenf_proto::netenf::v1;
 
 use crate::conntrack::entry::{SCTP, TCP, UDP, has_ports};
-use crate::edge::{Edge, Outcome, Totals};
+use crate::edge::{NodeEdge, Outcome, Totals};
 use crate::window::{Loss, Window};
 
 const ICMP: u8 = 1;
@@ -34,7 +34,7 @@ pub(crate) fn report(sequence: u64, window: &Window) -> v1::ReportEdgesRequest {
     }
 }
 
-fn edge_report(edge: &Edge, totals: &Totals) -> v1::EdgeReport {
+fn edge_report(edge: &NodeEdge, totals: &Totals) -> v1::EdgeReport {
     let source = v1::Peer { address: edge.client.to_string(), ..v1::Peer::default() };
     let destination = v1::Peer {
         address: edge.server.0.to_string(),

@@ -7,8 +7,8 @@
 use netenf_learn::Timestamp;
 
 use crate::conntrack::Change;
-use crate::conntrack::entry::{Entry, Key, TCP, TcpState, has_ports};
-use crate::edge::{Edge, Merge, Outcome, Totals};
+use crate::conntrack::entry::{ConntrackEntry, Key, TCP, TcpState, has_ports};
+use crate::edge::{Merge, NodeEdge, Outcome, Totals};
 use crate::generations::Generations;
 use crate::window::EdgeTable;
 
@@ -28,7 +28,7 @@ pub(crate) struct Tracker {
 #[derive(Clone, Copy)]
 struct Attempt {
     key: Key,
-    edge: Edge,
+    edge: NodeEdge,
     start: Timestamp,
 }
 
@@ -47,11 +47,11 @@ impl Tracker {
     pub(crate) fn update(
         &mut self,
         change: Change,
-        entry: &Entry,
+        entry: &ConntrackEntry,
         now: Timestamp,
         is_answered: IsAnswered<'_>,
     ) {
-        let Some(edge) = Edge::of(entry) else { return };
+        let Some(edge) = NodeEdge::of(entry) else { return };
         let Self { waiting, new, table } = self;
         let (key, earlier) = (entry.key, waiting.remove(&entry.key));
         if change == Change::Destroyed {
@@ -85,9 +85,14 @@ impl Tracker {
 
     /// Handles an entry of the table whose last packet was at `active`. Its event may have been
     /// counted, so it only makes sure that its edge has a connection.
-    pub(crate) fn add_existing(&mut self, entry: &Entry, active: Timestamp, now: Timestamp) {
+    pub(crate) fn add_existing(
+        &mut self,
+        entry: &ConntrackEntry,
+        active: Timestamp,
+        now: Timestamp,
+    ) {
         let is_waiting = self.waiting.get(&entry.key).is_some();
-        let Some(edge) = Edge::of(entry).filter(|_| !is_waiting) else { return };
+        let Some(edge) = NodeEdge::of(entry).filter(|_| !is_waiting) else { return };
         let is_answered = entry.is_answered && has_ports(edge.protocol);
         let outcome = if is_answered { Outcome::Answered } else { Outcome::Unanswered };
         self.table.add(edge, Totals { active, ..Totals::one(outcome, now) }, Merge::Largest);
@@ -125,7 +130,7 @@ impl Attempt {
 
 /// The kernel removes an entry at once if a reset answers its SYN. Before Linux 5.11, the event has
 /// no state that would tell this from an eviction.
-fn final_outcome(entry: &Entry) -> Outcome {
+fn final_outcome(entry: &ConntrackEntry) -> Outcome {
     let is_reset =
         entry.key.protocol == TCP && entry.tcp_state.is_none_or(|it| it == TcpState::Closed);
     if is_reset { Outcome::Refused } else { Outcome::Unanswered }

@@ -6,7 +6,7 @@ use std::collections::hash_map::Entry;
 use foldhash::HashMap;
 use netenf_learn::Timestamp;
 
-use crate::edge::{Edge, Merge, Outcome, Totals};
+use crate::edge::{Merge, NodeEdge, Outcome, Totals};
 
 /// What was lost.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -19,7 +19,7 @@ pub(crate) enum Loss {
 
 /// Edges that are being counted.
 pub(crate) struct EdgeTable {
-    edges: HashMap<Edge, Totals>,
+    edges: HashMap<NodeEdge, Totals>,
     losses: BTreeMap<Loss, u64>,
     /// The number of edges that were added without an answer.
     unanswered: usize,
@@ -32,7 +32,7 @@ pub(crate) struct Window {
     pub(crate) start: Timestamp,
     pub(crate) end: Timestamp,
     /// Sorted, and all in the zone 0.
-    pub(crate) edges: Vec<(Edge, Totals)>,
+    pub(crate) edges: Vec<(NodeEdge, Totals)>,
     pub(crate) losses: BTreeMap<Loss, u64>,
     /// Why connections are not seen; empty if all are.
     pub(crate) problem: String,
@@ -58,13 +58,13 @@ impl EdgeTable {
     }
 
     /// Whether the edge has an answered connection.
-    pub(crate) fn is_answered(&self, edge: &Edge) -> bool {
+    pub(crate) fn is_answered(&self, edge: &NodeEdge) -> bool {
         self.edges.get(edge).is_some_and(|totals| totals.count(Outcome::Answered) > 0)
     }
 
     /// Edges without an answer may fill only half of the table, so that a port scan leaves room for
     /// those that become rules.
-    pub(crate) fn add(&mut self, edge: Edge, totals: Totals, merge: Merge) {
+    pub(crate) fn add(&mut self, edge: NodeEdge, totals: Totals, merge: Merge) {
         let is_answered = totals.count(Outcome::Answered) > 0;
         let has_room = self.edges.len() < self.limit
             && (is_answered || self.unanswered < self.limit.div_ceil(2));
@@ -87,8 +87,11 @@ impl EdgeTable {
     /// Takes everything out. Open vSwitch tracks one connection in several zones, so the largest
     /// count of the zones is used.
     pub(crate) fn close(&mut self, start: Timestamp, end: Timestamp, problem: String) -> Window {
-        let mut edges: Vec<_> =
-            self.edges.drain().map(|(edge, totals)| (Edge { zone: 0, ..edge }, totals)).collect();
+        let mut edges: Vec<_> = self
+            .edges
+            .drain()
+            .map(|(edge, totals)| (NodeEdge { zone: 0, ..edge }, totals))
+            .collect();
         self.unanswered = 0;
         edges.sort_unstable_by_key(|(edge, _)| *edge);
         edges.dedup_by(|(edge, totals), (kept_edge, kept)| {

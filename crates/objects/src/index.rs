@@ -94,7 +94,7 @@ pub struct Index {
     endpoints: BTreeMap<ObjectKey, BTreeMap<KindAndName, Vec<ServiceEndpoint>>>,
     /// The service whose endpoints an object lists.
     service_by_listing: HashMap<(Kind, ObjectKey), Arc<str>>,
-    nodes: BTreeMap<Arc<str>, Node>,
+    nodes: BTreeMap<Arc<str>, IndexedNode>,
     node_addresses: HashMap<IpAddr, BTreeSet<(NodeAddress, Arc<str>)>>,
     /// Ports and addresses of the API server by the object that lists them.
     api_server: BTreeMap<KindAndName, Vec<PortsAndAddresses>>,
@@ -129,7 +129,7 @@ type PortsAndAddresses = (Vec<u16>, Vec<IpAddr>);
 
 #[derive(Debug)]
 #[cfg_attr(test, derive(PartialEq))]
-struct Node {
+struct IndexedNode {
     model: cluster::Node,
     /// Every address that belongs to it, with the reason.
     claims: Vec<(IpAddr, NodeAddress)>,

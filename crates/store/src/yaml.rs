@@ -10,7 +10,7 @@ use netenf_proposals::lifecycle::{Resource, Revision};
 use serde::Serialize;
 
 use crate::error::StoreError;
-use node::Node;
+use node::YamlNode;
 
 /// The object as YAML. Reading it and writing it again gives the same bytes.
 pub fn to_neat_yaml(object: &Resource) -> Result<String, StoreError> {
@@ -54,7 +54,7 @@ fn neat(value: &impl Serialize, object: &Resource) -> Result<String, StoreError>
 }
 
 /// Converts a value to a tree, through JSON, which keeps the order of the fields.
-pub(crate) fn tree(value: &impl Serialize) -> Result<Node, serde_json::Error> {
+pub(crate) fn tree(value: &impl Serialize) -> Result<YamlNode, serde_json::Error> {
     serde_json::from_str(&serde_json::to_string(value)?)
 }
 

@@ -8,7 +8,7 @@ use crate::config::Protocol;
 
 /// Where requests are sent.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Endpoint {
+pub(crate) struct CollectorUri {
     /// Scheme and authority for gRPC, the whole URL for HTTP.
     pub(crate) uri: Uri,
 }
@@ -16,9 +16,9 @@ pub(crate) struct Endpoint {
 /// The path of logs, relative to the collector's URL (OTLP specification, OTLP/HTTP Request).
 const LOGS_PATH: &str = "v1/logs";
 
-// === impl Endpoint ===
+// === impl CollectorUri ===
 
-impl Endpoint {
+impl CollectorUri {
     /// Whether requests are sent over TLS.
     pub(crate) fn is_secure(&self) -> bool {
         self.uri.scheme() == Some(&Scheme::HTTPS)
@@ -26,7 +26,7 @@ impl Endpoint {
 }
 
 /// Parses the address of a collector. The scheme is required, because it decides about TLS.
-pub(crate) fn parse(text: &str, protocol: Protocol) -> anyhow::Result<Endpoint> {
+pub(crate) fn parse(text: &str, protocol: Protocol) -> anyhow::Result<CollectorUri> {
     // These parts may hold secrets, so the errors do not show the address.
     ensure!(
         !text.contains('?'),
@@ -59,7 +59,7 @@ pub(crate) fn parse(text: &str, protocol: Protocol) -> anyhow::Result<Endpoint> 
     };
     let parts = Uri::builder().scheme(scheme.clone()).authority(authority.clone());
     let uri = parts.path_and_query(path).build().with_context(invalid)?;
-    Ok(Endpoint { uri })
+    Ok(CollectorUri { uri })
 }
 
 #[cfg(test)]

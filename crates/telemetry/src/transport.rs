@@ -29,7 +29,7 @@ use tonic_types::StatusExt as _;
 
 use crate::config::Config;
 use crate::config::Protocol;
-use crate::endpoint::{self, Endpoint};
+use crate::endpoint::{self, CollectorUri};
 use crate::header;
 
 /// The maximum size of a response that is read, in bytes.
@@ -44,7 +44,7 @@ const KEEP_ALIVE: Duration = Duration::from_secs(30);
 
 /// The connections to one collector.
 pub(crate) struct Transport {
-    endpoint: Endpoint,
+    endpoint: CollectorUri,
     protocol: Protocol,
     headers: HeaderMap,
     timeout: Duration,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use clap::ValueEnum;
-use netenf_derive::{Derivation, FindingKind, Language, Peer, Policy, backend};
+use netenf_derive::{Derivation, EdgeEnd, FindingKind, Language, Policy, backend};
 
 use crate::error::CommandError;
 use crate::output::list_some;
@@ -50,7 +50,7 @@ pub(super) fn run(
     let failures: [(Check, BTreeSet<String>); 4] = [
         (
             Check::Running,
-            running.map(|it| Peer::Workload(it.workload.id.clone()).to_string()).collect(),
+            running.map(|it| EdgeEnd::Workload(it.workload.id.clone()).to_string()).collect(),
         ),
         (Check::Replaced, replaced(derivation, policies, language, inputs)),
         (Check::Isolated, isolated.map(|finding| finding.subject.clone()).collect()),

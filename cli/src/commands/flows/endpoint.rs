@@ -1,9 +1,9 @@
 //! Endpoints as text, as the source of a recording reported them.
 
-use netenf_learn::{Endpoint, Entities, Network, PodName};
+use netenf_learn::{Entities, FlowEndpoint, Network, PodName};
 
 /// An endpoint as one word.
-pub(crate) fn endpoint_text(endpoint: &Endpoint) -> String {
+pub(crate) fn endpoint_text(endpoint: &FlowEndpoint) -> String {
     let identity = &*endpoint.identity;
     let namespace =
         identity.namespace.as_deref().map(|namespace| format!("{namespace}/")).unwrap_or_default();

@@ -8,7 +8,7 @@ use clap::ValueEnum;
 use jiff::Timestamp as Time;
 use netenf_analysis::endpoint::EndpointPattern;
 use netenf_learn::classify::{Class, SkipReason, classify};
-use netenf_learn::{Direction, Endpoint, Observation, Reporter, Timestamp, Transport, Verdict};
+use netenf_learn::{Direction, FlowEndpoint, Observation, Reporter, Timestamp, Transport, Verdict};
 use netenf_objects::Index;
 use regex_lite::Regex;
 
@@ -294,7 +294,7 @@ impl fmt::Display for Test {
 
 impl Test {
     fn holds(&self, flow: &Observation, index: &Index) -> bool {
-        let matches = |pattern: &EndpointPattern, endpoint: &Endpoint| {
+        let matches = |pattern: &EndpointPattern, endpoint: &FlowEndpoint| {
             pattern.matches(endpoint, index, flow.time)
         };
         match self {

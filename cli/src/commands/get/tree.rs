@@ -32,9 +32,9 @@ struct Filter {
     server: Option<String>,
 }
 
-struct Node {
+struct TreeNode {
     label: String,
-    children: Vec<Node>,
+    children: Vec<TreeNode>,
 }
 
 // === impl TreeArgs ===
@@ -55,7 +55,7 @@ impl TreeArgs {
             client: self.from.as_ref().map(parse).transpose()?,
             server: self.to.as_ref().map(parse).transpose()?,
         };
-        let mut workloads: BTreeMap<String, Vec<Node>> = BTreeMap::new();
+        let mut workloads: BTreeMap<String, Vec<TreeNode>> = BTreeMap::new();
         for object in objects {
             let key = object.key();
             let target = object.target_ref().map_or_else(|| "<none>".to_owned(), output::workload);
@@ -65,7 +65,7 @@ impl TreeArgs {
             if !children.is_empty() || !self.has_filter() {
                 children.extend(native_policy(object));
                 let label = format!("{} ({})", key.name, State::of(object).as_str());
-                workloads.entry(workload).or_default().push(Node { label, children });
+                workloads.entry(workload).or_default().push(TreeNode { label, children });
             }
         }
         if workloads.is_empty() && self.has_filter() {
@@ -73,7 +73,7 @@ impl TreeArgs {
         }
         Ok(workloads
             .into_iter()
-            .map(|(label, children)| Node { label, children }.text(""))
+            .map(|(label, children)| TreeNode { label, children }.text(""))
             .collect())
     }
 }
@@ -82,7 +82,7 @@ impl TreeArgs {
 
 impl Filter {
     /// One node for each peer of the spec.
-    fn allowed(&self, object: &Resource, workload: &str) -> Vec<Node> {
+    fn allowed(&self, object: &Resource, workload: &str) -> Vec<TreeNode> {
         let rules = rules_with_evidence(object);
         let names = PeerNames::new(rules.iter(), &object.key().namespace);
         let mut peers: BTreeMap<String, Vec<String>> = BTreeMap::new();
@@ -93,16 +93,16 @@ impl Filter {
         }
         peers
             .iter()
-            .map(|(peer, ports)| Node::leaf(format!("{peer}  {}", ports.join(", "))))
+            .map(|(peer, ports)| TreeNode::leaf(format!("{peer}  {}", ports.join(", "))))
             .collect()
     }
 
-    fn uncovered(&self, object: &Resource, workload: &str) -> Vec<Node> {
+    fn uncovered(&self, object: &Resource, workload: &str) -> Vec<TreeNode> {
         let nodes = object.uncovered().iter().filter_map(|item| {
             let (direction, peer) = (object.direction()?, output::peer(&item.peer));
             let label =
                 format!("{} {peer}  uncovered: {} [{}]", arrow(direction), item.reason, item.id);
-            self.matches(direction, workload, &[peer]).then(|| Node::leaf(label))
+            self.matches(direction, workload, &[peer]).then(|| TreeNode::leaf(label))
         });
         nodes.collect()
     }
@@ -117,9 +117,9 @@ impl Filter {
     }
 }
 
-// === impl Node ===
+// === impl TreeNode ===
 
-impl Node {
+impl TreeNode {
     fn leaf(label: String) -> Self {
         Self { label, children: Vec::new() }
     }
@@ -139,13 +139,13 @@ impl Node {
 }
 
 /// The object that enforces a policy in protect mode, with what the agent reports about it.
-fn native_policy(object: &Resource) -> Option<Node> {
+fn native_policy(object: &Resource) -> Option<TreeNode> {
     (object.mode() == Some(Mode::Protect)).then(|| {
         let kind = NativePolicyKind::of(object.backend()).as_str().to_lowercase();
         let reason = object
             .condition(ConditionType::Enforced.as_str())
             .map(|it| format!(" ({})", it.reason));
-        Node::leaf(format!("{kind}/{}{}", object.key().name, reason.unwrap_or_default()))
+        TreeNode::leaf(format!("{kind}/{}{}", object.key().name, reason.unwrap_or_default()))
     })
 }
 

@@ -9,12 +9,12 @@ use crate::output::escaped_json;
 mod parse;
 mod path;
 
-use parse::Node;
+use parse::TemplatePart;
 pub(super) use parse::parse_path;
 pub(super) use path::Path;
 
 /// Text with paths in braces.
-pub(super) struct JsonPath(Vec<Node>);
+pub(super) struct JsonPath(Vec<TemplatePart>);
 
 // === impl JsonPath ===
 
@@ -28,13 +28,13 @@ impl JsonPath {
     }
 }
 
-fn render(nodes: &[Node], current: &Value) -> Result<String, String> {
-    let one = |node: &Node| match node {
-        Node::Text(text) => Ok(text.clone()),
-        Node::Print(path) => {
+fn render(nodes: &[TemplatePart], current: &Value) -> Result<String, String> {
+    let one = |node: &TemplatePart| match node {
+        TemplatePart::Text(text) => Ok(text.clone()),
+        TemplatePart::Print(path) => {
             Ok(path.select(current)?.into_iter().map(text).collect::<Vec<_>>().join(" "))
         }
-        Node::Range(path, body) => {
+        TemplatePart::Range(path, body) => {
             path.select(current)?.into_iter().map(|item| render(body, item)).collect()
         }
     };

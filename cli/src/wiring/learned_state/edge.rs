@@ -15,10 +15,10 @@ use serde::{Deserialize, Deserializer, Serialize};
 /// Connections between two endpoints on one port.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Edge {
+pub(super) struct SavedEdge {
     /// Shared, because many edges have the same endpoints.
-    pub(super) source: Arc<Endpoint>,
-    pub(super) destination: Arc<Endpoint>,
+    pub(super) source: Arc<SavedEndpoint>,
+    pub(super) destination: Arc<SavedEndpoint>,
     pub(super) protocol: Protocol,
     pub(super) port: u16,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -33,26 +33,26 @@ pub(super) struct Edge {
 
 /// An endpoint of an edge, with the labels that policies select by.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct Endpoint {
+pub(super) struct SavedEndpoint {
     pub(super) peer: PeerRef,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) labels: Option<BTreeMap<String, String>>,
 }
 
 /// Reads edges, and lets equal endpoints share their memory.
-pub(super) fn read_edges<'de, D: Deserializer<'de>>(edges: D) -> Result<Vec<Edge>, D::Error> {
+pub(super) fn read_edges<'de, D: Deserializer<'de>>(edges: D) -> Result<Vec<SavedEdge>, D::Error> {
     struct EdgesVisitor;
 
     impl<'de> Visitor<'de> for EdgesVisitor {
-        type Value = Vec<Edge>;
+        type Value = Vec<SavedEdge>;
 
         fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
             formatter.write_str("a sequence")
         }
 
-        fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Vec<Edge>, A::Error> {
+        fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Vec<SavedEdge>, A::Error> {
             let (mut edges, mut known) = (Vec::new(), HashSet::new());
-            while let Some(mut edge) = items.next_element::<Edge>()? {
+            while let Some(mut edge) = items.next_element::<SavedEdge>()? {
                 for endpoint in [&mut edge.source, &mut edge.destination] {
                     match known.get(endpoint) {
                         Some(shared) => *endpoint = Arc::clone(shared),
@@ -68,17 +68,17 @@ pub(super) fn read_edges<'de, D: Deserializer<'de>>(edges: D) -> Result<Vec<Edge
     edges.deserialize_seq(EdgesVisitor)
 }
 
-// === impl Edge ===
+// === impl SavedEdge ===
 
-impl Edge {
+impl SavedEdge {
     /// Converts an edge. `endpoints` holds those of earlier edges, which are shared.
     pub(super) fn new(
         edge: &ObservedEdge,
-        endpoints: &mut HashMap<*const ObservedEndpoint, Arc<Endpoint>>,
+        endpoints: &mut HashMap<*const ObservedEndpoint, Arc<SavedEndpoint>>,
     ) -> Self {
         let mut shared = |endpoint: &Arc<ObservedEndpoint>| {
             let known = endpoints.entry(Arc::as_ptr(endpoint));
-            Arc::clone(known.or_insert_with(|| Endpoint::new(endpoint).into()))
+            Arc::clone(known.or_insert_with(|| SavedEndpoint::new(endpoint).into()))
         };
         Self {
             source: shared(&edge.source),
@@ -94,7 +94,7 @@ impl Edge {
     }
 
     /// The fields that identify an edge.
-    pub(super) fn key(&self) -> (&Endpoint, &Endpoint, Protocol, u16) {
+    pub(super) fn key(&self) -> (&SavedEndpoint, &SavedEndpoint, Protocol, u16) {
         (&self.source, &self.destination, self.protocol, self.port)
     }
 
@@ -124,9 +124,9 @@ impl Edge {
     }
 }
 
-// === impl Endpoint ===
+// === impl SavedEndpoint ===
 
-impl Endpoint {
+impl SavedEndpoint {
     fn new(endpoint: &ObservedEndpoint) -> Self {
         let labels = endpoint.labels.as_ref();
         Self {

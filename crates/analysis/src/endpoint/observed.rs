@@ -1,7 +1,7 @@
 //! Matches a user's endpoint patterns against endpoints that a flow source reported.
 
 use netenf_api::PeerRef;
-use netenf_learn::{Endpoint, Entities, Network, PodName, Timestamp};
+use netenf_learn::{Entities, FlowEndpoint, Network, PodName, Timestamp};
 
 use super::EndpointPattern;
 use netenf_objects::Index;
@@ -10,13 +10,13 @@ use netenf_proposals::render;
 impl EndpointPattern {
     /// Whether it matches `endpoint`, by what the flow source reports or by who had its address at
     /// that time according to `index`.
-    pub fn matches(&self, endpoint: &Endpoint, index: &Index, time: Option<Timestamp>) -> bool {
+    pub fn matches(&self, endpoint: &FlowEndpoint, index: &Index, time: Option<Timestamp>) -> bool {
         self.is_reported(endpoint)
             || (!index.is_empty() && self.matches_peer(&resolve_peer(index, endpoint, time)))
     }
 
     /// Whether it matches by what the flow source reports.
-    fn is_reported(&self, endpoint: &Endpoint) -> bool {
+    fn is_reported(&self, endpoint: &FlowEndpoint) -> bool {
         let identity = &*endpoint.identity;
         let here = |wanted: &Option<String>| {
             wanted.as_ref().is_none_or(|wanted| identity.namespace.as_deref() == Some(wanted))
@@ -61,7 +61,7 @@ impl EndpointPattern {
 }
 
 /// Describes an endpoint, with its workload if the cluster's objects show it.
-pub fn resolve_peer(index: &Index, endpoint: &Endpoint, time: Option<Timestamp>) -> PeerRef {
+pub fn resolve_peer(index: &Index, endpoint: &FlowEndpoint, time: Option<Timestamp>) -> PeerRef {
     if let Ok(peer) = netenf_learn::describe_endpoint(index, endpoint, time) {
         return render::peer(&peer);
     }
@@ -71,7 +71,7 @@ pub fn resolve_peer(index: &Index, endpoint: &Endpoint, time: Option<Timestamp>)
 
 /// Goldmane reports the `generateName` of pods. Together with the pod-template-hash label it gives
 /// the Deployment.
-fn is_deployment_pod(endpoint: &Endpoint, kind: &str, name: &str) -> bool {
+fn is_deployment_pod(endpoint: &FlowEndpoint, kind: &str, name: &str) -> bool {
     let Some(PodName::Generated(generated)) = &endpoint.identity.pod else { return false };
     let label = |wanted: &str| {
         endpoint.identity.labels.iter().find(|(key, _)| &**key == wanted).map(|(_, value)| value)

@@ -42,7 +42,7 @@ spec:
 ";
 
 /// `shop/web`, an address, or `host` and `world` with one.
-fn endpoint(text: &str) -> Endpoint {
+fn endpoint(text: &str) -> FlowEndpoint {
     let mut endpoint = ReportedIdentity::default();
     let mut address = None;
     for word in text.split(' ') {
@@ -57,7 +57,7 @@ fn endpoint(text: &str) -> Endpoint {
             (word, None) => address = Some(word.parse().unwrap()),
         }
     }
-    Endpoint { identity: Arc::new(endpoint), address, names: Vec::new() }
+    FlowEndpoint { identity: Arc::new(endpoint), address, names: Vec::new() }
 }
 
 fn flow(from: &str, to: &str, port: u16) -> Observation {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use netenf_api::WorkloadNetworkPolicyProposal;
 use netenf_learn::proposal::{LearningResult, Peer, Proposal, Provenance, RulePeer};
 use netenf_learn::{
-    Direction, DropReason, Endpoint, Event, Limits, Observation, TcpFlags, Verdict, Workload,
+    Direction, DropReason, Event, FlowEndpoint, Limits, Observation, TcpFlags, Verdict, Workload,
 };
 use netenf_objects::Index;
 use netenf_policy::{Endpoint as PolicyEnd, Protocol};
@@ -90,12 +90,12 @@ impl Who {
         }
     }
 
-    fn endpoint(&self, local: bool) -> Endpoint {
+    fn endpoint(&self, local: bool) -> FlowEndpoint {
         match self {
             Self::Pod(member) => member.endpoint(local),
             Self::Place(place) => place.endpoint(),
             Self::Service(address, _) => {
-                Endpoint { address: Some(*address), ..Place::Outside.endpoint() }
+                FlowEndpoint { address: Some(*address), ..Place::Outside.endpoint() }
             }
         }
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use netenf_learn::proposal::{LearningResult, Peer, Proposal, Provenance};
 use netenf_learn::{
-    Direction, Endpoint, Observation, PodName, ReportedIdentity, TcpFlags, WorkloadName,
+    Direction, FlowEndpoint, Observation, PodName, ReportedIdentity, TcpFlags, WorkloadName,
 };
 use netenf_objects::Index;
 use netenf_policy::{Endpoint as PolicyEnd, PodEndpoint, Protocol};
@@ -48,12 +48,12 @@ prop_compose! {
 }
 
 /// An endpoint as reported by its own node (with its workload) or by another one (without).
-fn endpoint(index: usize, local: bool) -> Endpoint {
+fn endpoint(index: usize, local: bool) -> FlowEndpoint {
     let Some((namespace, pod, kind, name, address)) = PODS.get(index) else {
         let entities = netenf_learn::Entities::WORLD;
         let address: IpAddr = "203.0.113.9".parse().unwrap();
         let endpoint = Arc::new(ReportedIdentity { entities, ..ReportedIdentity::default() });
-        return Endpoint { identity: endpoint, address: Some(address), names: Vec::new() };
+        return FlowEndpoint { identity: endpoint, address: Some(address), names: Vec::new() };
     };
     let key = if *name == "coredns" { "k8s-app" } else { "app" };
     let value = if *name == "coredns" { "kube-dns" } else { name };
@@ -64,7 +64,7 @@ fn endpoint(index: usize, local: bool) -> Endpoint {
         labels: vec![(key.into(), value.into())],
         ..ReportedIdentity::default()
     };
-    Endpoint { identity: Arc::new(endpoint), address: address.parse().ok(), names: Vec::new() }
+    FlowEndpoint { identity: Arc::new(endpoint), address: address.parse().ok(), names: Vec::new() }
 }
 
 /// The packets that nodes report for an attempt.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use netenf_learn::proposal::{LearningResult, Proposal};
 use netenf_learn::{
-    Config, Direction, Endpoint, Event, Learner, Observation, Provider, TcpFlags, Timestamp,
+    Config, Direction, Event, FlowEndpoint, Learner, Observation, Provider, TcpFlags, Timestamp,
     Transport, Verdict,
 };
 use netenf_objects::{Index, translation};
@@ -16,8 +16,8 @@ pub(crate) struct Seen<'a> {
     pub(crate) node: &'a str,
     /// The direction for the node's own pod.
     pub(crate) direction: Direction,
-    pub(crate) client: Endpoint,
-    pub(crate) server: Endpoint,
+    pub(crate) client: FlowEndpoint,
+    pub(crate) server: FlowEndpoint,
     pub(crate) client_port: u16,
     pub(crate) port: u16,
     pub(crate) udp: bool,

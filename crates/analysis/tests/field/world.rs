@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use netenf_learn::{Endpoint, Entities, PodName, ReportedIdentity, Workload, WorkloadName};
+use netenf_learn::{Entities, FlowEndpoint, PodName, ReportedIdentity, Workload, WorkloadName};
 use netenf_objects::{Index, Object, object};
 use netenf_policy::{Endpoint as PolicyEnd, Labels, PodEndpoint};
 use proptest::prelude::*;
@@ -310,11 +310,15 @@ fn owner(kind: &str, name: &str) -> Value {
 
 impl Member {
     /// The endpoint as reported by a node. Nodes only know the direct owners of their own pods.
-    pub(crate) fn endpoint(&self, local: bool) -> Endpoint {
+    pub(crate) fn endpoint(&self, local: bool) -> FlowEndpoint {
         if self.host_network {
             let entities = if local { Entities::HOST } else { Entities::REMOTE_NODE };
             let endpoint = Arc::new(ReportedIdentity { entities, ..ReportedIdentity::default() });
-            return Endpoint { identity: endpoint, address: Some(self.address), names: Vec::new() };
+            return FlowEndpoint {
+                identity: endpoint,
+                address: Some(self.address),
+                names: Vec::new(),
+            };
         }
         let known = local && &*self.workload.kind != "Pod" && &*self.workload.kind != "Rollout";
         let workload = known.then(|| WorkloadName {
@@ -334,7 +338,11 @@ impl Member {
             labels,
             ..ReportedIdentity::default()
         };
-        Endpoint { identity: Arc::new(endpoint), address: Some(self.address), names: Vec::new() }
+        FlowEndpoint {
+            identity: Arc::new(endpoint),
+            address: Some(self.address),
+            names: Vec::new(),
+        }
     }
 
     /// All of its addresses.
@@ -372,13 +380,13 @@ impl Place {
         }
     }
 
-    pub(crate) fn endpoint(self) -> Endpoint {
+    pub(crate) fn endpoint(self) -> FlowEndpoint {
         let entities = match self {
             Self::Outside => Entities::WORLD,
             Self::ApiServer => Entities::KUBE_APISERVER,
             Self::Node => Entities::REMOTE_NODE,
         };
         let endpoint = Arc::new(ReportedIdentity { entities, ..ReportedIdentity::default() });
-        Endpoint { identity: endpoint, address: Some(self.address()), names: Vec::new() }
+        FlowEndpoint { identity: endpoint, address: Some(self.address()), names: Vec::new() }
     }
 }

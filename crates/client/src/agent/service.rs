@@ -32,12 +32,12 @@ enum Route {
 /// A connection to one replica.
 pub(super) struct Replica {
     pub(super) client: ControllerClient<Channel>,
-    peer: Peer,
+    peer: Callee,
     forwarder: Option<Portforwarder>,
 }
 
 /// How errors name a replica, and how long it may take to answer.
-struct Peer {
+struct Callee {
     name: String,
     next_step: String,
     timeout: Duration,
@@ -70,7 +70,7 @@ impl Agent {
         match &self.route {
             Route::PortForward(connection) => Box::pin(forward(connection)).await,
             Route::Direct(address) => {
-                let peer = Peer {
+                let peer = Callee {
                     name: format!("the agent at {address}"),
                     next_step: "give the leader's HOST:PORT after --direct".to_owned(),
                     timeout: self.timeout,
@@ -87,7 +87,7 @@ impl Agent {
 /// Opens a port-forward to the leader. It uses no local port, so other local users cannot reach it.
 async fn forward(connection: &Connection) -> Result<Replica, ClientError> {
     let Leader { namespace, pod, port, .. } = connection.find_leader().await?;
-    let peer = Peer {
+    let peer = Callee {
         name: format!("the agent {namespace}/{pod}"),
         next_step: format!("try again, and check kubectl logs -n {namespace} {pod}"),
         timeout: connection.timeout(),
@@ -157,9 +157,9 @@ pub(super) fn describe(status: &tonic::Status) -> String {
     std::error::Error::source(status).map_or_else(|| status.message().to_owned(), root_cause)
 }
 
-// === impl Peer ===
+// === impl Callee ===
 
-impl Peer {
+impl Callee {
     async fn call<T, E: std::error::Error + 'static>(
         &self,
         call: impl Future<Output = Result<T, E>>,

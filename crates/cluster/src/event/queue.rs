@@ -25,7 +25,7 @@ pub(super) struct Full;
 
 /// An Event that waits.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) struct Entry {
+pub(super) struct QueuedEvent {
     pub(super) event: PreparedEvent,
     /// How often it happened since it was last written.
     pub(super) times: u32,
@@ -35,7 +35,7 @@ pub(super) struct Entry {
 /// Waiting Events in order of arrival, and the counts of written ones.
 #[derive(Debug, Default)]
 pub(super) struct EventQueue {
-    waiting: Vec<Entry>,
+    waiting: Vec<QueuedEvent>,
     published: HashMap<Id, Published>,
 }
 
@@ -61,12 +61,12 @@ impl EventQueue {
             .published
             .get(&event.id)
             .map_or(now, |count| now.max(count.last + REPEAT_INTERVAL));
-        self.waiting.push(Entry { event, times: 1, due });
+        self.waiting.push(QueuedEvent { event, times: 1, due });
         Ok(())
     }
 
     /// Removes and returns the first Event that is due.
-    pub(super) fn next(&mut self, now: Instant) -> Option<Entry> {
+    pub(super) fn next(&mut self, now: Instant) -> Option<QueuedEvent> {
         let first = self.waiting.iter().position(|entry| entry.due <= now)?;
         Some(self.waiting.remove(first))
     }

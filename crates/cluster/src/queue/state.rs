@@ -78,7 +78,7 @@ pub enum FollowUp {
 /// The keys of a queue, each in one phase.
 pub(super) struct QueueState<K> {
     limits: Limits,
-    entries: HashMap<K, Entry>,
+    entries: HashMap<K, QueuedKey>,
     /// In the order in which they became due.
     ready: VecDeque<K>,
     delayed: BTreeSet<(Instant, K)>,
@@ -86,7 +86,7 @@ pub(super) struct QueueState<K> {
 }
 
 #[derive(Debug, Clone, Copy)]
-struct Entry {
+struct QueuedKey {
     phase: Phase,
     failures: u32,
     /// The end of the pause that the server asked for.
@@ -197,7 +197,7 @@ impl<K: Clone + Eq + Hash + Ord> QueueState<K> {
 
     /// Ends the processing of a key with `outcome`.
     pub(super) fn finish(&mut self, key: &K, outcome: Outcome, now: Instant) -> FollowUp {
-        let Some(Entry { phase, failures, .. }) = self.entries.get(key).copied() else {
+        let Some(QueuedKey { phase, failures, .. }) = self.entries.get(key).copied() else {
             return FollowUp::Done;
         };
         match outcome {
@@ -261,7 +261,7 @@ impl<K: Clone + Eq + Hash + Ord> QueueState<K> {
             Phase::Running | Phase::RunningAgain => {}
         }
         let not_before = self.entries.get(&key).and_then(|entry| entry.not_before);
-        self.entries.insert(key, Entry { phase, failures, not_before });
+        self.entries.insert(key, QueuedKey { phase, failures, not_before });
     }
 
     /// Removes a delayed or parked key from the list of its phase.

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::DEFAULT_DENY;
 use crate::derivation::Derivation;
 use crate::json::Fields as _;
-use crate::peer::Peer;
+use crate::peer::EdgeEnd;
 use crate::policy::Policy;
 
 const SYNC_WAVE: &str = "argocd.argoproj.io/sync-wave";
@@ -61,7 +61,7 @@ pub fn annotate(
 }
 
 fn is_needed_by_hook(derivation: &Derivation<'_>, policy: &Policy<'_>) -> bool {
-    let is_hook = |peer: &Peer| {
+    let is_hook = |peer: &EdgeEnd| {
         let mut documents =
             derivation.workloads_of(peer).into_iter().map(|workload| workload.document);
         documents.any(|it| {
@@ -72,7 +72,7 @@ fn is_needed_by_hook(derivation: &Derivation<'_>, policy: &Policy<'_>) -> bool {
         })
     };
     match policy.direction {
-        Direction::Egress => is_hook(&Peer::Workload(policy.workload.id.clone())),
+        Direction::Egress => is_hook(&EdgeEnd::Workload(policy.workload.id.clone())),
         Direction::Ingress => policy.allowed.iter().any(|allowed| is_hook(allowed.peer)),
     }
 }

@@ -15,7 +15,7 @@ use netenf_proposals::render;
 
 use crate::derivation::Derivation;
 use crate::edge::{Edge, Rule};
-use crate::peer::{Peer, Symbol};
+use crate::peer::{EdgeEnd, Symbol};
 use crate::policy::{Allowed, Policy, Uncovered};
 use crate::workload::Origin;
 
@@ -60,7 +60,7 @@ fn rules(allowed: &Allowed<'_>) -> Vec<DeclaredRule> {
     let Some(peers) = target_peers(target) else { return Vec::new() };
     let provenance = match peer {
         _ if edge.is_hint() => Provenance::Hint,
-        Peer::Symbol(Symbol::Dns | Symbol::ApiServer) => Provenance::Infrastructure,
+        EdgeEnd::Symbol(Symbol::Dns | Symbol::ApiServer) => Provenance::Infrastructure,
         _ => Provenance::Declared,
     };
     let mut reference = reference(peer);
@@ -103,10 +103,10 @@ fn uncovered(
     let mut reference = reference(peer);
     // With a selector, `allow` can add the rule.
     let selector = match peer {
-        Peer::Workload(id) => Some(&derivation.workloads[id])
+        EdgeEnd::Workload(id) => Some(&derivation.workloads[id])
             .filter(|it| !it.is_host_network)
             .map(|it| it.selector.clone()),
-        Peer::Symbol(Symbol::Dns) => {
+        EdgeEnd::Symbol(Symbol::Dns) => {
             reference.namespace = Some(cluster_dns::NAMESPACE.to_owned());
             Some(cluster_dns::most_usual_selector())
         }
@@ -148,28 +148,28 @@ fn places(edge: &Edge) -> Vec<String> {
 }
 
 /// The peer as learning describes it.
-fn reference(peer: &Peer) -> PeerRef {
+fn reference(peer: &EdgeEnd) -> PeerRef {
     let of_kind = |kind: &str| PeerRef { kind: Some(kind.to_owned()), ..PeerRef::default() };
     match peer {
-        Peer::Workload(id) => PeerRef {
+        EdgeEnd::Workload(id) => PeerRef {
             namespace: Some(id.namespace.to_string()),
             name: Some(id.name.to_string()),
             ..of_kind(&id.kind)
         },
-        Peer::Pods(namespace, labels) if labels.is_empty() => PeerRef {
+        EdgeEnd::Pods(namespace, labels) if labels.is_empty() => PeerRef {
             namespace: Some(namespace.to_string()),
             name: Some(namespace.to_string()),
             ..of_kind("Namespace")
         },
-        Peer::Pods(namespace, labels) => {
+        EdgeEnd::Pods(namespace, labels) => {
             let name = Some(crate::peer::describe_labels(labels));
             PeerRef { namespace: Some(namespace.to_string()), name, ..of_kind("Pods") }
         }
-        Peer::AllPods => of_kind(ALL_PODS),
-        Peer::World => of_kind("External"),
-        Peer::Block(block) => PeerRef { address: Some(address(block)), ..of_kind("External") },
-        Peer::DomainName(name) => PeerRef { names: vec![name.clone()], ..of_kind("External") },
-        Peer::Symbol(symbol) => of_kind(match symbol {
+        EdgeEnd::AllPods => of_kind(ALL_PODS),
+        EdgeEnd::World => of_kind("External"),
+        EdgeEnd::Block(block) => PeerRef { address: Some(address(block)), ..of_kind("External") },
+        EdgeEnd::DomainName(name) => PeerRef { names: vec![name.clone()], ..of_kind("External") },
+        EdgeEnd::Symbol(symbol) => of_kind(match symbol {
             Symbol::Dns => "Dns",
             Symbol::ApiServer | Symbol::WebhookClients => "ApiServer",
             Symbol::Nodes => "Node",

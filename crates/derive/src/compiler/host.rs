@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use super::Compiler;
 use crate::json::Fields as _;
-use crate::peer::{Peer, is_domain_name};
+use crate::peer::{EdgeEnd, is_domain_name};
 use crate::service::Service;
 
 /// The last parts of names that no resolver outside the pod answers, and of usual file names.
@@ -45,7 +45,7 @@ pub(crate) enum Host<'a, 'b> {
     /// A name with `.svc` that no known Service has.
     UnknownService,
     /// A domain name or an address outside the cluster.
-    Outside(Peer),
+    Outside(EdgeEnd),
     /// The pod itself, or a word that names nothing.
     Other,
 }
@@ -86,7 +86,7 @@ impl<'a, 'b> Compiler<'a, 'b> {
             (None, [_, last]) if last.len() > 2 && !TOP_DOMAINS.contains(last) => {
                 Host::UnknownService
             }
-            (None, _) => Host::Outside(Peer::DomainName(host.to_owned())),
+            (None, _) => Host::Outside(EdgeEnd::DomainName(host.to_owned())),
         }
     }
 
@@ -102,7 +102,7 @@ impl<'a, 'b> Compiler<'a, 'b> {
                 Host::ApiServer
             }
             Some(service) => Host::Service { service, is_qualified: true },
-            None => Host::Outside(Peer::Block(address.into())),
+            None => Host::Outside(EdgeEnd::Block(address.into())),
         }
     }
 }

@@ -6,7 +6,7 @@ use netenf_learn::ClusterLookup as _;
 
 use crate::inventory::Inventory;
 use crate::options::Options;
-use crate::peer::{Binding, Peer, Symbol};
+use crate::peer::{Binding, EdgeEnd, Symbol};
 use crate::port::Port;
 use crate::workload::Workload;
 
@@ -19,11 +19,15 @@ const SCRAPERS: [&str; 4] = ["prometheus", "prometheus-agent", "prometheus-serve
 /// What the objects show, replaced by what the user says. Unknown symbols have no entry.
 pub(super) fn bind(inventory: &Inventory<'_>, options: &Options) -> BTreeMap<Symbol, Vec<Binding>> {
     let without_port = |peer| Binding { peer, port: None };
-    let nodes = inventory.index.node_addresses(None).into_iter().map(|it| Peer::Block(it.into()));
+    let nodes =
+        inventory.index.node_addresses(None).into_iter().map(|it| EdgeEnd::Block(it.into()));
     let scrapers = inventory.workloads.values().filter(|workload| is_scraper(workload));
     let api_server = inventory.index.api_server().into_iter().flat_map(|server| {
         let port = Some(Port::tcp(server.port));
-        server.addresses.into_iter().map(move |it| Binding { peer: Peer::Block(it.into()), port })
+        server
+            .addresses
+            .into_iter()
+            .map(move |it| Binding { peer: EdgeEnd::Block(it.into()), port })
     });
     let mut bindings = BTreeMap::from([
         (Symbol::Dns, dns(inventory)),
@@ -31,7 +35,7 @@ pub(super) fn bind(inventory: &Inventory<'_>, options: &Options) -> BTreeMap<Sym
         (Symbol::Nodes, nodes.map(without_port).collect()),
         (
             Symbol::Monitoring,
-            scrapers.map(|it| without_port(Peer::Workload(it.id.clone()))).collect(),
+            scrapers.map(|it| without_port(EdgeEnd::Workload(it.id.clone()))).collect(),
         ),
     ]);
     bindings.extend(options.bindings.clone().into_iter().filter(|(_, peers)| !peers.is_empty()));
@@ -41,7 +45,7 @@ pub(super) fn bind(inventory: &Inventory<'_>, options: &Options) -> BTreeMap<Sym
 
 fn dns(inventory: &Inventory<'_>) -> Vec<Binding> {
     let Some(dns) = inventory.index.dns() else { return Vec::new() };
-    let pods = Peer::Pods(dns.namespace, dns.selector.labels);
+    let pods = EdgeEnd::Pods(dns.namespace, dns.selector.labels);
     let mut bindings = vec![Binding { peer: pods, port: Some(Port::tcp(dns.port)) }];
     // The cache listens on the node, also at the address of the DNS Service.
     if inventory
@@ -50,7 +54,8 @@ fn dns(inventory: &Inventory<'_>) -> Vec<Binding> {
         .any(|id| (&*id.kind, &*id.name) == ("DaemonSet", "node-local-dns"))
     {
         let addresses = dns.addresses.into_iter().chain([NODE_LOCAL_DNS.into()]);
-        bindings.extend(addresses.map(|it| Binding { peer: Peer::Block(it.into()), port: None }));
+        bindings
+            .extend(addresses.map(|it| Binding { peer: EdgeEnd::Block(it.into()), port: None }));
     }
     bindings
 }

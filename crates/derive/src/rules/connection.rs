@@ -13,7 +13,7 @@ use crate::edge::{Confidence, Evidence, Rule};
 use crate::finding::FindingKind;
 use crate::json::Fields as _;
 use crate::key::Key;
-use crate::peer::{Peer, Symbol};
+use crate::peer::{EdgeEnd, Symbol};
 use crate::port::Port;
 use crate::service::{PortChoice, Service};
 use crate::setting::{self, Missing, Setting};
@@ -179,7 +179,7 @@ fn add_address<'a>(
     address: &Address,
     mut evidence: Evidence,
 ) {
-    let (source, key) = (Peer::Workload(workload.id.clone()), Key::new(&address.key));
+    let (source, key) = (EdgeEnd::Workload(workload.id.clone()), Key::new(&address.key));
     let is_named = address.is_value && key.is_address();
     let is_url = address.default_port().is_some();
     match compiler.resolve(&address.host, &workload.id.namespace) {
@@ -194,7 +194,9 @@ fn add_address<'a>(
             }
             add_service(compiler, workload, service, address, &evidence);
         }
-        Host::ApiServer => compiler.add(&source, &Peer::Symbol(Symbol::ApiServer), None, &evidence),
+        Host::ApiServer => {
+            compiler.add(&source, &EdgeEnd::Symbol(Symbol::ApiServer), None, &evidence);
+        }
         // Any other part of a Secret may be a password that looks like an address.
         _ if setting.is_secret() && !is_named && !is_url => {}
         // Files are full of links that nothing connects to.
@@ -232,8 +234,8 @@ fn add_address<'a>(
 
 fn add_outside(
     compiler: &mut Compiler<'_, '_>,
-    source: &Peer,
-    peer: &Peer,
+    source: &EdgeEnd,
+    peer: &EdgeEnd,
     address: &Address,
     evidence: &Evidence,
 ) {
@@ -255,7 +257,7 @@ fn add_outside(
 /// What resolves to nothing may be no host at all, so it is not quoted from a Secret.
 fn report_unknown(
     compiler: &mut Compiler<'_, '_>,
-    source: &Peer,
+    source: &EdgeEnd,
     setting: &Setting<'_>,
     evidence: Evidence,
 ) {
@@ -270,7 +272,7 @@ fn add_service<'a>(
     address: &Address,
     evidence: &Evidence,
 ) {
-    let source = Peer::Workload(workload.id.clone());
+    let source = EdgeEnd::Workload(workload.id.clone());
     let has_port = |number: &u16| {
         service.is_headless
             || service.external_name.is_some()
@@ -350,6 +352,6 @@ fn report_missing(
         let message = format!(
             "addresses in what is not in the manifests get no rule; add it, or declare them in an intent: {names}"
         );
-        compiler.report(FindingKind::Unreadable, Peer::Workload(workload.id.clone()), message);
+        compiler.report(FindingKind::Unreadable, EdgeEnd::Workload(workload.id.clone()), message);
     }
 }

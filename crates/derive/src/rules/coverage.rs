@@ -10,7 +10,7 @@ use crate::edge::Confidence;
 use crate::finding::{Finding, FindingKind};
 use crate::inventory::Inventory;
 use crate::options::DefaultDeny;
-use crate::peer::{Peer, Symbol, describe};
+use crate::peer::{EdgeEnd, Symbol, describe};
 use crate::workload::{Origin, Workload};
 
 /// Kinds that describe pods or connections in a way that no rule reads, and the next step.
@@ -93,8 +93,8 @@ fn check_workload(
 
 fn check_edges(compiler: &Compiler<'_, '_>, enforcer: Plugin) -> BTreeSet<Finding> {
     let mut findings = BTreeSet::new();
-    let workload = |peer: &Peer| {
-        if let Peer::Workload(id) = peer { compiler.inventory.workloads.get(id) } else { None }
+    let workload = |peer: &EdgeEnd| {
+        if let EdgeEnd::Workload(id) = peer { compiler.inventory.workloads.get(id) } else { None }
     };
     let is_foreign =
         |peer| workload(peer).is_some_and(|it| it.origin == Origin::Cluster && !it.is_host_network);
@@ -103,7 +103,7 @@ fn check_edges(compiler: &Compiler<'_, '_>, enforcer: Plugin) -> BTreeSet<Findin
         if evidence.iter().all(|it| it.confidence == Confidence::Hint) {
             continue;
         }
-        let mut report = |kind, subject: &Peer, message| {
+        let mut report = |kind, subject: &EdgeEnd, message| {
             findings.insert(Finding { kind, subject: subject.to_string(), message })
         };
         if is_managed(source) && is_foreign(server) {
@@ -119,7 +119,7 @@ fn check_edges(compiler: &Compiler<'_, '_>, enforcer: Plugin) -> BTreeSet<Findin
                 format!("if it has policies, ask its owner to allow egress to {server}"),
             );
         }
-        let is_anywhere = *source == Peer::Symbol(Symbol::WebhookClients)
+        let is_anywhere = *source == EdgeEnd::Symbol(Symbol::WebhookClients)
             && !compiler.bindings.contains_key(&Symbol::WebhookClients);
         if let Some(port) = port.filter(|_| {
             is_anywhere && is_managed(server) && enforcer.language == Language::NetworkPolicy

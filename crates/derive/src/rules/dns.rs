@@ -5,7 +5,7 @@ use netenf_policy::Protocol;
 use crate::compiler::Compiler;
 use crate::edge::{Evidence, Rule};
 use crate::json::Fields as _;
-use crate::peer::{Peer, Symbol, parse_block};
+use crate::peer::{EdgeEnd, Symbol, parse_block};
 use crate::port::Port;
 use crate::workload::{Origin, Workload};
 
@@ -13,7 +13,7 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>, workload: &Workload<'_>) {
     if !workload.is_managed || workload.origin == Origin::Service {
         return;
     }
-    let (source, pod) = (Peer::Workload(workload.id.clone()), &workload.template()["spec"]);
+    let (source, pod) = (EdgeEnd::Workload(workload.id.clone()), &workload.template()["spec"]);
     let evidence = |field| Evidence::new(Rule::Dns, workload.document, workload.path(field));
     let policy = pod.text("dnsPolicy").unwrap_or("ClusterFirst");
     let listed = pod
@@ -21,18 +21,18 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>, workload: &Workload<'_>) {
         .filter_map(parse_block)
         .filter(|it| !it.addr().is_loopback());
     let mut servers: Vec<_> =
-        listed.map(|it| (Peer::Block(it), evidence("spec.dnsConfig.nameservers"))).collect();
+        listed.map(|it| (EdgeEnd::Block(it), evidence("spec.dnsConfig.nameservers"))).collect();
     match policy {
         "None" => {}
         // The resolvers of the nodes can be anywhere.
         "Default" => {
-            servers.push((Peer::World, evidence("spec.dnsPolicy").matching(policy).into_hint()));
+            servers.push((EdgeEnd::World, evidence("spec.dnsPolicy").matching(policy).into_hint()));
         }
         _ => {
             let field = if workload.origin == Origin::Manifest { "spec.dnsPolicy" } else { "spec" };
             compiler.add(
                 &source,
-                &Peer::Symbol(Symbol::Dns),
+                &EdgeEnd::Symbol(Symbol::Dns),
                 None,
                 &evidence(field).matching(policy),
             );
@@ -56,8 +56,8 @@ pub(super) fn admit_clients(compiler: &mut Compiler<'_, '_>) {
             for protocol in [Protocol::Udp, Protocol::Tcp] {
                 let port = Port::new(protocol, binding.port.map_or(53, |port| port.first));
                 compiler.add(
-                    &Peer::AllPods,
-                    &Peer::Workload(server.id.clone()),
+                    &EdgeEnd::AllPods,
+                    &EdgeEnd::Workload(server.id.clone()),
                     Some(port),
                     &evidence,
                 );

@@ -4,7 +4,7 @@ use crate::compiler::Compiler;
 use crate::edge::{Evidence, Rule};
 use crate::finding::FindingKind;
 use crate::json::Fields as _;
-use crate::peer::{Peer, Symbol, parse_block};
+use crate::peer::{EdgeEnd, Symbol, parse_block};
 use crate::port::Port;
 use crate::service::{PortChoice, Service};
 use crate::workload::Origin;
@@ -29,14 +29,14 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
             let evidence = Evidence::new(Rule::Exposure, workload.document, workload.path(&path))
                 .matching("hostPort");
             let (client, server) =
-                (Peer::Symbol(Symbol::NodePortClients), Peer::Workload(workload.id.clone()));
+                (EdgeEnd::Symbol(Symbol::NodePortClients), EdgeEnd::Workload(workload.id.clone()));
             if let Some(port) = Port::of_entry(entry, "containerPort") {
                 compiler.add(&client, &server, Some(port), &evidence);
             }
         }
     }
     for service in compiler.inventory.all_services().filter(|it| it.origin == Origin::Manifest) {
-        let (client, value) = (Peer::Symbol(Symbol::NodePortClients), &service.document.value);
+        let (client, value) = (EdgeEnd::Symbol(Symbol::NodePortClients), &service.document.value);
         if !value.items("spec.externalIPs").is_empty() {
             let evidence = Evidence::new(Rule::Exposure, service.document, "spec.externalIPs");
             compiler.connect(&client, service, PortChoice::All, &evidence);
@@ -54,7 +54,7 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
     }
 }
 
-fn load_balancer_clients(compiler: &mut Compiler<'_, '_>, service: &Service<'_>) -> Vec<Peer> {
+fn load_balancer_clients(compiler: &mut Compiler<'_, '_>, service: &Service<'_>) -> Vec<EdgeEnd> {
     let (document, spec) = (service.document, &service.document.value["spec"]);
     let annotated = document.annotation("service.beta.kubernetes.io/load-balancer-source-ranges");
     let mut ranges: Vec<&str> = spec.texts("loadBalancerSourceRanges").collect();
@@ -67,7 +67,11 @@ fn load_balancer_clients(compiler: &mut Compiler<'_, '_>, service: &Service<'_>)
     let is_internal = INTERNAL.iter().any(has)
         || spec.text("loadBalancerClass").is_some_and(|it| it.contains("internal"));
     if ranges.is_empty() {
-        return vec![if is_internal { Peer::Symbol(Symbol::InternalClients) } else { Peer::World }];
+        return vec![if is_internal {
+            EdgeEnd::Symbol(Symbol::InternalClients)
+        } else {
+            EdgeEnd::World
+        }];
     }
     if spec["externalTrafficPolicy"] != "Local" {
         let message = "nodes may replace the addresses of its source ranges with their own; \
@@ -77,7 +81,7 @@ fn load_balancer_clients(compiler: &mut Compiler<'_, '_>, service: &Service<'_>)
     let mut clients = Vec::new();
     for range in ranges {
         match parse_block(range.trim()) {
-            Some(block) => clients.push(Peer::Block(block)),
+            Some(block) => clients.push(EdgeEnd::Block(block)),
             None => {
                 let message =
                     format!("{document} has the source range {range:?}, which is no CIDR");

@@ -5,7 +5,7 @@ use crate::compiler::Compiler;
 use crate::edge::{Evidence, Rule};
 use crate::finding::FindingKind;
 use crate::key::{Key, is_address_word};
-use crate::peer::Peer;
+use crate::peer::EdgeEnd;
 use crate::service::{PortChoice, Service};
 use crate::setting::Missing;
 use crate::workload::Workload;
@@ -16,7 +16,7 @@ pub(super) fn add<'a>(
     optional: &[Missing<'a>],
 ) {
     let Some(services) = compiler.inventory.services.get(&workload.id.namespace) else { return };
-    let source = Peer::Workload(workload.id.clone());
+    let source = EdgeEnd::Workload(workload.id.clone());
     for (missing, key) in optional.iter().filter_map(|missing| Some((missing, missing.key?))) {
         let named = |phrase: &String| -> Option<Vec<&Service<'a>>> {
             let ending = format!("-{phrase}");

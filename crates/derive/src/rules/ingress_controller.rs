@@ -10,10 +10,10 @@ use super::route::{GATEWAY_API, RouteApi};
 use crate::compiler::Compiler;
 use crate::document::Document;
 use crate::json::Fields as _;
-use crate::peer::{Peer, Symbol};
+use crate::peer::{EdgeEnd, Symbol};
 use crate::workload::{Origin, Workload};
 
-const UNKNOWN: Peer = Peer::Symbol(Symbol::IngressController);
+const UNKNOWN: EdgeEnd = EdgeEnd::Symbol(Symbol::IngressController);
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -31,7 +31,7 @@ static CONTROLLERS: LazyLock<Vec<Controller>> = LazyLock::new(|| {
 });
 
 /// The pods that serve a route; none if it applies only inside a mesh.
-pub(super) fn find(compiler: &Compiler<'_, '_>, api: RouteApi, route: &Document) -> Vec<Peer> {
+pub(super) fn find(compiler: &Compiler<'_, '_>, api: RouteApi, route: &Document) -> Vec<EdgeEnd> {
     match api {
         RouteApi::Ingress if compiler.bindings.contains_key(&Symbol::IngressController) => {
             vec![UNKNOWN]
@@ -66,7 +66,7 @@ fn ingress_controller<'a>(compiler: &Compiler<'a, '_>, ingress: &'a Document) ->
     class.and_then(|class| class.value.text("spec.controller")).or(name).unwrap_or_default()
 }
 
-fn gateway_pods(compiler: &Compiler<'_, '_>, route: &Document, parent: &Value) -> Vec<Peer> {
+fn gateway_pods(compiler: &Compiler<'_, '_>, route: &Document, parent: &Value) -> Vec<EdgeEnd> {
     let inventory = compiler.inventory;
     let (namespace, name) = (
         parent.text("namespace").unwrap_or(&route.namespace),
@@ -89,7 +89,7 @@ fn gateway_pods(compiler: &Compiler<'_, '_>, route: &Document, parent: &Value) -
     )
 }
 
-fn istio_gateway_pods(compiler: &Compiler<'_, '_>, route: &Document, name: &str) -> Vec<Peer> {
+fn istio_gateway_pods(compiler: &Compiler<'_, '_>, route: &Document, name: &str) -> Vec<EdgeEnd> {
     let (namespace, name) = name.split_once('/').unwrap_or((&route.namespace, name));
     let gateway = find_gateway(compiler, "networking.istio.io", namespace, name);
     let selector = gateway.map(|it| it.value.labels("spec.selector")).unwrap_or_default();
@@ -106,7 +106,7 @@ fn find_gateway<'a>(
     gateways.find(|it| (it.group(), &*it.namespace, it.name()) == (group, namespace, name))
 }
 
-fn by_name(compiler: &Compiler<'_, '_>, name: &str, gateway: &str) -> Vec<Peer> {
+fn by_name(compiler: &Compiler<'_, '_>, name: &str, gateway: &str) -> Vec<EdgeEnd> {
     let controllers = CONTROLLERS.iter().filter(|it| it.names.iter().any(|own| own == name));
     let label_sets: Vec<_> = controllers.flat_map(|controller| &controller.pods).collect();
     matching(compiler, |workload| {
@@ -124,12 +124,16 @@ fn by_name(compiler: &Compiler<'_, '_>, name: &str, gateway: &str) -> Vec<Peer> 
     })
 }
 
-fn matching(compiler: &Compiler<'_, '_>, is_wanted: impl Fn(&Workload<'_>) -> bool) -> Vec<Peer> {
+fn matching(
+    compiler: &Compiler<'_, '_>,
+    is_wanted: impl Fn(&Workload<'_>) -> bool,
+) -> Vec<EdgeEnd> {
     let workloads = compiler
         .inventory
         .workloads
         .values()
         .filter(|it| it.origin != Origin::Service && is_wanted(it));
-    let found: Vec<Peer> = workloads.map(|workload| Peer::Workload(workload.id.clone())).collect();
+    let found: Vec<EdgeEnd> =
+        workloads.map(|workload| EdgeEnd::Workload(workload.id.clone())).collect();
     if found.is_empty() { vec![UNKNOWN] } else { found }
 }

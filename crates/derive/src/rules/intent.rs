@@ -9,7 +9,7 @@ use crate::document::Document;
 use crate::edge::{Evidence, Rule};
 use crate::finding::FindingKind;
 use crate::json::Fields as _;
-use crate::peer::{Binding, Peer, Symbol, WorkloadId, split_port};
+use crate::peer::{Binding, EdgeEnd, Symbol, WorkloadId, split_port};
 use crate::port::Port;
 use crate::service::PortChoice;
 use crate::workload::Workload;
@@ -111,7 +111,7 @@ fn try_add_peer(
     text: &str,
     evidence: &Evidence,
 ) -> Result<(), String> {
-    let (own, (name, port)) = (Peer::Workload(workload.id.clone()), split_port(text));
+    let (own, (name, port)) = (EdgeEnd::Workload(workload.id.clone()), split_port(text));
     let (namespace, kind, object) = split_reference(name, &workload.id.namespace);
     let service = match compiler.resolve(name, namespace) {
         Host::Service { service, .. } if name.contains('.') => Some(service),
@@ -133,7 +133,7 @@ fn try_add_peer(
             );
             return Ok(());
         }
-        (Some(service), _) => service.backends.iter().cloned().map(Peer::Workload).collect(),
+        (Some(service), _) => service.backends.iter().cloned().map(EdgeEnd::Workload).collect(),
         (None, Ok(binding)) => vec![binding.peer],
         (None, Err(error)) if kind.is_empty() || name.contains('=') => {
             return Err(format!(
@@ -141,21 +141,23 @@ fn try_add_peer(
             ));
         }
         (None, Err(_)) => {
-            vec![Peer::Workload(find_workload(compiler, name, &workload.id.namespace)?.id.clone())]
+            vec![EdgeEnd::Workload(
+                find_workload(compiler, name, &workload.id.namespace)?.id.clone(),
+            )]
         }
     };
     for peer in peers {
         match (direction, peer) {
-            (Direction::Ingress, Peer::DomainName(name)) => {
+            (Direction::Ingress, EdgeEnd::DomainName(name)) => {
                 return Err(format!("{name} is a domain name, which cannot be a client"));
             }
-            (Direction::Ingress, Peer::Symbol(Symbol::ApiServer)) if port.is_none() => {
+            (Direction::Ingress, EdgeEnd::Symbol(Symbol::ApiServer)) if port.is_none() => {
                 return Err("apiserver needs a port as a client, since it may come from anywhere"
                     .to_owned());
             }
             (Direction::Ingress, peer) => {
-                let peer = if peer == Peer::Symbol(Symbol::ApiServer) {
-                    Peer::Symbol(Symbol::WebhookClients)
+                let peer = if peer == EdgeEnd::Symbol(Symbol::ApiServer) {
+                    EdgeEnd::Symbol(Symbol::WebhookClients)
                 } else {
                     peer
                 };
@@ -170,13 +172,13 @@ fn try_add_peer(
 /// Without a port, the ports that the server declares are meant, or all if it declares none.
 fn add_edge(
     compiler: &mut Compiler<'_, '_>,
-    source: &Peer,
-    destination: &Peer,
+    source: &EdgeEnd,
+    destination: &EdgeEnd,
     port: Option<Port>,
     evidence: &Evidence,
 ) {
     let declared = match (destination, port) {
-        (Peer::Workload(id), None) => compiler.inventory.workloads[id].ports.as_slice(),
+        (EdgeEnd::Workload(id), None) => compiler.inventory.workloads[id].ports.as_slice(),
         _ => &[],
     };
     for (_, port) in declared {

@@ -10,7 +10,7 @@ use crate::edge::{Evidence, Rule};
 use crate::finding::FindingKind;
 use crate::json::Fields as _;
 use crate::operand::{OperandKind, OperandPods, fill};
-use crate::peer::Peer;
+use crate::peer::EdgeEnd;
 use crate::port::Port;
 use crate::service::PortChoice;
 use crate::setting::{self, Setting};
@@ -45,14 +45,14 @@ fn add_peers(
     workload: &Workload<'_>,
     groups: &[(&OperandPods, Workload<'_>)],
 ) {
-    let own = Peer::Workload(workload.id.clone());
+    let own = EdgeEnd::Workload(workload.id.clone());
     for (role, ports) in &pods.connects_to {
         let role = if role == "self" { &pods.role } else { role };
         for (_, server) in groups.iter().filter(|(other, _)| other.role == *role) {
             for port in ports {
                 compiler.add(
                     &own,
-                    &Peer::Workload(server.id.clone()),
+                    &EdgeEnd::Workload(server.id.clone()),
                     Some(*port),
                     &evidence(workload),
                 );
@@ -74,7 +74,7 @@ fn add_peers(
         for (path, entry) in workload.document.value.all(&pods.exposed_ports_from) {
             let Some(port) = Port::of_entry(entry, "port") else { continue };
             compiler.add(
-                &Peer::World,
+                &EdgeEnd::World,
                 &own,
                 Some(port),
                 &Evidence::new(Rule::Exposure, workload.document, path),
@@ -89,8 +89,8 @@ fn add_operator(
     workload: &Workload<'_>,
     operators: &[&Workload<'_>],
 ) {
-    let own = Peer::Workload(workload.id.clone());
-    for operator in operators.iter().map(|operator| Peer::Workload(operator.id.clone())) {
+    let own = EdgeEnd::Workload(workload.id.clone());
+    for operator in operators.iter().map(|operator| EdgeEnd::Workload(operator.id.clone())) {
         for port in &pods.from_operator {
             compiler.add(&operator, &own, Some(*port), &evidence(workload));
         }
@@ -106,7 +106,7 @@ fn add_operator(
 }
 
 fn add_fields<'a>(compiler: &mut Compiler<'a, '_>, pods: &OperandPods, workload: &Workload<'a>) {
-    let (document, own) = (workload.document, Peer::Workload(workload.id.clone()));
+    let (document, own) = (workload.document, EdgeEnd::Workload(workload.id.clone()));
     if !pods.service_account_from.is_empty() {
         role_binding::add_account(
             compiler,

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::compiler::Compiler;
 use crate::edge::{Evidence, Rule};
 use crate::json::Fields as _;
-use crate::peer::Peer;
+use crate::peer::EdgeEnd;
 use crate::port::Port;
 use crate::service::Service;
 use crate::workload::{Origin, Workload};
@@ -15,7 +15,7 @@ pub(super) fn add<'a>(compiler: &mut Compiler<'a, '_>, workload: &Workload<'a>) 
         return;
     }
     let (inventory, spec) = (compiler.inventory, &workload.document.value["spec"]);
-    let (own, namespace) = (Peer::Workload(workload.id.clone()), &workload.id.namespace);
+    let (own, namespace) = (EdgeEnd::Workload(workload.id.clone()), &workload.id.namespace);
     if &*workload.id.kind != "StatefulSet" {
         // Other workloads find their replicas through such a Service, if they need them.
         let services = inventory.services.get(namespace).into_iter().flat_map(|it| it.values());
@@ -44,7 +44,7 @@ pub(super) fn add<'a>(compiler: &mut Compiler<'a, '_>, workload: &Workload<'a>) 
             Evidence::new(Rule::Replicas, workload.document, workload.path("metadata.labels"))
                 .into_hint();
         for port in ports(other, None) {
-            compiler.add(&own, &Peer::Workload(other.id.clone()), Some(port), &evidence);
+            compiler.add(&own, &EdgeEnd::Workload(other.id.clone()), Some(port), &evidence);
         }
     }
 }

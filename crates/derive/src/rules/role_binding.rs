@@ -8,7 +8,7 @@ use crate::edge::{Confidence, Evidence, Rule};
 use crate::finding::FindingKind;
 use crate::inventory::Inventory;
 use crate::json::Fields as _;
-use crate::peer::{Peer, Symbol};
+use crate::peer::{EdgeEnd, Symbol};
 use crate::workload::{Origin, Workload};
 
 pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
@@ -29,7 +29,7 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
         let message = format!(
             "ServiceAccount {account} {cause}, so the API server gets no rule; declare apiserver in an intent if it is needed"
         );
-        compiler.report(kind, Peer::Workload(workload.id.clone()), message);
+        compiler.report(kind, EdgeEnd::Workload(workload.id.clone()), message);
     }
 }
 
@@ -45,8 +45,8 @@ pub(super) fn add_account(
     }
     for evidence in &bindings {
         compiler.add(
-            &Peer::Workload(workload.id.clone()),
-            &Peer::Symbol(Symbol::ApiServer),
+            &EdgeEnd::Workload(workload.id.clone()),
+            &EdgeEnd::Symbol(Symbol::ApiServer),
             None,
             evidence,
         );

@@ -9,7 +9,7 @@ use crate::document::Document;
 use crate::edge::{Evidence, Rule};
 use crate::finding::FindingKind;
 use crate::json::{Fields as _, to_text};
-use crate::peer::Peer;
+use crate::peer::EdgeEnd;
 use crate::service::PortChoice;
 use crate::setting::{self, Setting};
 use crate::workload::Workload;
@@ -67,7 +67,7 @@ pub(super) fn add_streams<'a>(
     workload: &Workload<'a>,
     settings: &[Setting<'a>],
 ) {
-    let client = Peer::Workload(workload.id.clone());
+    let client = EdgeEnd::Workload(workload.id.clone());
     for flag in settings.iter().filter(|it| it.key.ends_with("-services-configmap")) {
         let mut maps = compiler.inventory.of_kind("ConfigMap");
         let map = maps.find(|it| format!("{}/{}", it.namespace, it.name()) == flag.text);
@@ -189,7 +189,7 @@ fn is_granted(compiler: &Compiler<'_, '_>, route: &Document, namespace: &str, na
 }
 
 /// Adds the backends that a route names by their hosts.
-fn add_hosts(compiler: &mut Compiler<'_, '_>, client: &Peer, route: &Document) {
+fn add_hosts(compiler: &mut Compiler<'_, '_>, client: &EdgeEnd, route: &Document) {
     const AUTH_URL: &str = "nginx.ingress.kubernetes.io/auth-url";
     let mut hosts = destinations(route);
     for address in address::scan("", route.annotation(AUTH_URL).unwrap_or_default()) {

@@ -12,12 +12,12 @@ use crate::edge::{Evidence, Rule};
 use crate::finding::FindingKind;
 use crate::inventory::Inventory;
 use crate::json::{Fields as _, to_text};
-use crate::peer::{Peer, Symbol};
+use crate::peer::{EdgeEnd, Symbol};
 use crate::port::Port;
 use crate::service::{PortChoice, Service};
 use crate::workload::{Origin, Workload};
 
-const MONITORING: Peer = Peer::Symbol(Symbol::Monitoring);
+const MONITORING: EdgeEnd = EdgeEnd::Symbol(Symbol::Monitoring);
 
 /// A kind of object that says what is scraped.
 struct MonitorKind {
@@ -116,7 +116,7 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
 }
 
 /// The servers that select a monitor. If the manifests have no server, it is the cluster's.
-fn servers(inventory: &Inventory<'_>, kind: &MonitorKind, monitor: &Document) -> Vec<Peer> {
+fn servers(inventory: &Inventory<'_>, kind: &MonitorKind, monitor: &Document) -> Vec<EdgeEnd> {
     let known = inventory.workloads.values().filter(|workload| workload.origin == Origin::Operand);
     let with_prefix = |workload| {
         let server: &Workload<'_> = workload;
@@ -132,7 +132,7 @@ fn servers(inventory: &Inventory<'_>, kind: &MonitorKind, monitor: &Document) ->
     let selecting = known
         .into_iter()
         .filter(|(server, prefix)| selects(inventory, server.document, prefix, monitor));
-    selecting.map(|(server, _)| Peer::Workload(server.id.clone())).collect()
+    selecting.map(|(server, _)| EdgeEnd::Workload(server.id.clone())).collect()
 }
 
 /// Without a selector a server selects no monitor, and without one for namespaces only its own.
@@ -162,7 +162,7 @@ fn is_target(monitor: &Document, namespace: &Arc<str>, labels: &Labels) -> bool 
     is_in_namespace && monitor.value.selector("spec.selector").is_some_and(|it| it.matches(labels))
 }
 
-fn add_services<'a>(compiler: &mut Compiler<'a, '_>, server: &Peer, monitor: &'a Document) {
+fn add_services<'a>(compiler: &mut Compiler<'a, '_>, server: &EdgeEnd, monitor: &'a Document) {
     let inventory = compiler.inventory;
     let services: Vec<&Service<'_>> = inventory
         .all_services()
@@ -182,7 +182,7 @@ fn add_services<'a>(compiler: &mut Compiler<'a, '_>, server: &Peer, monitor: &'a
             match endpoint.text("port").map(PortChoice::Name) {
                 Some(port) if service.chosen_ports(port).is_empty() => {}
                 _ if (&*service.namespace, &*service.name) == ("default", "kubernetes") => {
-                    compiler.add(server, &Peer::Symbol(Symbol::ApiServer), None, &evidence);
+                    compiler.add(server, &EdgeEnd::Symbol(Symbol::ApiServer), None, &evidence);
                 }
                 Some(port) => compiler.connect(server, service, port, &evidence),
                 None => {
@@ -201,11 +201,11 @@ fn add_services<'a>(compiler: &mut Compiler<'a, '_>, server: &Peer, monitor: &'a
 
 fn add_addresses<'a>(
     compiler: &mut Compiler<'a, '_>,
-    server: &Peer,
+    server: &EdgeEnd,
     monitor: &'a Document,
     field: &str,
 ) {
-    let Peer::Workload(id) = server else {
+    let EdgeEnd::Workload(id) = server else {
         let message = "its Prometheus is not in the manifests, so its targets get no rule; declare them in an intent";
         return compiler.report(FindingKind::Undeclared, monitor.describe(), message);
     };
@@ -221,7 +221,7 @@ fn add_addresses<'a>(
     }
 }
 
-fn add_pods(compiler: &mut Compiler<'_, '_>, server: &Peer, monitor: &Document) {
+fn add_pods(compiler: &mut Compiler<'_, '_>, server: &EdgeEnd, monitor: &Document) {
     for target in compiler
         .inventory
         .workloads
@@ -247,7 +247,7 @@ fn add_pods(compiler: &mut Compiler<'_, '_>, server: &Peer, monitor: &Document) 
 /// `port` is the name or number of a pod's port. Without it, every declared port is scraped.
 fn add_target(
     compiler: &mut Compiler<'_, '_>,
-    server: &Peer,
+    server: &EdgeEnd,
     target: &Workload<'_>,
     port: &Value,
     evidence: &Evidence,
@@ -258,7 +258,7 @@ fn add_target(
         (None, None) => target.ports.iter().map(|(_, port)| *port).collect(),
     };
     for port in ports {
-        compiler.add(server, &Peer::Workload(target.id.clone()), Some(port), evidence);
+        compiler.add(server, &EdgeEnd::Workload(target.id.clone()), Some(port), evidence);
     }
 }
 
@@ -282,7 +282,7 @@ fn add_annotated(
     for port in ports {
         compiler.add(
             &MONITORING,
-            &Peer::Workload(target.id.clone()),
+            &EdgeEnd::Workload(target.id.clone()),
             Some(port),
             &evidence().matching(SCRAPE),
         );

@@ -6,7 +6,7 @@ use crate::compiler::Compiler;
 use crate::edge::{Evidence, Rule};
 use crate::finding::FindingKind;
 use crate::json::Fields as _;
-use crate::peer::Peer;
+use crate::peer::EdgeEnd;
 use crate::port::Port;
 use crate::workload::Workload;
 
@@ -19,7 +19,7 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>, workload: &Workload<'_>) {
     if !workload.is_managed || workload.template_path.is_none() {
         return;
     }
-    let (inventory, source) = (compiler.inventory, Peer::Workload(workload.id.clone()));
+    let (inventory, source) = (compiler.inventory, EdgeEnd::Workload(workload.id.clone()));
     let namespace = &inventory.namespaces[&workload.id.namespace];
     let annotations = workload.template().labels("metadata.annotations");
     if has_istio_sidecar(&workload.labels, &annotations, namespace) {
@@ -27,9 +27,10 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>, workload: &Workload<'_>) {
             .matching("istio");
         let known =
             inventory.workloads.values().filter(|it| it.labels.value("app") == Some("istiod"));
-        let mut servers: Vec<Peer> = known.map(|it| Peer::Workload(it.id.clone())).collect();
+        let mut servers: Vec<EdgeEnd> = known.map(|it| EdgeEnd::Workload(it.id.clone())).collect();
         if servers.is_empty() {
-            servers.push(Peer::Pods("istio-system".into(), Labels::from_iter([("app", "istiod")])));
+            servers
+                .push(EdgeEnd::Pods("istio-system".into(), Labels::from_iter([("app", "istiod")])));
         }
         for server in servers.iter().filter(|server| **server != source) {
             compiler.add(&source, server, Some(Port::tcp(ISTIOD_PORT)), &evidence);

@@ -9,7 +9,7 @@ use crate::compiler::Compiler;
 use crate::edge::{Confidence, Evidence, Rule};
 use crate::finding::FindingKind;
 use crate::options::{DefaultDeny, Hints, UnknownClients};
-use crate::peer::Peer;
+use crate::peer::EdgeEnd;
 use crate::port::Port;
 use crate::workload::Origin;
 
@@ -20,13 +20,13 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
     for service in inventory.all_services().filter(|service| service.origin != Origin::Cluster) {
         let backends =
             service.backends.iter().map(|id| &inventory.workloads[id]).filter(|it| it.is_managed);
-        let ports: Vec<(Peer, Option<Port>, bool)> = backends
+        let ports: Vec<(EdgeEnd, Option<Port>, bool)> = backends
             .flat_map(|backend| {
                 service.ports.iter().filter_map(move |port| {
                     let is_metrics =
                         port.name.contains("metrics") || service.name.contains("metrics");
                     Some((
-                        Peer::Workload(backend.id.clone()),
+                        EdgeEnd::Workload(backend.id.clone()),
                         Some(port.pod_port(backend)?),
                         is_metrics,
                     ))
@@ -47,10 +47,10 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
                 "it stays closed; declare its clients in an intent, learn them, or use --unknown-clients",
             ),
             UnknownClients::Namespace => (
-                Some(Peer::Pods(service.namespace.clone(), Labels::default())),
+                Some(EdgeEnd::Pods(service.namespace.clone(), Labels::default())),
                 "it admits its whole namespace",
             ),
-            UnknownClients::Cluster => (Some(Peer::AllPods), "it admits all pods"),
+            UnknownClients::Cluster => (Some(EdgeEnd::AllPods), "it admits all pods"),
         };
         compiler.report(
             FindingKind::Undeclared,
@@ -70,7 +70,7 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
 fn servers(
     compiler: &Compiler<'_, '_>,
     counts: impl Fn(Rule) -> bool,
-) -> BTreeSet<(Peer, Option<Port>)> {
+) -> BTreeSet<(EdgeEnd, Option<Port>)> {
     let has_rule = |evidence: &Evidence| {
         counts(evidence.rule)
             && (evidence.confidence != Confidence::Hint || compiler.options.hints == Hints::Accept)

@@ -3,7 +3,7 @@
 use crate::compiler::Compiler;
 use crate::edge::{Evidence, Rule};
 use crate::json::Fields as _;
-use crate::peer::{Peer, Symbol};
+use crate::peer::{EdgeEnd, Symbol};
 use crate::service::PortChoice;
 
 /// The fields that name the Service of a webhook or API.
@@ -17,10 +17,10 @@ const REFERENCES: [(&str, &str); 5] = [
 
 pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
     let inventory = compiler.inventory;
-    let mut clients = vec![Peer::Symbol(Symbol::WebhookClients)];
+    let mut clients = vec![EdgeEnd::Symbol(Symbol::WebhookClients)];
     // Managed control planes send their requests through these pods.
     let tunnels = inventory.workloads.values().filter(|it| &*it.id.name == "konnectivity-agent");
-    clients.extend(tunnels.map(|it| Peer::Workload(it.id.clone())));
+    clients.extend(tunnels.map(|it| EdgeEnd::Workload(it.id.clone())));
     for (kind, field) in REFERENCES {
         for document in inventory.of_kind(kind) {
             for (path, service) in document.value.all(field) {

@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use netenf_derive::{
-    Derivation, Documents, FindingKind, Language, Options, Peer, Plugin, Symbol, backend, derive,
+    Derivation, Documents, EdgeEnd, FindingKind, Language, Options, Plugin, Symbol, backend, derive,
 };
 use netenf_objects::Index;
 use netenf_objects::object::{Detail, parse_objects};
@@ -86,7 +86,7 @@ pub(crate) fn with<T>(
 /// manifest has. A hint ends with a question mark.
 pub(crate) fn summary(derivation: &Derivation<'_>) -> String {
     let edges =
-        derivation.edges.iter().filter(|edge| edge.destination != Peer::Symbol(Symbol::Dns));
+        derivation.edges.iter().filter(|edge| edge.destination != EdgeEnd::Symbol(Symbol::Dns));
     let edges = edges.map(|edge| short(&edge.to_string()) + if edge.is_hint() { "?" } else { "" });
     let findings = derivation
         .findings

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use netenf_api::Direction;
 use netenf_derive::audit::{audit, denials};
-use netenf_derive::{Derivation, Language, Peer};
+use netenf_derive::{Derivation, EdgeEnd, Language};
 use netenf_policy::Policies;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
@@ -131,7 +131,7 @@ proptest! {
     fn the_edges_are_the_calls_in_any_spelling_and_place(calls in calls()) {
         let found: BTreeSet<String> = with(&application(&calls).concat(), "", &CALICO, |it| {
             assert!(!format!("{:?} {:?}", it.edges, it.findings).contains("secret@"));
-            it.edges.iter().filter(|edge| matches!(edge.destination, Peer::Workload(_))).map(ToString::to_string).collect()
+            it.edges.iter().filter(|edge| matches!(edge.destination, EdgeEnd::Workload(_))).map(ToString::to_string).collect()
         });
         prop_assert_eq!(found, calls.iter().map(|call| call.edge()).collect());
     }

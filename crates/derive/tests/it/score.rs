@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use netenf_derive::{
-    Derivation, Documents, Hints, Language, Options, Peer, Rule, Symbol, audit, derive,
+    Derivation, Documents, EdgeEnd, Hints, Language, Options, Rule, Symbol, audit, derive,
 };
 use netenf_objects::object::Detail;
 use netenf_policy::{Policies, Policy};
@@ -157,7 +157,7 @@ fn score(derivation: &Derivation<'_>, truth: &[Policy], policies: &[Policy]) -> 
 fn is_exposed(derivation: &Derivation<'_>, (server, port): &judge::Open) -> bool {
     let rules = [Rule::Exposure, Rule::Route, Rule::Webhook, Rule::Scrape, Rule::Intent];
     let own = derivation.edges.iter().filter(|edge| {
-        edge.destination == Peer::Workload(server.clone()) && edge.port == Some(*port)
+        edge.destination == EdgeEnd::Workload(server.clone()) && edge.port == Some(*port)
     });
     own.into_iter().any(|edge| rules.iter().any(|rule| edge.has_rule(*rule)))
 }
@@ -270,7 +270,7 @@ fn every_set_of_np_guard_gets_its_edges_and_no_more_open_ports() {
             "{set}"
         );
         for more in edges.difference(&their_edges) {
-            let ends = [&more.client, &more.server].map(|id| Peer::Workload(id.clone()));
+            let ends = [&more.client, &more.server].map(|id| EdgeEnd::Workload(id.clone()));
             assert!(
                 derivation
                     .edges

@@ -16,8 +16,8 @@ use std::sync::Arc;
 
 use foldhash::quality::FixedState;
 use netenf_learn::{
-    DropReason, Endpoint, Event, Icmp, Network, Observation, PodName, Provider, ReportedIdentity,
-    ServiceRef, TcpFlags, Timestamp, Transport, Verdict,
+    DropReason, Event, FlowEndpoint, Icmp, Network, Observation, PodName, Provider,
+    ReportedIdentity, ServiceRef, TcpFlags, Timestamp, Transport, Verdict,
 };
 use serde_json::value::RawValue;
 
@@ -127,12 +127,12 @@ impl Decoder {
         })
     }
 
-    fn endpoint(&mut self, side: Side<'_>, line: &str) -> Result<Endpoint, DecodeError> {
+    fn endpoint(&mut self, side: Side<'_>, line: &str) -> Result<FlowEndpoint, DecodeError> {
         let Self { endpoints, names, cache_key, .. } = self;
         side.write_cache_key(cache_key);
         let identity = endpoints
             .try_get_or_insert_with(cache_key, || identity(side, names, line).map(Arc::new))?;
-        Ok(Endpoint { identity, address: None, names: Vec::new() })
+        Ok(FlowEndpoint { identity, address: None, names: Vec::new() })
     }
 
     /// The protocol. Felix, Calico's node agent, writes names in lower case, and numbers for

@@ -12,7 +12,7 @@ mod wire;
 
 use std::sync::Arc;
 
-use netenf_learn::{Endpoint, PodName, PolicyRef, ReportedIdentity, ServiceRef};
+use netenf_learn::{FlowEndpoint, PodName, PolicyRef, ReportedIdentity, ServiceRef};
 
 use self::dry_run::DryRuns;
 pub(crate) use self::text_log::to_json as text_to_json;
@@ -105,14 +105,14 @@ impl Decoder {
     }
 
     /// The endpoint that one side of an access line describes, without its address.
-    fn endpoint(&mut self, side: &Side<'_>) -> Endpoint {
+    fn endpoint(&mut self, side: &Side<'_>) -> FlowEndpoint {
         let mesh_identity = Text::non_empty(side.identity.as_ref());
         let mesh_identity =
             mesh_identity.map(|text| text.strip_prefix("spiffe://").unwrap_or(text));
         let namespace = Text::non_empty(side.namespace.as_ref());
         let pod = Text::non_empty(side.workload.as_ref());
         let identity = self.identity(namespace, pod, mesh_identity);
-        Endpoint { identity, address: None, names: Vec::new() }
+        FlowEndpoint { identity, address: None, names: Vec::new() }
     }
 }
 

@@ -15,11 +15,11 @@ const MAX_NODES: usize = 5_000;
 /// The nodes that report, and those that stopped a moment ago.
 #[derive(Debug, Default)]
 pub(super) struct ConnectedNodes {
-    nodes: HashMap<String, Node>,
+    nodes: HashMap<String, ConnectedNode>,
 }
 
 #[derive(Debug, Default)]
-struct Node {
+struct ConnectedNode {
     streams: usize,
     /// When the last stream ended, and how; `None` while there is one.
     disconnected: Option<(Instant, Disconnection)>,
@@ -58,7 +58,8 @@ impl ConnectedNodes {
     /// Removes and returns a node that has had no stream for [`UNAVAILABLE_AFTER`] at `now`. If too
     /// many nodes are tracked, the one without a stream for longest is returned early.
     pub(super) fn take_unavailable(&mut self, now: Instant) -> Option<(String, Disconnection)> {
-        let disconnected = |(name, node): (_, &Node)| Some((node.disconnected.as_ref()?.0, name));
+        let disconnected =
+            |(name, node): (_, &ConnectedNode)| Some((node.disconnected.as_ref()?.0, name));
         let (time, name) = self.nodes.iter().filter_map(disconnected).min()?;
         if now.saturating_duration_since(time) < UNAVAILABLE_AFTER && self.nodes.len() <= MAX_NODES
         {

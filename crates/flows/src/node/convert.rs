@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netenf_learn::{
-    Direction, DropReason, Endpoint, Entities, Event, Icmp, LostEvents, Network, Observation,
+    Direction, DropReason, Entities, Event, FlowEndpoint, Icmp, LostEvents, Network, Observation,
     PodName, PolicyRef, Provider, ReportedIdentity, Reporter, ServiceRef, TcpFlags, Timestamp,
     Transport, Verdict, WorkloadName,
 };
@@ -227,7 +227,7 @@ impl Converter {
         })))
     }
 
-    fn endpoint(&mut self, peer: &v1::Peer) -> Result<Endpoint, Unreadable> {
+    fn endpoint(&mut self, peer: &v1::Peer) -> Result<FlowEndpoint, Unreadable> {
         let address = match peer.address.as_str() {
             "" => None,
             text => Some(
@@ -241,7 +241,7 @@ impl Converter {
             return Err("a name is too long");
         }
         let names = peer.names.iter().take(MAX_NAMES).map(|name| self.names.intern(name)).collect();
-        Ok(Endpoint { identity: self.identity(peer)?, address, names })
+        Ok(FlowEndpoint { identity: self.identity(peer)?, address, names })
     }
 
     fn identity(&mut self, peer: &v1::Peer) -> Result<Arc<ReportedIdentity>, Unreadable> {
@@ -312,7 +312,7 @@ fn cache_key(texts: &[&str]) -> Result<String, Unreadable> {
 fn reporting_side(
     edge: &v1::Edge,
     verdict: Verdict,
-    [source, destination]: [&Endpoint; 2],
+    [source, destination]: [&FlowEndpoint; 2],
 ) -> Result<Option<(Direction, Reporter)>, Unreadable> {
     let has_addresses = source.address.is_some() && destination.address.is_some();
     let (side, subject) = match v1::Direction::try_from(edge.direction) {

@@ -18,13 +18,13 @@ const MAX_NODES: usize = 5_000;
 /// The reports that were delivered, by node.
 #[derive(Debug, Default)]
 pub(super) struct ReportSequences {
-    nodes: HashMap<String, Node>,
+    nodes: HashMap<String, NodeSequence>,
     /// Counts accesses, to find the node that was silent longest.
     clock: u64,
 }
 
 #[derive(Debug, Default)]
-struct Node {
+struct NodeSequence {
     runs: VecDeque<Run>,
     last_access: u64,
     /// The end of the latest window.

@@ -27,7 +27,7 @@ pub(super) struct InputReader {
 
 /// The next part of an input.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Entry {
+pub(super) enum InputPart {
     /// A text to decode.
     Text(TextRef),
     /// A blank line, or a part of a line that the container runtime split.
@@ -133,25 +133,25 @@ impl InputReader {
 
     /// The next part of the input.
     #[inline]
-    pub(super) fn next(&mut self) -> io::Result<Entry> {
+    pub(super) fn next(&mut self) -> io::Result<InputPart> {
         if !self.unwrapped.is_empty()
             && let Some(line) = self.next_unwrapped()
         {
-            return Ok(Entry::Text(TextRef::Unwrapped(line)));
+            return Ok(InputPart::Text(TextRef::Unwrapped(line)));
         }
         let frame = match &mut self.documents {
             None => self.lines.next()?,
             Some(documents) => documents.next(&mut self.lines, self.limit)?,
         };
         Ok(match frame {
-            Frame::Text(_) if self.documents.is_some() => Entry::Text(TextRef::Document),
+            Frame::Text(_) if self.documents.is_some() => InputPart::Text(TextRef::Document),
             Frame::Text(line) => self.remove_prefix(line),
-            Frame::TooLong => Entry::Bad(self.too_long()),
-            Frame::Truncated => Entry::Bad("the compressed data is cut off here".into()),
-            Frame::End if self.joiner.finish() => {
-                Entry::Bad("the container runtime split the line, and its end is missing".into())
-            }
-            Frame::End => Entry::End,
+            Frame::TooLong => InputPart::Bad(self.too_long()),
+            Frame::Truncated => InputPart::Bad("the compressed data is cut off here".into()),
+            Frame::End if self.joiner.finish() => InputPart::Bad(
+                "the container runtime split the line, and its end is missing".into(),
+            ),
+            Frame::End => InputPart::End,
         })
     }
 
@@ -172,18 +172,18 @@ impl InputReader {
 
     /// Removes the container runtime's prefix from a line.
     #[inline]
-    fn remove_prefix(&mut self, line: Range<usize>) -> Entry {
+    fn remove_prefix(&mut self, line: Range<usize>) -> InputPart {
         let text = self.lines.bytes(line.clone()).trim_ascii_end();
         if text.is_empty() {
-            return Entry::Blank;
+            return InputPart::Blank;
         }
         let end = line.start + text.len();
         match self.joiner.remove_prefix(text) {
-            Unwrapped::From(offset) if offset == text.len() => Entry::Blank,
-            Unwrapped::From(offset) => Entry::Text(TextRef::Line(line.start + offset..end)),
-            Unwrapped::Joined => Entry::Text(TextRef::Joined),
-            Unwrapped::Partial => Entry::Blank,
-            Unwrapped::TooLong => Entry::Bad(self.too_long()),
+            Unwrapped::From(offset) if offset == text.len() => InputPart::Blank,
+            Unwrapped::From(offset) => InputPart::Text(TextRef::Line(line.start + offset..end)),
+            Unwrapped::Joined => InputPart::Text(TextRef::Joined),
+            Unwrapped::Partial => InputPart::Blank,
+            Unwrapped::TooLong => InputPart::Bad(self.too_long()),
         }
     }
 

@@ -6,7 +6,7 @@ use super::{parse_object, push};
 use crate::proto_json::Text;
 
 #[derive(Deserialize)]
-struct Entry<'a> {
+struct JournalEntry<'a> {
     #[serde(borrow, rename = "MESSAGE")]
     message: Message<'a>,
 }
@@ -21,8 +21,10 @@ enum Message<'a> {
 
 pub(super) fn unwrap(line: &[u8], lines: &mut Vec<u8>) -> bool {
     match parse_object(line) {
-        Some(Entry { message: Message::Text(text) }) => push(text.as_str().as_bytes(), lines),
-        Some(Entry { message: Message::Bytes(bytes) }) => push(&bytes, lines),
+        Some(JournalEntry { message: Message::Text(text) }) => {
+            push(text.as_str().as_bytes(), lines);
+        }
+        Some(JournalEntry { message: Message::Bytes(bytes) }) => push(&bytes, lines),
         None => return false,
     }
     true

@@ -8,7 +8,7 @@ use super::{parse_object, push};
 use crate::proto_json::Text;
 
 #[derive(Deserialize)]
-struct Entry<'a> {
+struct LokiEntry<'a> {
     #[serde(borrow)]
     line: Option<Text<'a>>,
     /// Time, line and, in newer versions, an object with metadata.
@@ -18,15 +18,15 @@ struct Entry<'a> {
 
 pub(super) fn unwrap(line: &[u8], lines: &mut Vec<u8>) -> bool {
     match parse_object(line) {
-        Some(Entry { line: Some(line), .. }) => push(line.as_str().as_bytes(), lines),
-        Some(Entry { values: Some(values), .. }) => {
+        Some(LokiEntry { line: Some(line), .. }) => push(line.as_str().as_bytes(), lines),
+        Some(LokiEntry { values: Some(values), .. }) => {
             for value in values.iter().filter_map(|value| value.get(1)) {
                 if let Ok(line) = serde_json::from_str::<Text<'_>>(value.get()) {
                     push(line.as_str().as_bytes(), lines);
                 }
             }
         }
-        Some(Entry { line: None, values: None }) | None => return false,
+        Some(LokiEntry { line: None, values: None }) | None => return false,
     }
     true
 }

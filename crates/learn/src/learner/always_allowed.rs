@@ -12,7 +12,7 @@ use super::endpoint::ResolvedEndpoints;
 use crate::classify::SkipReason;
 use crate::cluster_lookup::ClusterLookup;
 use crate::identity::Identity;
-use crate::observation::{Endpoint, Entities, Observation, Transport};
+use crate::observation::{Entities, FlowEndpoint, Observation, Transport};
 use crate::resolve::is_ambient_probe;
 use crate::totals::ObservationTotals;
 
@@ -87,7 +87,7 @@ impl<D: ClusterLookup> Learner<D> {
 
 /// The skip reason for a kubelet probe under Istio ambient, or for the answer to one.
 pub(super) fn probe_skip_reason(observation: &Observation) -> Option<SkipReason> {
-    let is_probe = |endpoint: &Endpoint| endpoint.address.is_some_and(is_ambient_probe);
+    let is_probe = |endpoint: &FlowEndpoint| endpoint.address.is_some_and(is_ambient_probe);
     match (is_probe(&observation.source), is_probe(&observation.destination)) {
         (true, _) => Some(SkipReason::AmbientProbe),
         (false, true) => Some(SkipReason::Reply),

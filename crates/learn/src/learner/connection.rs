@@ -15,7 +15,7 @@ use crate::connection_table::{
     DENIAL_BIT, HashedEndpoint, Opening, ReportKind, address_pair_hash, attempt_pair_hash,
 };
 use crate::observation::{
-    Endpoint, Event, Observation, PodName, Provider, Reporter, ServiceRef, TcpFlags, Transport,
+    Event, FlowEndpoint, Observation, PodName, Provider, Reporter, ServiceRef, TcpFlags, Transport,
 };
 use crate::totals::{EdgeKey, EdgeTotals, MAX_SET_SIZE, ReportingNodes, keep_smallest_in_list};
 
@@ -154,7 +154,7 @@ impl<D: ClusterLookup> Learner<D> {
         observation: &Observation,
         endpoints: ResolvedEndpoints,
     ) -> (HashedEndpoint, HashedEndpoint) {
-        let hashed = |endpoint: &Endpoint, port: Option<u16>, identity: u32, side: u64| {
+        let hashed = |endpoint: &FlowEndpoint, port: Option<u16>, identity: u32, side: u64| {
             let rank = self.identities[identity as usize].rank;
             let port = port.unwrap_or_default();
             let address_hash = endpoint.address.map_or_else(|| mix(rank, 9), hash_address);

@@ -10,7 +10,7 @@ use super::endpoint::ResolvedEndpoints;
 use crate::classify::SkipReason;
 use crate::cluster_lookup::ClusterLookup;
 use crate::connection_table::{Denied, ReportKind};
-use crate::observation::{Direction, Endpoint, Entities, Observation, Reporter};
+use crate::observation::{Direction, Entities, FlowEndpoint, Observation, Reporter};
 use crate::totals::{DenialKey, DenialTotals, ObservationTotals};
 
 /// How many distinct denials are stored.
@@ -68,7 +68,7 @@ impl<D: ClusterLookup> Learner<D> {
 
     /// Whether the source reported a pod as outside the cluster, because its identity was not
     /// assigned yet.
-    fn is_pod_reported_as_world(&self, endpoint: &Endpoint, identity: u32) -> bool {
+    fn is_pod_reported_as_world(&self, endpoint: &FlowEndpoint, identity: u32) -> bool {
         let is_workload = self.identities[identity as usize].identity.workload().is_some();
         is_workload
             && endpoint.identity.pod.is_none()

@@ -13,7 +13,7 @@ use crate::cluster_lookup::{AddressOwner, ClusterLookup};
 use crate::config::PeerKind;
 use crate::gap::MAX_NODES;
 use crate::identity::Identity;
-use crate::observation::{Endpoint, Entities, Observation, Provider, ReportedIdentity};
+use crate::observation::{Entities, FlowEndpoint, Observation, Provider, ReportedIdentity};
 use crate::resolve::{
     ResolvedIdentity, WAYPOINT, depends_on_time, has_only_dns_name, is_remote, remote_identity,
     resolve,
@@ -78,7 +78,7 @@ impl<D: ClusterLookup> Learner<D> {
     /// Whether a node reports traffic in which no pod takes part. On a public address that is mostly
     /// scans, whose addresses must not use up the limit of identities.
     fn is_outside_pods(&self, observation: &Observation) -> bool {
-        let is_pod = |endpoint: &Endpoint| {
+        let is_pod = |endpoint: &FlowEndpoint| {
             let owner = |address| self.cluster.address_owner(address, observation.address_time());
             matches!(endpoint.address.and_then(owner), Some(AddressOwner::Pod(_)))
         };
@@ -90,7 +90,7 @@ impl<D: ClusterLookup> Learner<D> {
     fn resolve_cached(
         &mut self,
         observation: &Observation,
-        endpoint: &Endpoint,
+        endpoint: &FlowEndpoint,
         is_source: bool,
         node: Option<u32>,
     ) -> Result<u32, SkipReason> {
@@ -123,7 +123,7 @@ impl<D: ClusterLookup> Learner<D> {
     fn cache(
         &mut self,
         key: IdentityCacheKey,
-        endpoint: &Endpoint,
+        endpoint: &FlowEndpoint,
         result: Result<u32, SkipReason>,
     ) {
         if self.identity_cache.len() >= MAX_CACHED_IDENTITIES {
@@ -136,7 +136,7 @@ impl<D: ClusterLookup> Learner<D> {
     fn resolve_endpoint(
         &mut self,
         observation: &Observation,
-        endpoint: &Endpoint,
+        endpoint: &FlowEndpoint,
         is_source: bool,
     ) -> Result<u32, SkipReason> {
         let remote = remote_identity(observation.node.as_deref(), &endpoint.identity);
@@ -149,7 +149,7 @@ impl<D: ClusterLookup> Learner<D> {
     }
 
     /// The caller's mesh identity, which Istio's policies name instead of its workload.
-    fn mesh_account(&self, observation: &Observation, endpoint: &Endpoint) -> Option<Identity> {
+    fn mesh_account(&self, observation: &Observation, endpoint: &FlowEndpoint) -> Option<Identity> {
         let is_mesh = self.config.backend.peers == PeerKind::Identity
             && observation.provider == Provider::Ztunnel;
         endpoint.identity.mesh_identity.clone().filter(|_| is_mesh).map(Identity::Account)
@@ -159,7 +159,7 @@ impl<D: ClusterLookup> Learner<D> {
     pub(super) fn record_identity(
         &mut self,
         resolved: ResolvedIdentity,
-        endpoint: &Endpoint,
+        endpoint: &FlowEndpoint,
         observation: &Observation,
     ) -> Result<u32, SkipReason> {
         let ResolvedIdentity { identity, labels, note } = resolved;
@@ -195,7 +195,7 @@ impl<D: ClusterLookup> Learner<D> {
         Ok(id)
     }
 
-    fn is_waypoint(&self, endpoint: &Endpoint, observation: &Observation) -> bool {
+    fn is_waypoint(&self, endpoint: &FlowEndpoint, observation: &Observation) -> bool {
         let (Some(namespace), Some(pod)) = (&endpoint.identity.namespace, &endpoint.identity.pod)
         else {
             return false;

@@ -13,7 +13,7 @@ use crate::proposal::{Provenance, Reason};
 use crate::proposal_builder::Sorted;
 use crate::proposal_builder::dns::ClusterDns;
 use crate::proposal_builder::draft::{RulePort, TrafficDetails};
-use crate::proposal_builder::edge::{Edge, EdgeState, MergedEdges};
+use crate::proposal_builder::edge::{EdgeState, MergedEdge, MergedEdges};
 use crate::proposal_builder::identity_group::IdentityGroups;
 use crate::totals::{AmbiguousKey, AmbiguousTotals, EdgeKey, ObservationTotals};
 
@@ -46,7 +46,7 @@ pub(super) struct Assigner<'a, D> {
 
 /// Traffic of one kind between two endpoints.
 enum TrafficEntry<'a> {
-    Edge(&'a EdgeKey, &'a Edge),
+    Edge(&'a EdgeKey, &'a MergedEdge),
     Ambiguous(&'a AmbiguousKey, &'a AmbiguousTotals),
     Unsupported(&'a UnsupportedKey, &'a ObservationTotals),
 }
@@ -193,7 +193,7 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
         }
     }
 
-    fn edge_details(&self, edge: &Edge) -> TrafficDetails {
+    fn edge_details(&self, edge: &MergedEdge) -> TrafficDetails {
         let provenance =
             if edge.inferred.is_some() { Provenance::Inferred } else { Provenance::Observed };
         TrafficDetails {

@@ -23,7 +23,7 @@ mod direction;
 /// edges.
 pub(super) struct MergedEdges {
     /// Sorted by key.
-    pub(super) edges: Vec<(EdgeKey, Edge)>,
+    pub(super) edges: Vec<(EdgeKey, MergedEdge)>,
     /// Packets whose direction is unknown, sorted by key.
     pub(super) ambiguous: Vec<(AmbiguousKey, AmbiguousTotals)>,
     /// Indexes of the learner's edges. Those that were merged are next to each other.
@@ -32,7 +32,7 @@ pub(super) struct MergedEdges {
 
 /// A merged edge.
 #[derive(Debug, Clone)]
-pub(super) struct Edge {
+pub(super) struct MergedEdge {
     pub(super) first: i64,
     pub(super) last: i64,
     pub(super) observations: u64,
@@ -61,9 +61,9 @@ pub(super) enum EdgeState {
 /// Edges by key while they are merged.
 struct EdgeMap {
     /// Sorted by key.
-    learned: Vec<(EdgeKey, Edge)>,
+    learned: Vec<(EdgeKey, MergedEdge)>,
     /// Edges without learned ones, from packets whose direction was inferred.
-    inferred: Sorted<EdgeKey, Edge>,
+    inferred: Sorted<EdgeKey, MergedEdge>,
 }
 
 /// Merges the learner's edges by their merged identities.
@@ -123,7 +123,11 @@ pub(super) fn merge<D: ClusterLookup>(
 
 impl MergedEdges {
     /// Whether the edge's connections work.
-    pub(super) fn state<D: ClusterLookup>(&self, edge: &Edge, learner: &Learner<D>) -> EdgeState {
+    pub(super) fn state<D: ClusterLookup>(
+        &self,
+        edge: &MergedEdge,
+        learner: &Learner<D>,
+    ) -> EdgeState {
         let AttemptCounts { answered, maybe_answered, repeated, silent, waiting, .. } =
             edge.attempts;
         // A node that reports answers would have reported the answer to an attempt that it saw.
@@ -147,7 +151,7 @@ impl MergedEdges {
     /// The services that clients used, or `direct`.
     pub(super) fn services<D: ClusterLookup>(
         &self,
-        edge: &Edge,
+        edge: &MergedEdge,
         learner: &Learner<D>,
     ) -> BTreeSet<Arc<str>> {
         let services = self.members(edge, learner).flat_map(|totals| &totals.services);
@@ -162,7 +166,7 @@ impl MergedEdges {
     /// The ports of the services that clients used.
     pub(super) fn service_ports<D: ClusterLookup>(
         &self,
-        edge: &Edge,
+        edge: &MergedEdge,
         learner: &Learner<D>,
     ) -> BTreeSet<u16> {
         let services = self.members(edge, learner).flat_map(|totals| &totals.services);
@@ -172,7 +176,7 @@ impl MergedEdges {
     /// The smallest pair of pod names.
     pub(super) fn example<D: ClusterLookup>(
         &self,
-        edge: &Edge,
+        edge: &MergedEdge,
         learner: &Learner<D>,
     ) -> Option<(Arc<str>, Arc<str>)> {
         self.members(edge, learner).filter_map(|totals| totals.example.as_ref()).min().cloned()
@@ -181,7 +185,7 @@ impl MergedEdges {
     /// The learned edges that were merged into `edge`.
     fn members<'a, D: ClusterLookup>(
         &'a self,
-        edge: &Edge,
+        edge: &MergedEdge,
         learner: &'a Learner<D>,
     ) -> impl Iterator<Item = &'a EdgeTotals> {
         let members = &self.members[edge.members.start as usize..edge.members.end as usize];
@@ -194,22 +198,22 @@ impl MergedEdges {
 impl EdgeMap {
     /// The edge of `key`. Keys arrive sorted, so it is the last edge or a new one, whose members
     /// start at `position`.
-    fn last_or_new(&mut self, key: EdgeKey, position: u32) -> &mut Edge {
+    fn last_or_new(&mut self, key: EdgeKey, position: u32) -> &mut MergedEdge {
         if self.learned.last().is_none_or(|(last, _)| *last != key) {
-            self.learned.push((key, Edge::new(position)));
+            self.learned.push((key, MergedEdge::new(position)));
         }
         let last = self.learned.len() - 1;
         &mut self.learned[last].1
     }
 
-    fn get(&self, key: &EdgeKey) -> Option<&Edge> {
+    fn get(&self, key: &EdgeKey) -> Option<&MergedEdge> {
         match self.find_learned(key) {
             Ok(index) => Some(&self.learned[index].1),
             Err(_) => self.inferred.get(key),
         }
     }
 
-    fn get_mut(&mut self, key: &EdgeKey) -> Option<&mut Edge> {
+    fn get_mut(&mut self, key: &EdgeKey) -> Option<&mut MergedEdge> {
         match self.find_learned(key) {
             Ok(index) => Some(&mut self.learned[index].1),
             Err(_) => self.inferred.get_mut(key),
@@ -217,10 +221,10 @@ impl EdgeMap {
     }
 
     /// The edge of `key`; creates it if necessary.
-    fn entry(&mut self, key: EdgeKey) -> &mut Edge {
+    fn entry(&mut self, key: EdgeKey) -> &mut MergedEdge {
         match self.find_learned(&key) {
             Ok(index) => &mut self.learned[index].1,
-            Err(_) => self.inferred.entry(key).or_insert_with(|| Edge::new(0)),
+            Err(_) => self.inferred.entry(key).or_insert_with(|| MergedEdge::new(0)),
         }
     }
 
@@ -228,7 +232,7 @@ impl EdgeMap {
         self.learned.binary_search_by(|(known, _)| known.cmp(key))
     }
 
-    fn into_sorted(mut self) -> Vec<(EdgeKey, Edge)> {
+    fn into_sorted(mut self) -> Vec<(EdgeKey, MergedEdge)> {
         self.learned.reserve_exact(self.inferred.len());
         self.learned.extend(self.inferred);
         self.learned.sort_unstable_by_key(|(key, _)| *key);
@@ -236,9 +240,9 @@ impl EdgeMap {
     }
 }
 
-// === impl Edge ===
+// === impl MergedEdge ===
 
-impl Edge {
+impl MergedEdge {
     /// An empty edge whose members start at `position`.
     fn new(position: u32) -> Self {
         Self {

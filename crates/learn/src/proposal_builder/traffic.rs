@@ -6,7 +6,7 @@ use super::edge::EdgeState;
 use super::{Proposals, peer, to_timestamp};
 use crate::classify::SkipReason;
 use crate::cluster_lookup::ClusterLookup;
-use crate::observation::Endpoint;
+use crate::observation::FlowEndpoint;
 use crate::proposal::{ObservedEndpoint, Peer, Reason};
 use crate::resolve::resolve;
 use crate::time::Timestamp;
@@ -49,7 +49,7 @@ pub enum TrafficState {
 /// skipped.
 pub fn describe_endpoint(
     cluster: &dyn ClusterLookup,
-    endpoint: &Endpoint,
+    endpoint: &FlowEndpoint,
     time: Option<Timestamp>,
 ) -> Result<Peer, SkipReason> {
     let resolved = resolve(cluster, endpoint, time)?;
@@ -61,7 +61,7 @@ pub fn describe_endpoint(
 /// Resolves an endpoint to what policies see. Fails if the endpoint is skipped.
 pub fn resolve_endpoint(
     cluster: &dyn ClusterLookup,
-    endpoint: &Endpoint,
+    endpoint: &FlowEndpoint,
     time: Option<Timestamp>,
 ) -> Result<ObservedEndpoint, SkipReason> {
     let resolved = resolve(cluster, endpoint, time)?;

@@ -5,11 +5,11 @@ use crate::NoObjects;
 use crate::observation::WorkloadName;
 use crate::test_observation::pod;
 
-fn endpoint(identity: ReportedIdentity, address: &str) -> Endpoint {
-    Endpoint { identity: Arc::new(identity), address: address.parse().ok(), names: Vec::new() }
+fn endpoint(identity: ReportedIdentity, address: &str) -> FlowEndpoint {
+    FlowEndpoint { identity: Arc::new(identity), address: address.parse().ok(), names: Vec::new() }
 }
 
-fn resolved(endpoint: &Endpoint) -> Result<Identity, SkipReason> {
+fn resolved(endpoint: &FlowEndpoint) -> Result<Identity, SkipReason> {
     resolve(&NoObjects, endpoint, None).map(|resolved| resolved.identity)
 }
 

@@ -40,25 +40,25 @@ pub(crate) const UDP: u8 = 17;
 pub(crate) const SCTP: u8 = 132;
 
 /// An address and a port, which is 0 for protocols without ports.
-pub(crate) type Endpoint = (IpAddr, u16);
+pub(crate) type AddressPort = (IpAddr, u16);
 
 /// What identifies an entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Key {
     /// The sender of the first packet, before translation.
-    pub(crate) client: Endpoint,
+    pub(crate) client: AddressPort,
     /// The destination of the first packet, before translation.
-    pub(crate) called: Endpoint,
+    pub(crate) called: AddressPort,
     pub(crate) protocol: u8,
     pub(crate) zone: u16,
 }
 
 /// A tracked connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Entry {
+pub(crate) struct ConntrackEntry {
     pub(crate) key: Key,
     /// The destination after translation.
-    pub(crate) server: Endpoint,
+    pub(crate) server: AddressPort,
     pub(crate) is_answered: bool,
     /// Whether packets continued after the answer.
     pub(crate) is_assured: bool,
@@ -102,9 +102,9 @@ impl Key {
     }
 }
 
-// === impl Entry ===
+// === impl ConntrackEntry ===
 
-impl Entry {
+impl ConntrackEntry {
     /// Whether packets may still flow. A UDP query that got its answer has ended.
     pub(crate) fn is_open(&self) -> bool {
         self.tcp_state
@@ -134,7 +134,7 @@ impl Entry {
 }
 
 /// The protocol, the source and the destination.
-fn tuple(bytes: &[u8]) -> Option<(u8, Endpoint, Endpoint)> {
+fn tuple(bytes: &[u8]) -> Option<(u8, AddressPort, AddressPort)> {
     let addresses = attribute(bytes, TUPLE_ADDRESSES)?;
     let transport = attribute(bytes, TUPLE_PROTOCOL)?;
     let endpoint = |side: usize| {
@@ -146,7 +146,7 @@ fn tuple(bytes: &[u8]) -> Option<(u8, Endpoint, Endpoint)> {
     Some((protocol, endpoint(0)?, endpoint(1)?))
 }
 
-fn encode_tuple(kind: u16, protocol: u8, endpoints: [Endpoint; 2]) -> Vec<u8> {
+fn encode_tuple(kind: u16, protocol: u8, endpoints: [AddressPort; 2]) -> Vec<u8> {
     let (mut addresses, mut transport) = (Vec::new(), encode(PROTOCOL_NUMBER, &[protocol]));
     for (side, (address, port)) in endpoints.into_iter().enumerate() {
         addresses.extend(match address {

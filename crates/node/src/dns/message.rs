@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use etherparse::{NetSlice, SlicedPacket, TcpSlice, TransportSlice};
 
-use crate::conntrack::entry::Endpoint;
+use crate::conntrack::entry::AddressPort;
 use crate::generations::Generations;
 
 pub(super) const PORT: u16 = 53;
@@ -19,7 +19,7 @@ const MAX_INCOMPLETE: usize = 8 << 10;
 pub(super) struct Messages {
     resolvers: Vec<IpAddr>,
     /// By client.
-    streams: Generations<Endpoint, Stream>,
+    streams: Generations<AddressPort, Stream>,
 }
 
 /// What a resolver has sent on a TCP connection.

@@ -22,7 +22,7 @@ fn the_remaining_time_shows_the_last_packet(
         time_wait: 120,
         ..Timeouts::default()
     };
-    let entry = Entry {
+    let entry = ConntrackEntry {
         tcp_state: Some(state),
         timeout: Some(remaining),
         ..entry(TCP, "10.0.0.1:9 10.0.0.2:80")

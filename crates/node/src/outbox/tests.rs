@@ -7,7 +7,7 @@ use proptest::test_runner::{Config, RngSeed};
 use super::*;
 use crate::conntrack::entry::TCP;
 use crate::conntrack::entry::tests::entry;
-use crate::edge::{Edge, Merge, Outcome, Totals};
+use crate::edge::{Merge, NodeEdge, Outcome, Totals};
 use crate::window::{EdgeTable, Loss};
 
 const LIMIT: usize = 1_500;
@@ -15,7 +15,7 @@ const LIMIT: usize = 1_500;
 /// A window with one connection to each of the ports from 1 to `ports`.
 fn window(ports: u16) -> Window {
     let mut table = EdgeTable::new(usize::MAX);
-    let mut edge = Edge::of(&entry(TCP, "10.0.0.1:9 10.0.0.2:1")).unwrap();
+    let mut edge = NodeEdge::of(&entry(TCP, "10.0.0.1:9 10.0.0.2:1")).unwrap();
     for port in 1..=ports {
         edge.server.1 = port;
         table.add(edge, Totals::one(Outcome::Answered, Timestamp(0)), Merge::Sum);

@@ -25,7 +25,7 @@ fn counts_each_connection_once(#[case] events: &str, #[case] expected: [u32; 3])
     let (mut tracker, mut is_answered) = (Tracker::new(10), false);
     let mut new = entry(TCP, "10.0.0.1:40000 10.96.0.9:80 10.0.0.2:8080");
     for event in events.split(' ') {
-        let reset = Entry { tcp_state: Some(TcpState::Closed), ..new };
+        let reset = ConntrackEntry { tcp_state: Some(TcpState::Closed), ..new };
         let lookup = &mut move |_: &Key| is_answered;
         match event {
             "new" => tracker.update(Change::New, &new, NOW, lookup),
@@ -33,7 +33,7 @@ fn counts_each_connection_once(#[case] events: &str, #[case] expected: [u32; 3])
             "look" => tracker.look_up_new(NOW, lookup),
             "reset" => tracker.update(Change::Destroyed, &reset, NOW, lookup),
             "evict" => tracker.update(Change::Destroyed, &new, NOW, lookup),
-            "table" => tracker.add_existing(&Entry { is_answered: true, ..new }, NOW, NOW),
+            "table" => tracker.add_existing(&ConntrackEntry { is_answered: true, ..new }, NOW, NOW),
             "expire" => tracker.expire(NOW, lookup),
             _ => new.key.zone += 1,
         }
@@ -53,16 +53,16 @@ fn an_unanswered_connection_keeps_the_time_of_its_start() {
 
 #[rstest]
 #[case::handshake(entry(TCP, "10.0.0.1:80 10.0.0.2:40000"), None)]
-#[case::picked_up(Entry { has_handshake: false, ..entry(TCP, "10.0.0.1:80 10.0.0.2:40000") }, Some(80))]
+#[case::picked_up(ConntrackEntry { has_handshake: false, ..entry(TCP, "10.0.0.1:80 10.0.0.2:40000") }, Some(80))]
 #[case::query(entry(UDP, "10.0.0.2:40000 10.0.0.1:53"), None)]
 #[case::late_answer(entry(UDP, "10.0.0.1:53 10.0.0.2:40000"), Some(53))]
 #[case::translated(entry(UDP, "10.0.0.1:53 10.96.0.9:80 10.0.0.2:40000"), None)]
 #[case::node_port_on_loopback(entry(TCP, "127.0.0.1:40000 127.0.0.1:30080 10.0.0.2:80"), None)]
 fn keeps_the_clients_port_if_the_opener_is_unknown(
-    #[case] entry: Entry,
+    #[case] entry: ConntrackEntry,
     #[case] expected: Option<u16>,
 ) {
-    assert_eq!(Edge::of(&entry).unwrap().client_port, expected);
+    assert_eq!(NodeEdge::of(&entry).unwrap().client_port, expected);
 }
 
 #[rstest]

@@ -7,7 +7,9 @@ use std::sync::Arc;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_policy::{Endpoint, PodEndpoint};
 
-use super::{Index, MAX_OWNER_DEPTH, NamedPort, Node, NodeAddress, ObjectKey, Pod, WorkloadEntry};
+use super::{
+    Index, IndexedNode, MAX_OWNER_DEPTH, NamedPort, NodeAddress, ObjectKey, Pod, WorkloadEntry,
+};
 
 impl Index {
     /// Every workload without a controller, sorted. A pod without a controller is a workload too.
@@ -94,7 +96,7 @@ impl Index {
 
     /// The node as an endpoint; `None` if there is no such node.
     pub fn endpoint_of_node(&self, name: &str) -> Option<Endpoint> {
-        self.nodes.get(name).map(|Node { model: node, .. }| Endpoint::Node {
+        self.nodes.get(name).map(|IndexedNode { model: node, .. }| Endpoint::Node {
             name: node.name.clone(),
             labels: node.labels.clone(),
             addresses: self.matched_node_addresses(&node.addresses),

@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1 as core;
 use netenf_policy::cluster;
 
 use super::apply::remove_value;
-use super::{Index, Node, NodeAddress};
+use super::{Index, IndexedNode, NodeAddress};
 use crate::label::labels;
 
 /// Annotations in which network plugins store the addresses of a node's routers and tunnels.
@@ -28,7 +28,7 @@ impl Index {
     pub(super) fn apply_node(&mut self, node: core::Node) {
         let name: Arc<str> = node.metadata.name.as_deref().unwrap_or_default().into();
         self.remove_node(&name);
-        let node = Node::read(name.clone(), node);
+        let node = IndexedNode::read(name.clone(), node);
         for (address, kind) in &node.claims {
             let claims = self.node_addresses.entry(*address).or_default();
             claims.insert((*kind, name.clone()));
@@ -64,7 +64,7 @@ impl Index {
     }
 }
 
-impl Node {
+impl IndexedNode {
     fn read(name: Arc<str>, node: core::Node) -> Self {
         let addresses = node.status.iter().flat_map(|status| status.addresses.iter().flatten());
         let addresses: Vec<IpAddr> =

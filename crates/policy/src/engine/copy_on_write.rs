@@ -24,12 +24,12 @@ type Branch<V> = Arc<[Leaf<V>]>;
 
 /// A small hash table: an address is at the place that its hash gives, or in the entries after it up
 /// to the next empty one. After the last entry comes the first.
-type Leaf<V> = Arc<[Entry<V>]>;
+type Leaf<V> = Arc<[AlignedEntry<V>]>;
 
 /// Each entry has a cache line of its own.
 #[derive(Debug, Clone)]
 #[repr(align(64))]
-struct Entry<V>(Option<(IpAddr, V)>);
+struct AlignedEntry<V>(Option<(IpAddr, V)>);
 
 /// A vector that is stored in chunks.
 #[derive(Debug, Clone)]
@@ -69,7 +69,7 @@ impl<V: Clone> AddressMap<V> {
     /// Builds a leaf in which a third of the entries is empty.
     fn build(&self, entries: Vec<(IpAddr, V)>) -> Leaf<V> {
         let count = entries.len().div_ceil(2) * 3;
-        let mut leaf = vec![Entry(None); count];
+        let mut leaf = vec![AlignedEntry(None); count];
         for (address, value) in entries {
             let mut at = divide(self.place(&address).2, count).0;
             while leaf[at].0.is_some() {

@@ -39,7 +39,7 @@ struct Intervals {
 
 /// Where a range begins or ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Edge {
+enum RangeBound {
     Begin,
     End,
 }
@@ -168,22 +168,22 @@ impl ProtocolPortsBuilder {
 
 fn intervals(parts: &[(u8, u8, u32)]) -> Intervals {
     let edges = parts.iter().flat_map(|(low, high, position)| {
-        let end = high.checked_add(1).map(|after| (after, Edge::End, *position));
-        [(*low, Edge::Begin, *position)].into_iter().chain(end)
+        let end = high.checked_add(1).map(|after| (after, RangeBound::End, *position));
+        [(*low, RangeBound::Begin, *position)].into_iter().chain(end)
     });
-    let mut edges: Vec<(u8, Edge, u32)> = edges.collect();
+    let mut edges: Vec<(u8, RangeBound, u32)> = edges.collect();
     edges.sort_unstable();
     // Sorted; a rule with several overlapping ranges is contained once for each.
     let mut open: Vec<u32> = Vec::new();
     let mut intervals = Intervals::default();
     for at_port in edges.chunk_by(|one, next| one.0 == next.0) {
-        let of = |wanted: Edge| {
+        let of = |wanted: RangeBound| {
             let of = at_port.iter().filter(move |(_, edge, _)| *edge == wanted);
             of.map(|(_, _, position)| *position)
         };
-        let mut ends = of(Edge::End).peekable();
+        let mut ends = of(RangeBound::End).peekable();
         open.retain(|position| ends.next_if_eq(position).is_none());
-        open.extend(of(Edge::Begin));
+        open.extend(of(RangeBound::Begin));
         #[expect(
             clippy::stable_sort_primitive,
             reason = "it merges two sorted parts in linear time"

@@ -62,7 +62,7 @@ pub(super) struct NodesAtAddress {
 }
 
 /// The peer of a pod whose policies are evaluated.
-struct Peer<'a> {
+struct PacketPeer<'a> {
     address: IpAddr,
     owners: Option<&'a AddressOwners>,
     /// The names that count for every pod, and those that count for this pod only.
@@ -101,7 +101,8 @@ impl Snapshot {
         let egress = source_pod.map_or(Decision::NotAPod, |subject| {
             let names = destination.and_then(|owners| owners.names.as_ref());
             let resolved_names = names.map_or([&[][..]; 2], |names| names_for_pod(names, subject));
-            let peer = Peer { address: packet.destination, owners: destination, resolved_names };
+            let peer =
+                PacketPeer { address: packet.destination, owners: destination, resolved_names };
             self.decide(Direction::Egress, subject, &peer, packet, destination_pod, now)
         });
         let ingress = destination_pod.map_or(Decision::NotAPod, |subject| {
@@ -112,7 +113,8 @@ impl Snapshot {
             if nodes.is_some_and(is_own_node) {
                 return Decision::OwnNode;
             }
-            let peer = Peer { address: packet.source, owners: source, resolved_names: [&[], &[]] };
+            let peer =
+                PacketPeer { address: packet.source, owners: source, resolved_names: [&[], &[]] };
             self.decide(Direction::Ingress, subject, &peer, packet, destination_pod, now)
         });
         Verdict { egress, ingress }
@@ -129,7 +131,7 @@ impl Snapshot {
         &self,
         direction: Direction,
         subject: &PodAtAddress,
-        peer: &Peer<'_>,
+        peer: &PacketPeer<'_>,
         packet: &Packet,
         destination: Option<&PodAtAddress>,
         now: Duration,

@@ -12,7 +12,7 @@ use rstest::rstest;
 
 use super::*;
 
-fn end(name: &str, address: &str, labels: &[(&str, &str)]) -> learn::Endpoint {
+fn end(name: &str, address: &str, labels: &[(&str, &str)]) -> learn::FlowEndpoint {
     let endpoint = ReportedIdentity {
         namespace: Some("shop".into()),
         pod: Some(PodName::Exact(format!("{name}-pod").into())),
@@ -21,7 +21,7 @@ fn end(name: &str, address: &str, labels: &[(&str, &str)]) -> learn::Endpoint {
         mesh_identity: Some(format!("cluster.local/ns/shop/sa/{name}").into()),
         ..ReportedIdentity::default()
     };
-    learn::Endpoint {
+    learn::FlowEndpoint {
         identity: Arc::new(endpoint),
         address: address.parse().ok(),
         names: Vec::new(),

@@ -1,6 +1,6 @@
 //! Finds the entry that a comment belongs to.
 
-use super::layout::{Comment, Entry, Id, Layout, Shape};
+use super::layout::{Comment, Id, Layout, LayoutEntry, Shape};
 
 /// The part of the document that a comment belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,7 +40,7 @@ pub(super) fn anchor(layout: &Layout, comment: &Comment) -> Anchor {
 /// The entry that a comment at the end of `line` belongs to: the innermost one that starts on the
 /// line outside brackets, else inside brackets, else the innermost one that continues on the line.
 fn entry_at_line(layout: &Layout, line: usize) -> Option<Id> {
-    let last = |matches: &dyn Fn(&Entry) -> bool| layout.entries.iter().rposition(matches);
+    let last = |matches: &dyn Fn(&LayoutEntry) -> bool| layout.entries.iter().rposition(matches);
     last(&|entry| entry.line == line && !entry.in_flow)
         .or_else(|| last(&|entry| entry.line == line))
         .or_else(|| last(&|entry| entry.line < line && line <= entry.last_line))

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle, Span, StructureStyle};
 
-use super::layout::{Comment, Entry, Id, Layout, Shape, options};
+use super::layout::{Comment, Id, Layout, LayoutEntry, Shape, options};
 
 /// The entries and comments of `text`; `None` if it is not valid YAML.
 pub(super) fn build(text: &str) -> Option<Layout> {
@@ -140,7 +140,7 @@ impl Builder<'_> {
         };
         let id = self.layout.entries.len();
         let (parent, in_flow) = (open.owner, open.flow);
-        self.layout.entries.push(Entry {
+        self.layout.entries.push(LayoutEntry {
             parent,
             key,
             line,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::anchor::{Anchor, anchor};
-use super::layout::{Comment, Entry, Id, Layout, Shape};
+use super::layout::{Comment, Id, Layout, LayoutEntry, Shape};
 use super::pair::Pairs;
 
 /// The comments that are added to a line.
@@ -109,7 +109,7 @@ impl<'a> Writer<'a> {
 }
 
 /// The first entry in the value of `entry`, if that is a block.
-fn first(entry: &Entry) -> Option<Id> {
+fn first(entry: &LayoutEntry) -> Option<Id> {
     match entry.shape {
         Shape::Block => entry.children.first().copied(),
         Shape::Flow | Shape::Scalar { .. } => None,
@@ -117,7 +117,7 @@ fn first(entry: &Entry) -> Option<Id> {
 }
 
 /// Whether a comment can follow at the end of the first line of the entry.
-fn takes_comment(entry: &Entry) -> bool {
+fn takes_comment(entry: &LayoutEntry) -> bool {
     match &entry.shape {
         Shape::Scalar { open, .. } => *open && !entry.in_flow,
         Shape::Block => !entry.in_flow,

@@ -12,7 +12,7 @@ pub(super) type Id = usize;
 /// The entries of a document in the order of the text, and its comments.
 #[derive(Debug, Default)]
 pub(super) struct Layout {
-    pub(super) entries: Vec<Entry>,
+    pub(super) entries: Vec<LayoutEntry>,
     /// Entries of the root.
     pub(super) top: Vec<Id>,
     pub(super) comments: Vec<Comment>,
@@ -20,7 +20,7 @@ pub(super) struct Layout {
 
 /// An entry of a mapping, or an item of a list.
 #[derive(Debug)]
-pub(super) struct Entry {
+pub(super) struct LayoutEntry {
     /// The entry that contains this one; `None` for entries of the root.
     pub(super) parent: Option<Id>,
     /// The key in a mapping; `None` for an item.
@@ -115,7 +115,7 @@ impl Layout {
     /// Extends each entry to the last line of the entries in it.
     fn extend_last_lines(&mut self) {
         for id in (0..self.entries.len()).rev() {
-            let Entry { parent, last_line, .. } = self.entries[id];
+            let LayoutEntry { parent, last_line, .. } = self.entries[id];
             if let Some(parent) = parent {
                 let parent_line = &mut self.entries[parent].last_line;
                 *parent_line = last_line.max(*parent_line);

@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 
 use super::name;
 use super::split::{Span, lines_before, split};
-use crate::yaml::node::Node;
+use crate::yaml::node::YamlNode;
 use crate::yaml::tree;
 
 /// Metadata that an API server sets and that is not stored.
@@ -211,7 +211,7 @@ fn check_names(object: &Resource, line: usize) -> Result<(), Problem> {
 }
 
 /// The paths of the fields that `raw` has and `object` does not.
-fn unknown_fields(raw: &Node, object: &Resource) -> Vec<String> {
+fn unknown_fields(raw: &YamlNode, object: &Resource) -> Vec<String> {
     let mut unknown = Vec::new();
     if let Ok(known) = tree(object) {
         compare("", raw, &known, &mut unknown);
@@ -219,9 +219,9 @@ fn unknown_fields(raw: &Node, object: &Resource) -> Vec<String> {
     unknown
 }
 
-fn compare(path: &str, raw: &Node, known: &Node, unknown: &mut Vec<String>) {
+fn compare(path: &str, raw: &YamlNode, known: &YamlNode, unknown: &mut Vec<String>) {
     match (raw, known) {
-        (Node::Map(entries), Node::Map(_)) => {
+        (YamlNode::Map(entries), YamlNode::Map(_)) => {
             for (key, value) in entries {
                 let path = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
                 let metadata_field = path.strip_prefix("metadata.");
@@ -234,7 +234,7 @@ fn compare(path: &str, raw: &Node, known: &Node, unknown: &mut Vec<String>) {
                 }
             }
         }
-        (Node::List(items), Node::List(known)) => {
+        (YamlNode::List(items), YamlNode::List(known)) => {
             for (position, (item, known)) in items.iter().zip(known).enumerate() {
                 compare(&format!("{path}[{position}]"), item, known, unknown);
             }

@@ -1,6 +1,6 @@
 //! Sorts the keys of an object, and removes those that are not written.
 
-use super::node::Node;
+use super::node::YamlNode;
 
 /// The keys at the root of an object.
 const ROOT: &[&str] = &["apiVersion", "kind", "metadata", "spec", "status"];
@@ -8,24 +8,27 @@ const ROOT: &[&str] = &["apiVersion", "kind", "metadata", "spec", "status"];
 const METADATA: &[&str] = &["name", "namespace", "labels", "annotations"];
 
 /// Arranges the root of an object or of a revision.
-pub(super) fn arrange(node: Node) -> Node {
+pub(super) fn arrange(node: YamlNode) -> YamlNode {
     arrange_below("", node)
 }
 
 /// Arranges the value of `key`.
-fn arrange_below(key: &str, node: Node) -> Node {
+fn arrange_below(key: &str, node: YamlNode) -> YamlNode {
     match node {
-        Node::List(items) => {
-            Node::List(items.into_iter().map(|item| arrange_below(key, item)).collect())
+        YamlNode::List(items) => {
+            YamlNode::List(items.into_iter().map(|item| arrange_below(key, item)).collect())
         }
-        Node::Map(entries) => Node::Map(arrange_entries(key, entries)),
-        other
-        @ (Node::Null | Node::Bool(_) | Node::Integer(_) | Node::Float(_) | Node::Text(_)) => other,
+        YamlNode::Map(entries) => YamlNode::Map(arrange_entries(key, entries)),
+        other @ (YamlNode::Null
+        | YamlNode::Bool(_)
+        | YamlNode::Integer(_)
+        | YamlNode::Float(_)
+        | YamlNode::Text(_)) => other,
     }
 }
 
-fn arrange_entries(key: &str, entries: Vec<(String, Node)>) -> Vec<(String, Node)> {
-    let mut arranged: Vec<(String, Node)> = entries
+fn arrange_entries(key: &str, entries: Vec<(String, YamlNode)>) -> Vec<(String, YamlNode)> {
+    let mut arranged: Vec<(String, YamlNode)> = entries
         .into_iter()
         .filter(|(name, _)| key != "metadata" || METADATA.contains(&name.as_str()))
         // Keys of labels and annotations are not fields, even if they have the name of one.
@@ -63,15 +66,15 @@ fn has_free_keys(key: &str) -> bool {
     matches!(key, "labels" | "annotations" | "matchLabels")
 }
 
-fn is_left_out(name: &str, value: &Node) -> bool {
+fn is_left_out(name: &str, value: &YamlNode) -> bool {
     match value {
-        Node::Null => true,
-        Node::List(items) => items.is_empty(),
+        YamlNode::Null => true,
+        YamlNode::List(items) => items.is_empty(),
         // A status with only zero counts is empty.
-        Node::Map(entries) if name == "status" => {
+        YamlNode::Map(entries) if name == "status" => {
             entries.iter().all(|(_, value)| value.is_default())
         }
-        Node::Map(entries) => entries.is_empty() && has_free_keys(name),
-        Node::Bool(_) | Node::Integer(_) | Node::Float(_) | Node::Text(_) => false,
+        YamlNode::Map(entries) => entries.is_empty() && has_free_keys(name),
+        YamlNode::Bool(_) | YamlNode::Integer(_) | YamlNode::Float(_) | YamlNode::Text(_) => false,
     }
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use anyhow::Context as _;
-use netenf_image::{Entry, Image, agent};
+use netenf_image::{Image, ImageFile, agent};
 
 use super::host;
 use crate::binary::peer_program;
@@ -20,10 +20,10 @@ pub fn agnhost() -> anyhow::Result<Image> {
     image.arguments.push("pause".into());
     let busybox = host::find("busybox", &host::path()).context("busybox is missing")?;
     for command in run(Command::new(&busybox).arg("--list"))?.lines() {
-        image.files.insert(Path::new("bin").join(command), Entry::Link("busybox".into()));
+        image.files.insert(Path::new("bin").join(command), ImageFile::Link("busybox".into()));
     }
-    image.files.insert("bin/busybox".into(), Entry::Program(read(&busybox)?));
-    image.files.insert("tmp".into(), Entry::Link("dev/shm".into()));
+    image.files.insert("bin/busybox".into(), ImageFile::Program(read(&busybox)?));
+    image.files.insert("tmp".into(), ImageFile::Link("dev/shm".into()));
     add_libraries(&mut image, &busybox)?;
     Ok(image)
 }
@@ -54,11 +54,11 @@ pub(super) fn pause(folder: &Path) -> anyhow::Result<Image> {
 pub(super) fn kube_router(program: &Path) -> anyhow::Result<Image> {
     let mut image = of_program("kube-router", program)?;
     for folder in ["lib", "lib64"] {
-        image.files.insert(folder.into(), Entry::Link(Path::new("usr").join(folder)));
+        image.files.insert(folder.into(), ImageFile::Link(Path::new("usr").join(folder)));
     }
     // iptables and ipset look up the names of protocols.
     let protocols = "icmp 1\ntcp 6\nudp 17\nipv6-icmp 58\nsctp 132\n";
-    image.files.insert("etc/protocols".into(), Entry::Data(protocols.into()));
+    image.files.insert("etc/protocols".into(), ImageFile::Data(protocols.into()));
     Ok(image)
 }
 
@@ -66,7 +66,7 @@ fn add_libraries(image: &mut Image, program: &Path) -> anyhow::Result<()> {
     // ldd fails for a statically linked program.
     let list = run(Command::new("ldd").arg(program)).unwrap_or_default();
     for library in list.split_whitespace().filter(|word| word.starts_with('/')) {
-        image.files.insert(library[1..].into(), Entry::Program(read(Path::new(library))?));
+        image.files.insert(library[1..].into(), ImageFile::Program(read(Path::new(library))?));
     }
     Ok(())
 }

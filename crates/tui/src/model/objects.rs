@@ -24,13 +24,13 @@ pub(crate) struct Objects {
     pub(crate) proposals: List,
     pub(crate) policies: List,
     pub(crate) violations: Violations,
-    entries: BTreeMap<ResourceKey, Entry>,
+    entries: BTreeMap<ResourceKey, ListedObject>,
     /// Every namespace that had objects since the start.
     namespaces: BTreeSet<String>,
 }
 
 #[derive(Debug)]
-pub(super) struct Entry {
+pub(super) struct ListedObject {
     pub(super) stored: Resource,
     pub(super) baseline: Baseline,
 }
@@ -69,7 +69,7 @@ impl Objects {
         Some(Draft::new(self.stored(key)?, self.decisions.of(key)))
     }
 
-    pub(super) fn entry(&self, key: &ResourceKey) -> Option<&Entry> {
+    pub(super) fn entry(&self, key: &ResourceKey) -> Option<&ListedObject> {
         self.entries.get(key)
     }
 
@@ -136,18 +136,18 @@ impl Objects {
         self.violations.set_all(self.entries.values().map(|entry| &entry.stored));
     }
 
-    fn add(&mut self, old: Option<Entry>, stored: Resource) {
+    fn add(&mut self, old: Option<ListedObject>, stored: Resource) {
         let key = stored.key();
         // The agent creates a policy first, and then moves the reviewed evidence to it.
         let old =
             old.filter(|old| old.stored.mode().is_none() || !old.stored.evidence().is_empty());
         let baseline = old.map_or_else(|| Baseline::of(&stored), |old| old.baseline);
         self.namespaces.insert(key.namespace.clone());
-        self.entries.insert(key, Entry { stored, baseline });
+        self.entries.insert(key, ListedObject { stored, baseline });
     }
 
     fn row(&self, key: &ResourceKey) -> Option<Row> {
-        let Entry { stored, baseline } = self.entry(key)?;
+        let ListedObject { stored, baseline } = self.entry(key)?;
         let draft = Draft::new(stored, self.decisions.of(key));
         let mut row =
             object::row(&draft.object, self.namespace.as_deref(), baseline.count_new(stored));

@@ -2,7 +2,7 @@
 
 use netenf_proposals::lifecycle::{Resource, ResourceKey};
 
-use super::objects::{Entry, Objects};
+use super::objects::{ListedObject, Objects};
 use crate::decision::Decision;
 use crate::diff::Diff;
 use crate::line::{Line, Tone};
@@ -60,7 +60,11 @@ impl Review {
         }
     }
 
-    fn compute(&mut self, Entry { stored, baseline }: &Entry, decisions: &[Decision]) {
+    fn compute(
+        &mut self,
+        ListedObject { stored, baseline }: &ListedObject,
+        decisions: &[Decision],
+    ) {
         let write = ObjectWrite::new(stored, decisions);
         self.rules.set_rows(rule::changed_rows(stored, &write.after, baseline));
         self.new_rules = baseline.count_new(stored);

@@ -1,12 +1,12 @@
 use std::sync::Arc;
 
-use netenf_learn::{Endpoint, Provider, TcpFlags, Transport};
+use netenf_learn::{FlowEndpoint, Provider, TcpFlags, Transport};
 use rstest::rstest;
 
 use super::*;
 
-fn endpoint(address: &str) -> Endpoint {
-    Endpoint { identity: Arc::default(), address: address.parse().ok(), names: vec![] }
+fn endpoint(address: &str) -> FlowEndpoint {
+    FlowEndpoint { identity: Arc::default(), address: address.parse().ok(), names: vec![] }
 }
 
 /// A SYN from 10.1.0.6:40000 to 10.1.0.7:8080.

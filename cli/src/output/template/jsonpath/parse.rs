@@ -19,10 +19,10 @@ const OPERATORS: [(&str, Operator); 6] = [
 ];
 
 /// A part of a template.
-pub(super) enum Node {
+pub(super) enum TemplatePart {
     Text(String),
     Print(Path),
-    Range(Path, Vec<Node>),
+    Range(Path, Vec<TemplatePart>),
 }
 
 struct Parser<'a> {
@@ -30,7 +30,7 @@ struct Parser<'a> {
     depth: usize,
 }
 
-pub(super) fn parse_template(text: &str) -> Result<Vec<Node>, String> {
+pub(super) fn parse_template(text: &str) -> Result<Vec<TemplatePart>, String> {
     Parser { rest: text, depth: 0 }.nodes()
 }
 
@@ -45,10 +45,10 @@ pub(in crate::output::template) fn parse_path(text: &str) -> Result<Path, String
 
 impl<'a> Parser<'a> {
     /// Parses up to `{end}`, which is optional at the end of the text.
-    fn nodes(&mut self) -> Result<Vec<Node>, String> {
+    fn nodes(&mut self) -> Result<Vec<TemplatePart>, String> {
         let mut nodes = Vec::new();
         loop {
-            nodes.push(Node::Text(self.take_while(|c| c != '{').to_owned()));
+            nodes.push(TemplatePart::Text(self.take_while(|c| c != '{').to_owned()));
             if !self.accept("{") {
                 return Ok(nodes);
             }
@@ -60,9 +60,9 @@ impl<'a> Parser<'a> {
             let path = self.path()?;
             self.require("}")?;
             nodes.push(if is_range {
-                Node::Range(path, self.nested(Self::nodes)?)
+                TemplatePart::Range(path, self.nested(Self::nodes)?)
             } else {
-                Node::Print(path)
+                TemplatePart::Print(path)
             });
         }
     }

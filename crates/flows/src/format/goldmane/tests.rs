@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use netenf_learn::{
-    Direction, DropReason, Endpoint, Event, Icmp, Network, Observation, PodName, PolicyRef,
+    Direction, DropReason, Event, FlowEndpoint, Icmp, Network, Observation, PodName, PolicyRef,
     Provider, ReportedIdentity, Reporter, ServiceRef, TcpFlags, Timestamp, Transport, Verdict,
 };
 use rstest::rstest;
@@ -36,7 +36,7 @@ fn decodes_all_fields_of_a_flow() {
         "start_time":"1796003719","end_time":"1796003720","source_labels":["pod-template-hash=6c8d9f7b5","app=web"],
         "dest_labels":["app=db"],"num_connections_started":"3","num_connections_live":"2"}}"#,
     );
-    let pod = |namespace: &str, pod: PodName, labels: &[(&str, &str)]| Endpoint {
+    let pod = |namespace: &str, pod: PodName, labels: &[(&str, &str)]| FlowEndpoint {
         identity: Arc::new(ReportedIdentity {
             namespace: Some(namespace.into()),
             pod: Some(pod),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use netenf_learn::{
-    DnsAnswer, DropReason, Endpoint, Event, Icmp, Observation, PolicyRef, Provider, ServiceRef,
+    DnsAnswer, DropReason, Event, FlowEndpoint, Icmp, Observation, PolicyRef, Provider, ServiceRef,
     TcpFlags, Transport, Verdict,
 };
 use serde_json::value::RawValue;
@@ -79,7 +79,7 @@ impl Decoder {
         address: Option<Address>,
         resolved_names: Option<&Vec<Text<'_>>>,
         line: &str,
-    ) -> Result<Endpoint, DecodeError> {
+    ) -> Result<FlowEndpoint, DecodeError> {
         let Self { endpoints, names, unknown_identity, .. } = self;
         let (identity, mut domains) = match raw {
             None => (Arc::clone(unknown_identity), Vec::new()),
@@ -92,7 +92,11 @@ impl Decoder {
         };
         let resolved_names = resolved_names.into_iter().flatten();
         add_names(&mut domains, resolved_names.map(|name| names.intern(name.as_str())));
-        Ok(Endpoint { identity, address: address.and_then(|address| address.0), names: domains })
+        Ok(FlowEndpoint {
+            identity,
+            address: address.and_then(|address| address.0),
+            names: domains,
+        })
     }
 
     fn transport(&mut self, l4: Option<&Layer4>) -> TransportLayer {

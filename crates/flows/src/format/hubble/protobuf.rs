@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use netenf_learn::{Endpoint, Observation};
+use netenf_learn::{FlowEndpoint, Observation};
 use netenf_proto::flow::{self, layer4::Protocol, layer7};
 use netenf_proto::observer::GetFlowsResponse;
 use netenf_proto::observer::get_flows_response::ResponseTypes;
@@ -93,7 +93,7 @@ impl Decoder {
     }
 
     /// Adds the reported identity to an endpoint that has only its address and resolved names.
-    fn identify(&mut self, endpoint: &mut Endpoint, reported: Option<&flow::Endpoint>) {
+    fn identify(&mut self, endpoint: &mut FlowEndpoint, reported: Option<&flow::Endpoint>) {
         let Some(reported) = reported else { return };
         let Self { endpoints, names, .. } = self;
         let cached = endpoints.get_or_insert_with(&reported.encode_to_vec(), || {

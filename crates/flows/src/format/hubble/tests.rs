@@ -56,7 +56,7 @@ fn decodes_all_fields_of_a_flow() {
         time: Some(Timestamp(1_796_003_643_690_729_757)),
         node: Some("n1".into()),
         event: Event::PolicyVerdict,
-        source: netenf_learn::Endpoint {
+        source: netenf_learn::FlowEndpoint {
             identity: Arc::new(ReportedIdentity {
                 namespace: Some("shop".into()),
                 pod: Some(PodName::Exact("web-x".into())),
@@ -67,7 +67,7 @@ fn decodes_all_fields_of_a_flow() {
             address: Some("10.0.1.10".parse().unwrap()),
             names: vec![],
         },
-        destination: netenf_learn::Endpoint {
+        destination: netenf_learn::FlowEndpoint {
             identity: Arc::new(ReportedIdentity {
                 entities: Entities::WORLD,
                 ..ReportedIdentity::default()

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use netenf_learn::{Endpoint, Entities, Network, PodName, ReportedIdentity, WorkloadName};
+use netenf_learn::{Entities, FlowEndpoint, Network, PodName, ReportedIdentity, WorkloadName};
 use serde::{Deserialize, Serialize};
 
 use super::word::{Word, flags};
@@ -43,8 +43,8 @@ enum NetworkFields {
     Host(Arc<str>),
 }
 
-impl From<Endpoint> for JsonEndpoint {
-    fn from(Endpoint { identity, address, names }: Endpoint) -> Self {
+impl From<FlowEndpoint> for JsonEndpoint {
+    fn from(FlowEndpoint { identity, address, names }: FlowEndpoint) -> Self {
         let identity = Arc::unwrap_or_clone(identity);
         let (pod, pod_prefix) = match identity.pod {
             Some(PodName::Exact(name)) => (Some(name), None),
@@ -67,7 +67,7 @@ impl From<Endpoint> for JsonEndpoint {
     }
 }
 
-impl From<JsonEndpoint> for Endpoint {
+impl From<JsonEndpoint> for FlowEndpoint {
     fn from(json: JsonEndpoint) -> Self {
         let identity = ReportedIdentity {
             cluster: json.cluster,

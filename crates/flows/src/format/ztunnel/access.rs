@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use foldhash::quality::FixedState;
 use netenf_learn::{
-    Direction, DropReason, Endpoint, Event, Observation, PolicyRef, Provider, Reporter, ServiceRef,
-    TcpFlags, Transport, Verdict,
+    Direction, DropReason, Event, FlowEndpoint, Observation, PolicyRef, Provider, Reporter,
+    ServiceRef, TcpFlags, Transport, Verdict,
 };
 
 use super::wire::{Line, Side};
@@ -80,7 +80,10 @@ impl Decoder {
 
     /// The destination with its port and Service. In a tunnel (HBONE) that is the address
     /// inside, not the address of the tunnel.
-    fn destination(&mut self, side: &Side<'_>) -> (Endpoint, Option<u16>, Option<Arc<ServiceRef>>) {
+    fn destination(
+        &mut self,
+        side: &Side<'_>,
+    ) -> (FlowEndpoint, Option<u16>, Option<Arc<ServiceRef>>) {
         let mut endpoint = self.endpoint(side);
         let to = socket_address(side.hbone_addr.as_ref().or(side.addr.as_ref()));
         endpoint.address = to.address;

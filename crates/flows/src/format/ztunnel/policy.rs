@@ -4,8 +4,8 @@ use std::hash::{BuildHasher, Hash, Hasher};
 
 use foldhash::quality::FixedState;
 use netenf_learn::{
-    Direction, DropReason, Endpoint, Event, Observation, Provider, Reporter, TcpFlags, Transport,
-    Verdict,
+    Direction, DropReason, Event, FlowEndpoint, Observation, Provider, Reporter, TcpFlags,
+    Transport, Verdict,
 };
 
 use super::access::socket_address;
@@ -30,14 +30,14 @@ impl Decoder {
     fn decision(&mut self, message: &str, verdict: Verdict, line: &Line<'_>) -> Observation {
         let denies = matches!(verdict, Verdict::Audit | Verdict::Dropped);
         let from = socket_address(line.inbound.peer.as_ref());
-        let source = Endpoint {
+        let source = FlowEndpoint {
             identity: self.identity(None, None, None),
             address: from.address,
             names: Vec::new(),
         };
         let (namespace, pod) = Text::non_empty(line.proxy.wl.as_ref()).and_then(namespaced).unzip();
         let identity = self.identity(namespace, pod, None);
-        let destination = Endpoint { identity, address: None, names: Vec::new() };
+        let destination = FlowEndpoint { identity, address: None, names: Vec::new() };
         let policy = Text::non_empty(line.policy.as_ref()).filter(|_| denies);
         Observation {
             time: line.time.map(|time| time.0),

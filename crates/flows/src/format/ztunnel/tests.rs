@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use netenf_learn::{
-    Direction, DropReason, Endpoint, Event, Observation, PodName, PolicyRef, Provider,
+    Direction, DropReason, Event, FlowEndpoint, Observation, PodName, PolicyRef, Provider,
     ReportedIdentity, Reporter, ServiceRef, TcpFlags, Timestamp, Transport, Verdict,
 };
 use rstest::rstest;
@@ -49,12 +49,12 @@ fn decodes_all_fields_of_a_connection() {
         time: Some(Timestamp(1_786_349_998_949_999_000)),
         node: None,
         event: Event::Connection,
-        source: Endpoint {
+        source: FlowEndpoint {
             identity: pod("shop", "cli-aaa-1", Some("cluster.local/ns/shop/sa/cli")),
             address: Some("10.1.0.6".parse().unwrap()),
             names: vec![],
         },
-        destination: Endpoint {
+        destination: FlowEndpoint {
             identity: pod("shop", "web-bbb-2", Some("cluster.local/ns/shop/sa/web")),
             address: Some("10.1.0.7".parse().unwrap()),
             names: vec![],
@@ -267,12 +267,12 @@ fn decodes_decisions_of_policies(#[case] message: &str, #[case] verdict: Verdict
         time: Some(Timestamp::from_seconds(1_786_349_998)),
         node: None,
         event: Event::PolicyLog,
-        source: Endpoint {
+        source: FlowEndpoint {
             identity: Arc::default(),
             address: Some("10.1.0.6".parse().unwrap()),
             names: vec![],
         },
-        destination: Endpoint {
+        destination: FlowEndpoint {
             identity: pod("shop", "web-bbb-2", None),
             address: None,
             names: vec![],

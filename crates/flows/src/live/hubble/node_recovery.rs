@@ -13,11 +13,11 @@ const MAX_NODES: usize = 10_000;
 /// The nodes by their name without the cluster, which flows and status events spell differently.
 #[derive(Debug, Default)]
 pub(super) struct NodeRecovery {
-    nodes: HashMap<Box<str>, Node, RandomState>,
+    nodes: HashMap<Box<str>, RecoveringNode, RandomState>,
 }
 
 #[derive(Debug, Default)]
-struct Node {
+struct RecoveringNode {
     last_flow: Option<Timestamp>,
     /// The node's name in the event that reported its failure, and the time of that.
     failure: Option<(Arc<str>, Option<Timestamp>)>,
@@ -54,7 +54,7 @@ impl NodeRecovery {
         time.map(|time| recovery(recovered, status.time, time))
     }
 
-    fn entry(&mut self, name: &str) -> &mut Node {
+    fn entry(&mut self, name: &str) -> &mut RecoveringNode {
         if self.nodes.len() >= MAX_NODES {
             // Nodes that were removed from the cluster have the oldest flows.
             let oldest = self.nodes.values().map(|node| node.last_flow).min().flatten();
@@ -64,9 +64,9 @@ impl NodeRecovery {
     }
 }
 
-// === impl Node ===
+// === impl RecoveringNode ===
 
-impl Node {
+impl RecoveringNode {
     fn take_recovery(&mut self) -> Option<(Arc<str>, Option<Timestamp>)> {
         self.failure.take_if(|(_, time)| *time < self.last_flow)
     }

@@ -1,4 +1,4 @@
-use netenf_learn::{Endpoint, Event, Provider};
+use netenf_learn::{Event, FlowEndpoint, Provider};
 use rstest::rstest;
 
 use super::*;
@@ -27,7 +27,8 @@ fn a_time_in_the_future_becomes_now(
     #[case] counted: u64,
 ) {
     let (output, _) = Output::for_test();
-    let end = Endpoint { identity: std::sync::Arc::default(), address: None, names: Vec::new() };
+    let end =
+        FlowEndpoint { identity: std::sync::Arc::default(), address: None, names: Vec::new() };
     let mut flow = Observation::new(Provider::Hubble, Event::Packet, end.clone(), end);
     flow.time = time.map(Timestamp::from_seconds);
     correct_time(&mut flow, Timestamp::from_seconds(100), &output);

@@ -4,7 +4,7 @@
 
 use std::collections::HashMap;
 
-use netenf_learn::{Direction, Endpoint, Observation, Verdict};
+use netenf_learn::{Direction, FlowEndpoint, Observation, Verdict};
 
 use super::MAX_NAMES;
 
@@ -66,7 +66,7 @@ fn merge(known: &mut Observation, flow: Observation) {
     add_names(&mut known.destination, flow.destination);
 }
 
-fn add_names(known: &mut Endpoint, endpoint: Endpoint) {
+fn add_names(known: &mut FlowEndpoint, endpoint: FlowEndpoint) {
     for name in endpoint.names {
         if known.names.len() < MAX_NAMES && !known.names.contains(&name) {
             known.names.push(name);

@@ -6,7 +6,7 @@
 
 use netenf_policy::Protocol;
 
-use super::{Edge, is_declared};
+use super::{MergedEdge, is_declared};
 use crate::cluster_lookup::ClusterLookup;
 use crate::learner::Learner;
 use crate::totals::EdgeKey;
@@ -16,8 +16,9 @@ use crate::totals::EdgeKey;
 const SCANNED_PORTS: usize = 10;
 
 /// Counts the attempts to which such an answer belongs as answered. `edges` are sorted by key.
-pub(super) fn assign<D: ClusterLookup>(learner: &Learner<D>, edges: &mut [(EdgeKey, Edge)]) {
-    let have_same_endpoints = |(one, _): &(EdgeKey, Edge), (other, _): &(EdgeKey, Edge)| {
+pub(super) fn assign<D: ClusterLookup>(learner: &Learner<D>, edges: &mut [(EdgeKey, MergedEdge)]) {
+    let have_same_endpoints = |(one, _): &(EdgeKey, MergedEdge),
+                               (other, _): &(EdgeKey, MergedEdge)| {
         (one.source, one.destination) == (other.source, other.destination)
     };
     for edges in edges.chunk_by_mut(have_same_endpoints) {

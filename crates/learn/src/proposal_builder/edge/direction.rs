@@ -4,7 +4,7 @@
 //! Such packets are grouped by an assumed client and server. The direction is certain for a known
 //! edge or a declared port, and likely for a port that is used with many client ports.
 
-use super::{Edge, EdgeMap, is_declared};
+use super::{EdgeMap, MergedEdge, is_declared};
 use crate::classify::FIRST_CLIENT_PORT;
 use crate::cluster_lookup::ClusterLookup;
 use crate::learner::Learner;
@@ -33,7 +33,7 @@ pub(super) fn infer<D: ClusterLookup>(
 fn add_to_known_edges(ambiguous: &mut Ambiguous, edges: &mut EdgeMap) {
     ambiguous.retain(|key, totals| {
         let mut candidates = [Some(key.edge()), key.reversed(totals)].into_iter().flatten();
-        let known = candidates.find(|edge| edges.get(edge).is_some_and(Edge::may_work));
+        let known = candidates.find(|edge| edges.get(edge).is_some_and(MergedEdge::may_work));
         let Some(edge) = known.and_then(|edge| edges.get_mut(&edge)) else { return true };
         edge.add_ambiguous(totals);
         false

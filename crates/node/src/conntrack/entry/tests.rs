@@ -8,10 +8,10 @@ use super::*;
 use crate::netlink::messages;
 
 /// A new connection, written as `CLIENT CALLED [SERVER]`.
-pub(crate) fn entry(protocol: u8, text: &str) -> Entry {
+pub(crate) fn entry(protocol: u8, text: &str) -> ConntrackEntry {
     let endpoint = |text: &str| text.parse::<SocketAddr>().map(|it| (it.ip(), it.port())).unwrap();
     let endpoints: Vec<_> = text.split(' ').map(endpoint).collect();
-    Entry {
+    ConntrackEntry {
         key: Key { client: endpoints[0], called: endpoints[1], protocol, zone: 0 },
         server: *endpoints.last().unwrap(),
         is_answered: false,
@@ -22,7 +22,7 @@ pub(crate) fn entry(protocol: u8, text: &str) -> Entry {
     }
 }
 
-fn translated() -> Entry {
+fn translated() -> ConntrackEntry {
     let mut entry = entry(UDP, "10.0.0.1:40000 10.96.0.10:53 10.0.0.2:5353");
     (entry.is_answered, entry.key.zone) = (true, 7);
     entry
@@ -36,7 +36,7 @@ fn payload() -> Vec<u8> {
 
 #[test]
 fn the_client_is_from_before_translation_and_the_server_from_after_it() {
-    assert_eq!(Entry::parse(&payload()), Some(translated()));
+    assert_eq!(ConntrackEntry::parse(&payload()), Some(translated()));
 }
 
 proptest! {
@@ -50,6 +50,6 @@ proptest! {
         }
         bytes.truncate(length);
         prop_assert!(messages(&bytes).count() <= length / 16);
-        prop_assert!(length > 100 || Entry::parse(&bytes).is_none());
+        prop_assert!(length > 100 || ConntrackEntry::parse(&bytes).is_none());
     }
 }

@@ -1,7 +1,7 @@
 //! Learning with the cluster's objects.
 
 use netenf_learn::{
-    AMBIENT_TUNNEL_NOTE, ClusterLookup as _, Config, Endpoint, Entities, Event, Learner,
+    AMBIENT_TUNNEL_NOTE, ClusterLookup as _, Config, Entities, Event, FlowEndpoint, Learner,
     Observation, PodName, Provider, ReportedIdentity, Subjects, TcpFlags, Transport, Verdict,
     WorkloadName,
 };
@@ -50,14 +50,14 @@ fn hook(node: &str, container: &str, sidecar: &str) -> String {
 }
 
 /// How one connection to the pod `hook` is learned: the reason why it is skipped or uncovered.
-fn learned(objects: &str, source: Endpoint, transport: Transport, port: u16) -> String {
+fn learned(objects: &str, source: FlowEndpoint, transport: Transport, port: u16) -> String {
     let identity = ReportedIdentity {
         namespace: Some("shop".into()),
         pod: Some(PodName::Exact("hook-1-a".into())),
         workload: Some(WorkloadName { kind: "Deployment".into(), name: "hook".into() }),
         ..ReportedIdentity::default()
     };
-    let hook = Endpoint { identity: identity.into(), ..host("10.1.0.9", Entities::default()) };
+    let hook = FlowEndpoint { identity: identity.into(), ..host("10.1.0.9", Entities::default()) };
     let mut learner = Learner::new(Config::default(), index(objects));
     learner.observe(&Observation {
         transport,
@@ -74,19 +74,19 @@ fn learned(objects: &str, source: Endpoint, transport: Transport, port: u16) -> 
     uncovered.chain(result.funnel.skipped.into_keys().map(ToString::to_string)).collect()
 }
 
-fn host(address: &str, entities: Entities) -> Endpoint {
+fn host(address: &str, entities: Entities) -> FlowEndpoint {
     let identity = ReportedIdentity { entities, ..ReportedIdentity::default() };
-    Endpoint { identity: identity.into(), address: address.parse().ok(), names: Vec::new() }
+    FlowEndpoint { identity: identity.into(), address: address.parse().ok(), names: Vec::new() }
 }
 
 /// A pod that the source names, on the network of the node n1.
-fn ingress() -> Endpoint {
+fn ingress() -> FlowEndpoint {
     let identity = ReportedIdentity {
         namespace: Some("edge".into()),
         pod: Some(PodName::Exact("ingress".into())),
         ..ReportedIdentity::default()
     };
-    Endpoint { identity: identity.into(), ..host("10.0.0.4", Entities::HOST) }
+    FlowEndpoint { identity: identity.into(), ..host("10.0.0.4", Entities::HOST) }
 }
 
 const TCP: Transport = Transport::Tcp(TcpFlags::SYN);
@@ -145,7 +145,7 @@ fn an_aggregated_answer_to_a_scan_counts_for_declared_ports() {
 ---
 {kind: Pod, metadata: {name: server, namespace: shop, labels: {app: server}}, spec: {containers: [{name: c, ports: [{containerPort: 80}, {containerPort: 81}]}]}, status: {podIP: 10.1.0.9}}";
     let [client, server] = ["10.1.0.8", "10.1.0.9"].map(|at| host(at, Entities::default()));
-    let flow = |source: &Endpoint, destination: &Endpoint, port, reply| Observation {
+    let flow = |source: &FlowEndpoint, destination: &FlowEndpoint, port, reply| Observation {
         transport: Transport::Tcp(TcpFlags::NONE),
         verdict: Verdict::Forwarded,
         destination_port: Some(port),

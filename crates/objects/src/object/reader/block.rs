@@ -63,7 +63,7 @@ enum Parent {
 }
 
 /// The beginning of a value.
-enum Node<'a> {
+enum ValueStart<'a> {
     /// A mapping whose keys are in this column.
     Mapping(usize),
     /// A list whose dashes are in this column.
@@ -221,11 +221,11 @@ impl<'a> BlockReader<'a> {
     }
 
     /// Reads the beginning of the value that follows a key or a dash in the current line.
-    fn node(&mut self, parent: Parent) -> Option<Node<'a>> {
+    fn node(&mut self, parent: Parent) -> Option<ValueStart<'a>> {
         let line = self.line?;
         let max_indent = if self.is_strict { MAX_STRICT_INDENT } else { MAX_INDENT };
         let collection = |first: Line<'_>| {
-            let node = if first.is_element() { Node::List } else { Node::Mapping };
+            let node = if first.is_element() { ValueStart::List } else { ValueStart::Mapping };
             (first.indent <= max_indent).then(|| node(first.indent))
         };
         if matches!(parent, Parent::Dash(_))
@@ -236,21 +236,23 @@ impl<'a> BlockReader<'a> {
         self.advance();
         match self.line.filter(|next| next.continues(parent)) {
             Some(next) if line.is_blank() => collection(next),
-            None if line.is_blank() => (!self.is_strict).then_some(Node::Other(Value::Null)),
+            None if line.is_blank() => (!self.is_strict).then_some(ValueStart::Other(Value::Null)),
             Some(_) => self.other_value(line, parent),
             None => scalar::parse(line.content).or_else(|| self.other_value(line, parent)),
         }
     }
 
     /// A value in any other style, such as a text of several lines, that begins in `first`.
-    fn other_value(&mut self, first: Line<'_>, parent: Parent) -> Option<Node<'a>> {
+    fn other_value(&mut self, first: Line<'_>, parent: Parent) -> Option<ValueStart<'a>> {
         self.skip_value(parent);
         let end = self.line.map_or(self.text.len(), |next| next.start);
         let (Parent::Key(indent) | Parent::Dash(indent)) = parent;
         let value = &self.text[first.start + first.indent..end];
         let entry = [&b" ".repeat(indent)[..], b"value: ", value].concat();
         match (self.library)(&entry)? {
-            Value::Object(mut entry) if entry.len() == 1 => entry.remove("value").map(Node::Other),
+            Value::Object(mut entry) if entry.len() == 1 => {
+                entry.remove("value").map(ValueStart::Other)
+            }
             _ => None,
         }
     }

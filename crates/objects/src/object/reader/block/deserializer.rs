@@ -5,7 +5,7 @@ use serde::de::{DeserializeSeed, Error as _, MapAccess, SeqAccess, Visitor};
 use serde::{Deserializer, forward_to_deserialize_any};
 use serde_json::{Error, Value};
 
-use super::{BlockReader, Node, Parent};
+use super::{BlockReader, Parent, ValueStart};
 
 /// Reads the entries of a mapping whose keys are in the column `indent`.
 pub(super) struct Entries<'r, 'a> {
@@ -85,7 +85,7 @@ impl<'a> SeqAccess<'a> for Elements<'_, 'a> {
 }
 
 impl<'a> ValueReader<'_, 'a> {
-    fn node(&mut self) -> Result<Node<'a>, Error> {
+    fn node(&mut self) -> Result<ValueStart<'a>, Error> {
         self.reader.node(self.parent).ok_or_else(not_understood)
     }
 }
@@ -95,10 +95,10 @@ impl<'a> Deserializer<'a> for ValueReader<'_, 'a> {
 
     fn deserialize_any<V: Visitor<'a>>(mut self, visitor: V) -> Result<V::Value, Error> {
         match self.node()? {
-            Node::Mapping(indent) => visitor.visit_map(Entries::new(self.reader, indent)),
-            Node::List(indent) => visitor.visit_seq(Elements { reader: self.reader, indent }),
-            Node::Text(text) => visitor.visit_borrowed_str(text),
-            Node::Other(value) => value.deserialize_any(visitor),
+            ValueStart::Mapping(indent) => visitor.visit_map(Entries::new(self.reader, indent)),
+            ValueStart::List(indent) => visitor.visit_seq(Elements { reader: self.reader, indent }),
+            ValueStart::Text(text) => visitor.visit_borrowed_str(text),
+            ValueStart::Other(value) => value.deserialize_any(visitor),
         }
     }
 
@@ -110,9 +110,11 @@ impl<'a> Deserializer<'a> for ValueReader<'_, 'a> {
         visitor: V,
     ) -> Result<V::Value, Error> {
         match self.node()? {
-            Node::Mapping(indent) => visitor.visit_map(Entries::new(self.reader, indent)),
-            Node::Other(Value::Object(fields)) => fields.deserialize_any(visitor),
-            Node::List(_) | Node::Text(_) | Node::Other(_) => Err(not_understood()),
+            ValueStart::Mapping(indent) => visitor.visit_map(Entries::new(self.reader, indent)),
+            ValueStart::Other(Value::Object(fields)) => fields.deserialize_any(visitor),
+            ValueStart::List(_) | ValueStart::Text(_) | ValueStart::Other(_) => {
+                Err(not_understood())
+            }
         }
     }
 
@@ -122,7 +124,7 @@ impl<'a> Deserializer<'a> for ValueReader<'_, 'a> {
         _: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, Error> {
-        let Node::Text(variant) = self.node()? else { return Err(not_understood()) };
+        let ValueStart::Text(variant) = self.node()? else { return Err(not_understood()) };
         visitor.visit_enum(BorrowedStrDeserializer::new(variant))
     }
 

@@ -5,31 +5,31 @@ use std::str;
 
 use serde_json::{Map, Value};
 
-use super::Node;
+use super::ValueStart;
 
 /// Words that YAML reads as something else than text, in any letter case.
 const RESERVED: [&str; 12] =
     ["null", "true", "false", "yes", "no", "on", "off", "y", "n", "nan", "inf", "infinity"];
 
 /// A scalar on one line whose type is certain, or an empty collection.
-pub(super) fn parse(text: &[u8]) -> Option<Node<'_>> {
-    let other = |value| Some(Node::Other(value));
+pub(super) fn parse(text: &[u8]) -> Option<ValueStart<'_>> {
+    let other = |value| Some(ValueStart::Other(value));
     match text {
         b"{}" => other(Value::Object(Map::new())),
         b"[]" => other(Value::Array(Vec::new())),
         b"true" => other(Value::Bool(true)),
         b"false" => other(Value::Bool(false)),
         [b'"', quoted @ .., b'"'] if !quoted.iter().any(|byte| matches!(byte, b'"' | b'\\')) => {
-            str::from_utf8(quoted).ok().map(Node::Text)
+            str::from_utf8(quoted).ok().map(ValueStart::Text)
         }
         [b'\'', quoted @ .., b'\''] if !quoted.contains(&b'\'') => {
-            str::from_utf8(quoted).ok().map(Node::Text)
+            str::from_utf8(quoted).ok().map(ValueStart::Text)
         }
         [b'0'] | [b'1'..=b'9', ..] if text.len() < 16 && text.iter().all(u8::is_ascii_digit) => {
             other(str::from_utf8(text).ok()?.parse::<u64>().ok()?.into())
         }
         _ if is_plain(text) => {
-            str::from_utf8(text).ok().filter(|text| is_certainly_text(text)).map(Node::Text)
+            str::from_utf8(text).ok().filter(|text| is_certainly_text(text)).map(ValueStart::Text)
         }
         _ => None,
     }
