@@ -8,7 +8,9 @@ use netenf_learn as learn;
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::cluster_lookup::DnsTarget;
 use netenf_objects::{Index, NAMESPACE_NAME, translation};
-use netenf_policy::{Endpoint, NamedPort, Namespaces, Peer, PodEndpoint, Policy, Transport};
+use netenf_policy::{
+    Endpoint, NamedPort, Namespaces, Peer, PodEndpoint, PodSet, Policy, Selector, Transport,
+};
 use netenf_proposals::lifecycle::Resource;
 
 use super::{Check, CheckName, CheckResult, PreflightInput, failure, item, network_policy};
@@ -121,17 +123,20 @@ fn dns_pod(namespace: Arc<str>, labels: netenf_policy::Labels, port: u16) -> End
     })
 }
 
-/// Whether a rule allows the UDP port to pods of that namespace. Which of them are DNS servers is
-/// not checked.
+/// Whether a rule allows the UDP port to all pods of that namespace, or singles out that port for
+/// some of them. Which pods are DNS servers is not known.
 fn names_namespace(policy: &Policy, namespace: &str, port: u16) -> bool {
-    let is_named = |peer: &Peer| {
-        matches!(peer, Peer::Pods(pods) if match &pods.namespaces {
-            Namespaces::Named(name) => **name == *namespace,
-            Namespaces::Labels(selector) => selector.labels.value(NAMESPACE_NAME) == Some(namespace),
-        })
+    let is_named = |pods: &PodSet| match &pods.namespaces {
+        Namespaces::Named(name) => **name == *namespace,
+        Namespaces::Labels(selector) => selector.labels.value(NAMESPACE_NAME) == Some(namespace),
     };
     policy.egress.iter().flatten().any(|rule| {
-        rule.peers.iter().any(is_named) && rule.transports(&[]).contains(Transport::Port(UDP, port))
+        let allows = |port| rule.transports(&[]).contains(Transport::Port(UDP, port));
+        let is_singled_out = !allows(port.wrapping_sub(1)) && !allows(port.wrapping_add(1));
+        let may_be_servers = |peer: &Peer| {
+            matches!(peer, Peer::Pods(pods) if is_named(pods) && (is_singled_out || pods.pods == Selector::default()))
+        };
+        allows(port) && rule.peers.iter().any(may_be_servers)
     })
 }
 

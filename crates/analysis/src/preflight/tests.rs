@@ -79,6 +79,22 @@ fn dns_is_allowed_if_a_query_reaches_a_server(#[case] rules: Value, #[case] expe
 }
 
 #[rstest]
+#[case::all_pods_on_all_ports(json!({}), json!(null), CheckResult::Pass)]
+#[case::some_pods_on_all_ports(json!({"app": "metrics"}), json!(null), CheckResult::Fail)]
+#[case::some_pods_on_a_range(json!({"app": "metrics"}), json!([{"port": 5000, "endPort": 6000, "protocol": "UDP"}]), CheckResult::Fail)]
+fn a_wide_rule_for_some_pods_is_not_taken_for_one_to_unknown_servers(
+    #[case] labels: Value,
+    #[case] ports: Value,
+    #[case] expected: CheckResult,
+) {
+    let namespace = json!({"matchLabels": {"kubernetes.io/metadata.name": "openshift-dns"}});
+    let peer = json!({"namespaceSelector": namespace, "podSelector": {"matchLabels": labels}});
+    let known = evidence("infrastructure", "Dns", "1970-01-01T00:00:00Z");
+    let policy = egress(&json!([{"to": [peer], "ports": ports}]), &known);
+    assert_eq!(result(&of(&policy), CheckName::Dns), expected);
+}
+
+#[rstest]
 #[case::known("Dns", "openshift-dns", CheckResult::Pass)]
 #[case::not_known("Deployment", "openshift-dns", CheckResult::Fail)]
 #[case::elsewhere("Dns", "shop", CheckResult::Fail)]
