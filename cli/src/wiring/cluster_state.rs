@@ -7,6 +7,7 @@ use std::sync::Arc;
 use netenf_client::{Connection, ListedResource};
 use netenf_input::Input;
 use netenf_objects::object::{Detail, Entry, read_objects};
+use netenf_objects::translation::UnsupportedPolicy;
 use netenf_objects::translation::{PolicyKind, Scope};
 use netenf_objects::{Diagnostic, Index, Object};
 use netenf_workflow::UserMessage;
@@ -134,8 +135,10 @@ impl ClusterObjects {
         }
         self.count += usize::from(!matches!(object, Object::Broken { .. }));
         match &object {
-            // Core kinds, such as ConfigMaps, are no policies.
-            Object::Other(document) if document["apiVersion"] == "v1" => {}
+            // Core kinds, such as ConfigMaps, are no policies. A policy with a wrong version is named.
+            Object::Other(document)
+                if document["apiVersion"] == "v1"
+                    && UnsupportedPolicy::read(document).is_none() => {}
             Object::NetworkPolicy(_)
             | Object::PolicyDocument(_)
             | Object::Proposal(_)

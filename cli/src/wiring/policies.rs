@@ -176,6 +176,7 @@ impl PolicyInput {
         objects.read(&self.filename, "--filename", namespace)?;
         let (state, files) = objects.policies.split_at(in_state);
         report_replaced(state, files);
+        report_default_namespace(files);
         Ok(objects)
     }
 }
@@ -245,6 +246,19 @@ fn report_replaced(state: &[Object], files: &[Object]) {
     let known: Vec<String> = state.iter().filter_map(policy_name).collect();
     for name in files.iter().filter_map(policy_name).filter(|name| known.contains(name)) {
         report_note(&format!("{name} of -f replaces the one of --cluster-state"));
+    }
+}
+
+/// Reports the policies of `--filename` that have no namespace, not even by `-n`.
+fn report_default_namespace(files: &[Object]) {
+    for object in files {
+        if matches!(object, Object::NetworkPolicy(policy) if policy.metadata.namespace.is_none())
+            && let Some(name) = policy_name(object)
+        {
+            report_note(&format!(
+                "{name} of -f names no namespace; give -n if it is for another one"
+            ));
+        }
     }
 }
 

@@ -491,3 +491,19 @@ fn fails_without_the_labels_of_a_workload() {
     hint: give the cluster's objects with --cluster-state
     ");
 }
+
+#[test]
+fn a_policy_that_misses_its_pods_by_a_slip_is_named() {
+    let environment = Environment::new();
+    for (version, namespace, expected) in [
+        ("v1", "shop", "NetworkPolicy shop/deny: ignored"),
+        ("networking.k8s.io/v1", "null", "NetworkPolicy default/deny of -f names no namespace"),
+    ] {
+        let metadata = format!("{{name: deny, namespace: {namespace}}}");
+        let rest =
+            format!("kind: NetworkPolicy, metadata: {metadata}, spec: {{podSelector: {{}}}}");
+        environment.write("policies.yaml", format!("{{apiVersion: {version}, {rest}}}"));
+        let output = check(&environment, "--from shop/deploy/web --to shop/deploy/api:8080");
+        assert!(output.contains(expected), "{output}");
+    }
+}
