@@ -127,8 +127,10 @@ impl Args {
         cluster: &Connection,
         derivation: &Derivation<'_>,
     ) -> Result<Form, CommandError> {
-        let prefers_native =
-            derivation.enforcer.language == Language::Cilium && !self.scheduling_gates;
+        let prefers_native = match derivation.enforcer.language {
+            Language::Cilium => !self.scheduling_gates,
+            Language::NetworkPolicy => false,
+        };
         match self.form {
             Some(Form::Native) if self.scheduling_gates => Err(CommandError::usage(
                 "the agent removes scheduling gates only for its own policies",

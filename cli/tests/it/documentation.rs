@@ -137,9 +137,10 @@ fn explains_every_skip_reason() {
     let explained = first_cells(&text);
     let source =
         std::fs::read_to_string(repository().join("crates/learn/src/classify.rs")).unwrap();
-    let names = source.split("const fn name").nth(1).unwrap().split("\n    }\n").next().unwrap();
-    let skipped: Vec<&str> =
-        names.lines().filter_map(|line| line.split("=> \"").nth(1)?.split('"').next()).collect();
+    let variants =
+        source.split("pub enum SkipReason {").nth(1).unwrap().split("\n}").next().unwrap();
+    let variants = variants.lines().map(str::trim).filter(|line| !line.starts_with("///"));
+    let skipped: Vec<&str> = variants.filter_map(|line| line.strip_suffix(',')).collect();
     assert!(skipped.len() > 20, "{skipped:?}");
     let uncovered: Vec<String> =
         netenf_api::UncoveredReason::ALL.iter().map(ToString::to_string).collect();

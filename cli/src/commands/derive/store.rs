@@ -97,7 +97,11 @@ fn merge(
         let object = Resource::from(merge_proposal(None, declared));
         return Ok((object.clone(), Some(Change::Create(object))));
     };
-    if stored.object.backend() != Backend::Kubernetes {
+    let takes_derived_rules = match stored.object.backend() {
+        Backend::Kubernetes => true,
+        Backend::Istio => false,
+    };
+    if !takes_derived_rules {
         let (key, backend) = (stored.object.key(), stored.object.backend());
         return Err(CommandError::negative(format!(
             "nothing was stored: the {key} is for {backend}, and derived rules are not"
