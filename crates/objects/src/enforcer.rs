@@ -62,8 +62,12 @@ const KUBE_ROUTER_FLAG: &str = "--run-firewall";
 /// Turns on the policy agent of the Amazon VPC CNI (amazon-vpc-cni-k8s).
 const AWS_FLAG: &str = "--enable-network-policy";
 
+/// The arguments with which our node agent enforces policies.
+const NODE_AGENT_ARGUMENTS: [&str; 2] = ["node", "--enforce"];
+
 /// Arguments that turn enforcement on or off.
-const FLAGS: [&str; 2] = [KUBE_ROUTER_FLAG, AWS_FLAG];
+const FLAGS: [&str; 4] =
+    [KUBE_ROUTER_FLAG, AWS_FLAG, NODE_AGENT_ARGUMENTS[0], NODE_AGENT_ARGUMENTS[1]];
 
 /// Finds what enforces the policies of `backend`: the provider of flows, or else one of the
 /// `detected` plugins.
@@ -80,7 +84,7 @@ pub(crate) fn detect_enforcer(
         (Some(Provider::Hubble), Backend::Kubernetes) => {
             Enforcer::Present { name: Plugin::CILIUM.title }
         }
-        // Node agents report flows, and enforce nothing.
+        // Whether node agents also enforce is shown by their `DaemonSet`.
         (Some(_) | None, _) => from_plugins(detected, backend),
     }
 }
@@ -117,6 +121,9 @@ pub(crate) fn detect_in_daemon_set(set: &DaemonSet) -> Option<DetectedPlugin> {
     if pod.host_network != Some(true) {
         return None;
     }
+    if runs_enforcing_agent(pod) {
+        return Some(DetectedPlugin::Enforces(Plugin::NODE_AGENT));
+    }
     let plugin = Plugin::ALL.into_iter().find(|plugin| plugin.daemon_sets.contains(&name));
     // Plugins that may enforce nothing themselves can run this one as a further container.
     let sidecar = Plugin::KUBE_NETWORK_POLICIES;
@@ -133,6 +140,14 @@ pub(crate) fn detect_in_daemon_set(set: &DaemonSet) -> Option<DetectedPlugin> {
             .starts_with("kube-flannel")
             .then_some(DetectedPlugin::NotEnforcing("flannel enforces no policies")),
     }
+}
+
+/// Whether a pod runs `netenf-agent node --enforce`.
+pub fn runs_enforcing_agent(pod: &PodSpec) -> bool {
+    let has = |container, flag| argument(container, flag) == Some("true");
+    pod.containers
+        .iter()
+        .any(|container| NODE_AGENT_ARGUMENTS.iter().all(|flag| has(container, flag)))
 }
 
 /// Whether a volume is the folder of the node that ztunnel uses in every namespace. Tenants may not

@@ -36,6 +36,7 @@ mod connection_endpoint;
 mod deleted_pod;
 mod deleted_workload;
 mod enforcement;
+mod engine_feed;
 mod hidden_client;
 mod istio;
 mod native_policy;
@@ -53,6 +54,7 @@ pub use apply::ObjectNames;
 pub use change_log::Revision;
 use deleted_pod::DeletedPods;
 pub use enforcement::Enforcement;
+pub use engine_feed::{EngineFeed, ModelChange};
 use istio::IstioObjects;
 pub use native_policy::is_written_by_us;
 use probe::ProbePorts;
@@ -133,6 +135,8 @@ struct IndexedNode {
     model: cluster::Node,
     /// Every address that belongs to it, with the reason.
     claims: Vec<(IpAddr, NodeAddress)>,
+    /// The addresses that it gives to pods.
+    pod_ranges: BTreeSet<ipnet::IpNet>,
 }
 
 #[derive(Debug)]

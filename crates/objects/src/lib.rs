@@ -20,6 +20,6 @@ pub mod time;
 pub mod translation;
 
 pub use enforcer::Enforcer;
-pub use index::{Index, ObjectNames};
+pub use index::{EngineFeed, Index, ObjectNames};
 pub use object::{Diagnostic, NAMESPACE_NAME, Object};
 pub use plugin::{Language, Plugin};

@@ -39,7 +39,7 @@ const NO_DEVIATION: Compat = Compat { service_ports: false, node_probes: false }
 
 impl Plugin {
     /// All known plugins, sorted by name, and [`Self::OTHER`].
-    pub(crate) const ALL: [Self; 14] = [
+    pub(crate) const ALL: [Self; 15] = [
         Self::standard("antrea", "Antrea", &["antrea-agent"]),
         Self::AWS_VPC_CNI,
         Self::standard("azure-npm", "Azure Network Policy Manager", &["azure-npm"]),
@@ -57,6 +57,7 @@ impl Plugin {
         Self::KINDNET,
         Self::KUBE_NETWORK_POLICIES,
         Self::KUBE_ROUTER,
+        Self::NODE_AGENT,
         Self::standard("ovn-kubernetes", "OVN-Kubernetes", &["ovnkube", "ovnkube-node"]),
         Self::WEAVE,
         Self::OTHER,
@@ -82,6 +83,9 @@ impl Plugin {
         compat: Compat { node_probes: true, ..NO_DEVIATION },
         ..Self::standard("kube-router", "kube-router", &["kube-router"])
     };
+
+    /// `netenf-agent node --enforce`, which is recognized by its arguments.
+    pub const NODE_AGENT: Self = Self::standard("node", "netenf", &[]);
 
     pub(crate) const CALICO: Self = Self::standard("calico", "Calico", &["calico-node"]);
 

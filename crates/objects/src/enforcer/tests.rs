@@ -37,6 +37,9 @@ const AWS: &str = "{name: aws-node}, {name: aws-eks-nodeagent, image: amazon/aws
 /// Containers as in the manifests of the projects.
 #[rstest]
 #[case::cilium("kube-system/cilium", "{name: cilium-agent}", "present: Cilium")]
+#[case::our_agent("netenf/agent", "{name: agent, args: [node, --enforce]}", "present: netenf")]
+#[case::our_observer("netenf/agent", "{name: agent, args: [node, --dns-names]}", "unknown")]
+#[case::another_program("shop/audit", "{name: audit, args: [--enforce]}", "unknown")]
 #[case::calico("calico-system/calico-node", "{name: calico-node}", "present: Calico")]
 #[case::rancher("kube-system/rke2-canal", "{name: calico-node}", "present: Calico (Canal)")]
 #[case::antrea("kube-system/antrea-agent", "{name: antrea-agent}", "present: Antrea")]

@@ -121,7 +121,7 @@ impl Index {
         }
     }
 
-    fn remove(&mut self, kind: &Kind, key: &ObjectKey, at: Timestamp) {
+    pub(super) fn remove(&mut self, kind: &Kind, key: &ObjectKey, at: Timestamp) {
         if matches!(kind, Kind::DaemonSet | Kind::Node | Kind::Other(_)) {
             let object = (kind.clone(), key.clone());
             self.unsupported_policies.remove(&object);
@@ -152,7 +152,7 @@ impl Index {
     }
 
     /// The keys of all objects of a kind.
-    fn keys_of(&self, kind: &Kind) -> BTreeSet<ObjectKey> {
+    pub(super) fn keys_of(&self, kind: &Kind) -> BTreeSet<ObjectKey> {
         let cluster_wide = |name: &Arc<str>| (Arc::from(DEFAULT_NAMESPACE), name.clone());
         match kind {
             Kind::Node => self.nodes.keys().map(cluster_wide).collect(),
@@ -190,7 +190,7 @@ impl Index {
 }
 
 /// Namespace and name of an object. Cluster-wide objects get the default namespace.
-fn object_key(object: &Object) -> ObjectKey {
+pub(super) fn object_key(object: &Object) -> ObjectKey {
     let (namespace, name) = object.key();
     (namespace.unwrap_or(DEFAULT_NAMESPACE).into(), name.into())
 }

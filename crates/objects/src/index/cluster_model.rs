@@ -30,7 +30,7 @@ impl Index {
 }
 
 impl Pod {
-    fn model(&self, (namespace, name): &ObjectKey) -> cluster::Pod {
+    pub(super) fn model(&self, (namespace, name): &ObjectKey) -> cluster::Pod {
         cluster::Pod {
             namespace: namespace.clone(),
             name: name.clone(),

@@ -44,7 +44,12 @@ impl Index {
 
     /// The network plugin that enforces NetworkPolicies, if one is found among the objects.
     pub fn network_plugin(&self) -> Option<Plugin> {
-        self.detected_plugins.values().find_map(|detected| match detected {
+        self.network_plugins().next()
+    }
+
+    /// All network plugins among the objects that enforce NetworkPolicies.
+    pub fn network_plugins(&self) -> impl Iterator<Item = Plugin> {
+        self.detected_plugins.values().filter_map(|detected| match detected {
             DetectedPlugin::Enforces(plugin) => Some(*plugin),
             DetectedPlugin::Mesh(_)
             | DetectedPlugin::NotEnforcing(_)

@@ -1,5 +1,6 @@
 //! Nodes and their addresses.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -77,12 +78,13 @@ impl IndexedNode {
         claims.extend(routers.map(|address| (address, NodeAddress::Router)));
         let spec = node.spec.unwrap_or_default();
         let ranges = spec.pod_cidrs.unwrap_or_default().into_iter().chain(spec.pod_cidr);
+        let pod_ranges: BTreeSet<IpNet> = ranges.filter_map(|range| range.parse().ok()).collect();
         // Bridges and tunnels use the first addresses of a node's pod range; pods never get them.
-        let likely = ranges
-            .filter_map(|range| range.parse::<IpNet>().ok())
+        let likely = pod_ranges
+            .iter()
             .flat_map(|range| [Some(range.network()), range.hosts().next()].into_iter().flatten());
         claims.extend(likely.map(|address| (address, NodeAddress::Likely)));
         let labels = labels(node.metadata.labels.as_ref());
-        Self { model: cluster::Node { name, labels, addresses }, claims }
+        Self { model: cluster::Node { name, labels, addresses }, claims, pod_ranges }
     }
 }

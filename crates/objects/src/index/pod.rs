@@ -116,7 +116,7 @@ impl Index {
 // === impl Pod ===
 
 impl Pod {
-    fn read(key: &ObjectKey, pod: core::Pod) -> Self {
+    pub(super) fn read(key: &ObjectKey, pod: core::Pod) -> Self {
         let spec = pod.spec.unwrap_or_default();
         let status = pod.status.unwrap_or_default();
         let phase = match status.phase.as_deref() {

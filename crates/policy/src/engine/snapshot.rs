@@ -69,6 +69,15 @@ struct PacketPeer<'a> {
     resolved_names: [&'a [ResolvedName]; 2],
 }
 
+/// The pod that owns an address.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct PodLocation<'a> {
+    /// Its namespace and name.
+    pub key: &'a ObjectKey,
+    /// The node that it runs on.
+    pub node: Option<&'a Arc<str>>,
+}
+
 /// The verdict on a packet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Verdict {
@@ -118,6 +127,22 @@ impl Snapshot {
             self.decide(Direction::Ingress, subject, &peer, packet, destination_pod, now)
         });
         Verdict { egress, ingress }
+    }
+
+    /// The pod that owns an address.
+    pub fn pod_at(&self, address: IpAddr) -> Option<PodLocation<'_>> {
+        let details = &self.addresses.value(&address)?.pod.as_ref()?.details;
+        Some(PodLocation { key: &details.key, node: details.node.as_ref() })
+    }
+
+    /// Whether the source of a packet has a domain name for its destination, also an expired one.
+    pub fn has_name(&self, packet: &Packet) -> bool {
+        let pod = self.addresses.value(&packet.source).and_then(|owners| owners.pod.as_ref());
+        let owners = self.addresses.value(&packet.destination);
+        let names = owners.and_then(|owners| owners.names.as_ref());
+        pod.zip(names).is_some_and(|(pod, names)| {
+            names_for_pod(names, pod).iter().any(|names| !names.is_empty())
+        })
     }
 
     /// The rule at the position in a [`Decision`].
