@@ -16,12 +16,14 @@ use learning::LearningArguments;
 use metrics::MetricsArguments;
 use provider::ProviderArguments;
 
+mod enforcer;
 mod export;
 mod learning;
 mod metrics;
 mod node;
 mod provider;
 
+pub(crate) use enforcer::{DaemonSetName, EnforcerArguments};
 pub(crate) use node::{Destination, NodeArguments};
 
 /// Learns network policies from the traffic of a cluster and manages them.
@@ -36,8 +38,10 @@ pub(crate) struct Arguments {
 pub(crate) enum Command {
     /// Run the controller
     Controller(Box<ControllerArguments>),
-    /// Observe the connections of this node, for the controller or for a file
+    /// Observe the connections of this node, or enforce policies on its pods
     Node(Box<NodeArguments>),
+    /// Remove the rules that `node --enforce` left on this node
+    RemoveRules,
 }
 
 #[derive(Debug, Args)]

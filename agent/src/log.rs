@@ -22,6 +22,12 @@ pub(crate) struct Level(String);
 
 // === impl Level ===
 
+impl Default for Level {
+    fn default() -> Self {
+        Self("info".to_owned())
+    }
+}
+
 impl std::str::FromStr for Level {
     type Err = String;
 

@@ -3,7 +3,7 @@
 //! learns and writes.
 //!
 //! `wiring.rs` starts and connects its parts. `netenf-agent node` (`node_agent.rs`) runs on each node
-//! of a cluster that has no other source of flows.
+//! of a cluster that has no other source of flows, or no other enforcer of policies.
 //!
 //! Exit codes: 0 after SIGTERM or SIGINT, 2 for invalid arguments, 3 if the agent cannot start or
 //! fails.
@@ -67,6 +67,10 @@ fn main() -> ExitCode {
         Command::Node(arguments) => {
             log::start(&arguments.log_level);
             run(threads.worker_threads(1), node_agent::run(&arguments))
+        }
+        Command::RemoveRules => {
+            log::start(&log::Level::default());
+            netenf_node::enforcer::remove_rules().map_err(Into::into)
         }
     };
     match result {

@@ -1,4 +1,5 @@
-//! Runs `netenf-agent node`: the observer on a thread of its own, and what takes its reports.
+//! Runs `netenf-agent node`: the observer on a thread of its own, what takes its reports, and with
+//! `--enforce` the enforcer (`node_agent/enforcing.rs`).
 
 use std::sync::mpsc;
 use std::time::Duration;
@@ -8,6 +9,7 @@ use axum::http::StatusCode;
 use axum::routing::get;
 use netenf_flows::live::State;
 use netenf_flows::node;
+use netenf_node::enforcer::Denials;
 use netenf_node::{Observer, Outbox, Problem};
 use tokio::sync::watch;
 use tokio::task::{block_in_place, spawn_blocking};
@@ -18,6 +20,7 @@ use crate::http_server::serve_health;
 use crate::signal::stop_signal;
 use recording::record;
 
+mod enforcing;
 mod recording;
 
 /// Time for the last reports after SIGTERM or SIGINT. The controller acknowledges them after its
@@ -26,34 +29,86 @@ const LAST_REPORTS_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Runs until SIGTERM or SIGINT.
 pub(crate) async fn run(arguments: &NodeArguments) -> anyhow::Result<()> {
-    let signal = stop_signal()?;
-    let (destination, config) = (arguments.destination()?, arguments.observer_config()?);
-    let outbox = Outbox::new(&arguments.node_name()?, arguments.max_edges.get());
-    let observer = block_in_place(|| Observer::start(config, outbox.clone()))
-        .context("cannot read DNS answers for --dns-names or --dns-servers")?;
-    let (problem, connection) = (observer.problem(), watch::Sender::default());
-    // A pod keeps trying, and the controller shows its problem. A person should see it at once.
-    let sees_nothing = problem.borrow().as_ref().is_some_and(Problem::is_total);
-    anyhow::ensure!(
-        !(sees_nothing && matches!(destination, Destination::Recording(_))),
-        "nothing can be recorded"
-    );
-    let states = (problem, connection.subscribe());
-    let readyz =
-        get(move || std::future::ready(readiness(states.0.borrow().as_ref(), &states.1.borrow())));
+    let (stop_observing, stop_enforcing) = (stop_signal()?, stop_signal()?);
+    let (destination, outbox) =
+        (arguments.destination()?, Outbox::new(&arguments.node_name()?, arguments.max_edges.get()));
+    let (mut observer, mut denials) = (None, Denials::default());
+    if let Some(destination) = &destination {
+        denials = Denials::new(arguments.max_edges.get());
+        observer = Some(start_observer(arguments, destination, &outbox, denials.clone())?);
+    }
+    let problem = observer.as_ref().map_or_else(|| watch::channel(None).1, Observer::problem);
+    let (connection, enforcer_fault) = (watch::Sender::default(), watch::Sender::default());
+    if arguments.enforcer.enforce {
+        enforcer_fault.send_replace(Some("the policies are not read yet".to_owned()));
+    }
+    let (state, last_fault) = (connection.subscribe(), enforcer_fault.subscribe());
+    let enforces = arguments.enforcer.enforce;
+    let readyz = get(move || {
+        // Enforcing does not need the controller, whose absence must not stop a rollout.
+        let fault = if enforces {
+            last_fault.borrow().clone()
+        } else {
+            observer_fault(problem.borrow().as_ref(), &state.borrow())
+        };
+        std::future::ready(match fault {
+            Some(fault) => (StatusCode::SERVICE_UNAVAILABLE, fault),
+            None => (StatusCode::OK, "ok".to_owned()),
+        })
+    });
     serve_health(arguments.health_probe_bind_address, readyz).await?;
 
+    let observing = async {
+        let Some((observer, destination)) = observer.zip(destination) else { return Ok(()) };
+        observe(stop_observing, observer, (&outbox, destination), &connection).await
+    };
+    let enforcing = async {
+        if !enforces {
+            return Ok(());
+        }
+        enforcing::run(arguments, denials, &enforcer_fault, stop_enforcing).await
+    };
+    tokio::try_join!(observing, enforcing).map(drop)
+}
+
+fn start_observer(
+    arguments: &NodeArguments,
+    destination: &Destination,
+    outbox: &Outbox,
+    denials: Denials,
+) -> anyhow::Result<Observer> {
+    let config = arguments.observer_config()?;
+    let observer = block_in_place(|| Observer::start(config, outbox.clone(), denials))
+        .context("cannot read DNS answers for --dns-names or --dns-servers")?;
+    // A pod keeps trying, and the controller shows its problem. A person should see it at once. The
+    // rules of the enforcer turn on connection tracking, if nothing else has.
+    let sees_nothing = observer.problem().borrow().as_ref().is_some_and(Problem::is_total);
+    let is_recording = matches!(destination, Destination::Recording(_));
+    anyhow::ensure!(
+        !(sees_nothing && is_recording) || arguments.enforcer.enforce,
+        "nothing can be recorded"
+    );
+    Ok(observer)
+}
+
+/// Runs the observer, and delivers its reports.
+async fn observe(
+    signal: impl Future<Output = ()>,
+    observer: Observer,
+    (outbox, destination): (&Outbox, Destination),
+    connection: &watch::Sender<State>,
+) -> anyhow::Result<()> {
     let delivery = async {
         match destination {
-            Destination::Controller(target) => Ok(node::send(&outbox, target, &connection).await),
-            Destination::Recording(path) => record(&outbox, &path)
+            Destination::Controller(target) => Ok(node::send(outbox, target, connection).await),
+            Destination::Recording(path) => record(outbox, &path)
                 .await
                 .with_context(|| format!("cannot write the recording {}", path.display())),
         }
     };
     tokio::select! {
         Err(error) = delivery => Err(error),
-        result = observe_until(signal, observer, &outbox) => result,
+        result = observe_until(signal, observer, outbox) => result,
     }
 }
 
@@ -76,11 +131,9 @@ async fn observe_until(
     Ok(())
 }
 
-/// The answer of `/readyz`. An agent that misses some pods is ready: the controller shows that.
-fn readiness(problem: Option<&Problem>, connection: &State) -> (StatusCode, String) {
-    let total = problem.filter(|it| it.is_total()).map(ToString::to_string);
-    match total.or_else(|| connection.problem().map(str::to_owned)) {
-        Some(fault) => (StatusCode::SERVICE_UNAVAILABLE, fault),
-        None => (StatusCode::OK, "ok".to_owned()),
-    }
+/// Why an agent that only observes is not ready. One that misses some pods is ready: the controller
+/// shows that.
+fn observer_fault(problem: Option<&Problem>, connection: &State) -> Option<String> {
+    let total = problem.filter(|problem| problem.is_total()).map(ToString::to_string);
+    total.or_else(|| connection.problem().map(str::to_owned))
 }

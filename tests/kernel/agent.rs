@@ -15,12 +15,17 @@ use crate::namespace::Namespace;
 
 /// Starts `netenf-agent node FLAGS` with only these capabilities, such as `+net_admin`.
 pub(crate) fn start(host: &Namespace, capabilities: &str, flags: &str) -> Background {
+    host.enter(|| Background::start(command(capabilities, flags)))
+}
+
+/// The command that [`start`] runs.
+pub(crate) fn command(capabilities: &str, flags: &str) -> Command {
     let released = Release::from_environment().map(|release| release.program("netenf-agent"));
     let mut command = Command::new("setpriv");
     command.args(["--inh-caps=-all", &format!("--bounding-set=-all,{capabilities}")]);
     command.arg(released.unwrap_or_else(|| workspace_program("netenf-agent")));
     command.args(["node", "--node-name=node-1"]).args(flags.split_whitespace());
-    host.enter(|| Background::start(command))
+    command
 }
 
 /// An agent that writes a recording.

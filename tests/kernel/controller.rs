@@ -88,7 +88,8 @@ impl Controller {
     }
 }
 
-fn relay(client: io::Result<TcpStream>, target: &Mutex<String>) -> io::Result<()> {
+/// Connects a client with `target`.
+pub(crate) fn relay(client: io::Result<TcpStream>, target: &Mutex<String>) -> io::Result<()> {
     let (client, server) = (client?, TcpStream::connect(&*target.lock().unwrap())?);
     for (mut from, mut to) in [(client.try_clone()?, server.try_clone()?), (server, client)] {
         thread::spawn(move || (io::copy(&mut from, &mut to), to.shutdown(Shutdown::Both)));

@@ -50,9 +50,10 @@ const DEFAULT_SECTIONS: [Section; 11] = [
 ];
 
 /// The sections that need root or many minutes.
-const OTHER_SECTIONS: [Section; 4] = [
+const OTHER_SECTIONS: [Section; 5] = [
     ("review", Test("cluster", "review::benchmark::figures")),
     ("node", Test("kernel", "benchmark::figures")),
+    ("enforcer", Test("kernel", "enforcing::benchmark::figures")),
     ("cluster", ImageTest("benchmark::start_times")),
     ("soak", ImageTest("soak::the_agent_stays_flat_under_churn")),
 ];

@@ -45,7 +45,7 @@ pub const ALLOWED: [(&str, &[&str]); 27] = [
     ("netenf-input", &[]),
     ("netenf-tls", &[]),
     ("netenf-flows", &["netenf-input", "netenf-learn", "netenf-proto", "netenf-tls"]),
-    ("netenf-node", &["netenf-flows", "netenf-learn", "netenf-proto"]),
+    ("netenf-node", &["netenf-flows", "netenf-learn", "netenf-policy", "netenf-proto"]),
     ("netenf-store", &["netenf-api", "netenf-input", "netenf-objects", "netenf-proposals"]),
     ("netenf-cluster", &["netenf-api", "netenf-objects"]),
     ("netenf-client", &["netenf-api", "netenf-proposals", "netenf-proto", "netenf-store"]),

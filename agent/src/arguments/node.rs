@@ -13,13 +13,15 @@ use netenf_flows::live::{HostPort, Target};
 use netenf_node::{Config, configured_resolvers};
 use netenf_tls::CertificateStore;
 
+use super::EnforcerArguments;
 use super::provider::{TlsMode, server_name};
 use crate::duration;
 use crate::listen_address::ListenAddress;
 use crate::log::Level;
 
 #[derive(Debug, Args)]
-#[command(group = ArgGroup::new("destination").required(true))]
+#[command(group = ArgGroup::new("destination"))]
+#[command(group = ArgGroup::new("work").args(["output", "provider_endpoint", "enforce"]).multiple(true).required(true))]
 pub(crate) struct NodeArguments {
     /// Add the connections to this recording until Ctrl-C; - is standard output
     #[arg(long, short, value_name = "FILE", env = "NETENF_OUTPUT", group = "destination")]
@@ -42,7 +44,7 @@ pub(crate) struct NodeArguments {
     provider_tls_server_name: Option<String>,
 
     /// Name of this node in the cluster [default: the host name]
-    #[arg(long, env = "NODE_NAME")]
+    #[arg(long, env = "NODE_NAME", visible_alias = "hostname-override")]
     node_name: Option<String>,
 
     /// Name outside peers by the DNS answers to pods; needs the capability `NET_RAW`
@@ -81,6 +83,9 @@ pub(crate) struct NodeArguments {
     /// Log level, or levels by module such as `info,netenf_node=debug`
     #[arg(long, env = "NETENF_LOG_LEVEL", default_value = "info")]
     pub(crate) log_level: Level,
+
+    #[command(flatten)]
+    pub(crate) enforcer: EnforcerArguments,
 }
 
 /// Where reports go.
@@ -92,9 +97,10 @@ pub(crate) enum Destination {
 // === impl NodeArguments ===
 
 impl NodeArguments {
-    pub(crate) fn destination(&self) -> anyhow::Result<Destination> {
+    /// `None` for an agent that only enforces.
+    pub(crate) fn destination(&self) -> anyhow::Result<Option<Destination>> {
         let Some(address) = self.provider_endpoint.clone() else {
-            return Ok(Destination::Recording(self.output.clone().unwrap_or_default()));
+            return Ok(self.output.clone().map(Destination::Recording));
         };
         let certificates = self.provider_tls_cert_dir.clone().map(CertificateStore::Folder);
         anyhow::ensure!(
@@ -102,7 +108,7 @@ impl NodeArguments {
             "set either --provider-tls-cert-dir, or --provider-tls-mode insecure for a trial"
         );
         let server_name = server_name(self.provider_tls_server_name.as_deref())?;
-        Ok(Destination::Controller(Target { address, server_name, certificates }))
+        Ok(Some(Destination::Controller(Target { address, server_name, certificates })))
     }
 
     /// Like the kubelet, it takes the host name in lower case.
@@ -114,11 +120,18 @@ impl NodeArguments {
         Ok(name.context("cannot read the host name; set --node-name")?.trim().to_lowercase())
     }
 
+    /// The DNS servers that pods ask.
+    pub(crate) fn resolvers(&self) -> Vec<IpAddr> {
+        if !self.dns_servers.is_empty() {
+            return self.dns_servers.clone();
+        }
+        configured_resolvers(&fs::read_to_string("/etc/resolv.conf").unwrap_or_default())
+    }
+
     pub(crate) fn observer_config(&self) -> anyhow::Result<Config> {
         let mut resolvers = self.dns_servers.clone();
-        if self.dns_names && resolvers.is_empty() {
-            resolvers =
-                configured_resolvers(&fs::read_to_string("/etc/resolv.conf").unwrap_or_default());
+        if self.dns_names {
+            resolvers = self.resolvers();
             anyhow::ensure!(
                 !resolvers.is_empty(),
                 "/etc/resolv.conf names no server; set --dns-servers"

@@ -79,6 +79,13 @@ impl Kind {
         Self::REQUIRED.into_iter().chain(evaluated).chain([Self::AuthorizationPolicy])
     }
 
+    /// The kinds that a node agent needs to enforce policies. `DaemonSets` show other enforcers.
+    pub fn for_enforcing() -> impl Iterator<Item = Self> {
+        let required =
+            [Self::Namespace, Self::Node, Self::Pod, Self::DaemonSet, Self::NetworkPolicy];
+        required.into_iter().chain(PolicyKind::evaluated().map(Self::Evaluated))
+    }
+
     /// The name of its resource and group. It is also the name of its custom resource definition,
     /// if it has one.
     pub fn resource(self) -> &'static str {
@@ -104,7 +111,23 @@ impl Kind {
 
     /// Whether every cluster must serve it.
     pub fn presence(self) -> Presence {
-        if Self::REQUIRED.contains(&self) { Presence::Required } else { Presence::Optional }
+        match self {
+            Self::Namespace
+            | Self::Node
+            | Self::Pod
+            | Self::ReplicaSet
+            | Self::Deployment
+            | Self::StatefulSet
+            | Self::DaemonSet
+            | Self::Job
+            | Self::CronJob
+            | Self::Service
+            | Self::EndpointSlice
+            | Self::NetworkPolicy
+            | Self::Proposal
+            | Self::Policy => Presence::Required,
+            Self::Evaluated(_) | Self::AuthorizationPolicy => Presence::Optional,
+        }
     }
 }
 

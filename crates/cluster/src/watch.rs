@@ -139,18 +139,19 @@ impl fmt::Display for State {
 // === impl Watches ===
 
 impl Watches {
-    /// Starts to watch every kind. The first list of each kind ends with [`Change::Listed`], as soon
-    /// as the kind is listed or found to be absent.
+    /// Starts to watch the kinds of `metrics`. The first list of each kind ends with
+    /// [`Change::Listed`], as soon as the kind is listed or found to be absent.
     pub fn start(client: &Client, metrics: Metrics) -> Self {
+        let kinds = metrics.kinds.clone();
         let (sender, changes) = mpsc::channel(CAPACITY);
         let (states_sender, states) =
-            watch::channel(Kind::all().map(|kind| (kind, State::Starting)).collect());
+            watch::channel(kinds.iter().map(|kind| (*kind, State::Starting)).collect());
         let (definitions_sender, definitions) = watch::channel(());
         let context = WatchContext { changes: sender, states: states_sender, definitions, metrics };
         let mut tasks = JoinSet::new();
         tasks.spawn(definition::notify_changes(client.clone(), definitions_sender));
         let mut spawner = Spawner { client: client.clone(), context, tasks };
-        for kind in Kind::all() {
+        for kind in kinds {
             spawner.start(kind);
         }
         Self { changes, states, tasks: spawner.tasks }

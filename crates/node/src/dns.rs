@@ -19,7 +19,8 @@ use crate::socket_filter::{Instruction, Operation, PACKET_TYPE, PROTOCOL, Target
 mod message;
 mod names;
 
-use message::{Messages, PORT};
+pub(crate) use message::Messages;
+use message::PORT;
 pub(crate) use names::Names;
 
 /// The packet type of packets that the node sends or forwards.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use netenf_learn::Timestamp;
 use netenf_learn::classify::FIRST_CLIENT_PORT;
+use netenf_policy::{Direction, RuleId};
 
 use crate::conntrack::entry::{AddressPort, ConntrackEntry, TCP, UDP};
 
@@ -18,6 +19,8 @@ pub(crate) struct NodeEdge {
     /// Set only if the server may have opened the connection.
     pub(crate) client_port: Option<u16>,
     pub(crate) zone: u16,
+    /// The side whose policies denied the connections, if the enforcer dropped them.
+    pub(crate) denied: Option<Direction>,
 }
 
 /// What became of an attempt to connect.
@@ -48,6 +51,8 @@ pub(crate) struct Totals {
     pub(crate) active: Timestamp,
     /// The names under which the client looked up the server.
     pub(crate) names: Box<[Arc<str>]>,
+    /// The rule that last denied one of them; `None` also if a pod's isolation did.
+    pub(crate) denied_by: Option<Arc<RuleId>>,
 }
 
 // === impl NodeEdge ===
@@ -71,6 +76,7 @@ impl NodeEdge {
             service,
             client_port: (may_be_reversed && service.is_none()).then_some(key.client.1),
             zone: key.zone,
+            denied: None,
         })
     }
 }
@@ -82,7 +88,14 @@ impl Totals {
     pub(crate) fn one(outcome: Outcome, time: Timestamp) -> Self {
         let mut counts = [0; 3];
         counts[outcome as usize] = 1;
-        Self { counts, first: time, last: time, active: time, names: Box::default() }
+        Self {
+            counts,
+            first: time,
+            last: time,
+            active: time,
+            names: Box::default(),
+            denied_by: None,
+        }
     }
 
     pub(crate) fn count(&self, outcome: Outcome) -> u64 {
@@ -103,6 +116,7 @@ impl Totals {
         self.first = self.first.min(other.first);
         self.last = self.last.max(other.last);
         self.active = self.active.max(other.active);
+        self.denied_by.clone_from(&other.denied_by);
         if !other.names.is_empty() {
             self.names.clone_from(&other.names);
         }

@@ -10,6 +10,8 @@ use crate::problem::Problem;
 
 mod bridge;
 
+pub(crate) use bridge::find_promiscuous_bridge;
+
 /// Network plugins that may forward packets with eBPF, by an interface that they create.
 const EBPF_PLUGINS: [(&str, &str); 2] = [("cilium_host", "Cilium"), ("bpfin.cali", "Calico")];
 

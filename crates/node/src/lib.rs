@@ -1,17 +1,20 @@
-//! Observes the connections of a Linux node. It reads what the kernel's connection tracking
-//! announces, and changes no rule and no setting.
+//! Observes the connections of a Linux node, and enforces policies on them.
+//!
+//! The [`Observer`] reads what the kernel's connection tracking announces, and changes no rule and
+//! no setting. Only the [`enforcer`] adds rules.
 //!
 //! ```text
 //! conntrack events and table ──► tracker ──► Window of edges ──► Outbox ──► controller or file
 //! DNS answers ──────────────────► names ───────┘
 //! ```
 //!
-//! It knows addresses only; the learner finds their pods and Services. Each table has a limit, and
+//! The observer knows addresses only; the learner finds their pods and Services. Each table has a limit, and
 //! what exceeds it is reported as lost.
 
 mod conntrack;
 mod dns;
 mod edge;
+pub mod enforcer;
 mod generations;
 mod host;
 mod netlink;

@@ -3,7 +3,10 @@
 use std::io::{self, Read as _};
 use std::os::fd::AsRawFd as _;
 
-use nix::sys::socket::{self, AddressFamily, NetlinkAddr, SockFlag, SockProtocol, SockType};
+use nix::errno::Errno;
+use nix::sys::socket::{
+    self, AddressFamily, MsgFlags, NetlinkAddr, SockFlag, SockProtocol, SockType,
+};
 use socket2::Socket;
 
 /// The length of a message's header.
@@ -17,7 +20,7 @@ const ERROR: u16 = 2;
 const DONE: u16 = 3;
 
 // The flags of a message.
-const REQUEST: u16 = 0x1;
+pub(crate) const REQUEST: u16 = 0x1;
 const DUMP: u16 = 0x300;
 
 /// The bits of an attribute's type that are not flags.
@@ -26,7 +29,7 @@ const TYPE_BITS: u16 = 0x3fff;
 /// Marks the type of an attribute that contains others.
 pub(crate) const NESTED: u16 = 0x8000;
 
-/// A socket that never blocks.
+/// A socket that does not block, unless it is set to.
 pub(crate) struct Netlink {
     pub(crate) socket: Socket,
     buffer: Vec<u8>,
@@ -55,21 +58,30 @@ pub(crate) fn messages(mut bytes: &[u8]) -> impl Iterator<Item = Message<'_>> {
     })
 }
 
-/// The value of the first attribute of this type.
-pub(crate) fn attribute(mut bytes: &[u8], wanted: u16) -> Option<&[u8]> {
-    loop {
+/// The type and the value of each attribute, up to the first that is cut off.
+pub(crate) fn attributes(mut bytes: &[u8]) -> impl Iterator<Item = (u16, &[u8])> {
+    std::iter::from_fn(move || {
         let [length, kind] = [array(bytes, 0)?, array(bytes, 2)?].map(u16::from_ne_bytes);
         let value = bytes.get(4..length.into())?;
-        if kind & TYPE_BITS == wanted {
-            return Some(value);
-        }
-        bytes = bytes.get(usize::from(length).next_multiple_of(4)..)?;
-    }
+        bytes = bytes.get(usize::from(length).next_multiple_of(4)..).unwrap_or_default();
+        Some((kind & TYPE_BITS, value))
+    })
+}
+
+/// The value of the first attribute of this type.
+pub(crate) fn attribute(bytes: &[u8], wanted: u16) -> Option<&[u8]> {
+    attributes(bytes).find(|(kind, _)| *kind == wanted).map(|(_, value)| value)
 }
 
 /// The value of an attribute that has a fixed length.
 pub(crate) fn fixed<const N: usize>(bytes: &[u8], wanted: u16) -> Option<[u8; N]> {
     attribute(bytes, wanted)?.try_into().ok()
+}
+
+/// A message with its header.
+pub(crate) fn frame(kind: u16, flags: u16, payload: &[u8]) -> Vec<u8> {
+    let length = u32::try_from(HEADER + payload.len()).unwrap_or_default().to_ne_bytes();
+    [&length[..], &kind.to_ne_bytes(), &flags.to_ne_bytes(), &[0; 8], payload].concat()
 }
 
 /// An attribute with its padding.
@@ -109,9 +121,22 @@ impl Netlink {
     }
 
     fn send(&self, kind: u16, flags: u16, payload: &[u8]) -> io::Result<()> {
-        let length = u32::try_from(HEADER + payload.len()).unwrap_or_default().to_ne_bytes();
-        let message = [&length[..], &kind.to_ne_bytes(), &flags.to_ne_bytes(), &[0; 8], payload];
-        self.socket.send(&message.concat()).map(drop)
+        self.socket.send(&frame(kind, flags, payload)).map(drop)
+    }
+
+    /// Lets a datagram hold a packet of this length.
+    pub(crate) fn make_room_for(&mut self, length: usize) {
+        self.buffer.resize(MAX_DATAGRAM + length, 0);
+    }
+
+    /// Fails if the next datagram is an error. The kernel sends that before a request returns.
+    pub(crate) fn peek_error(&self) -> io::Result<()> {
+        let (mut start, flags) = ([0; HEADER + 4], MsgFlags::MSG_PEEK | MsgFlags::MSG_DONTWAIT);
+        match socket::recv(self.socket.as_raw_fd(), &mut start, flags) {
+            Ok(_) if array(&start, 4) == Some(ERROR.to_ne_bytes()) => to_result(&start[HEADER..]),
+            Ok(_) | Err(Errno::EAGAIN) => Ok(()),
+            Err(error) => Err(error.into()),
+        }
     }
 
     /// The next datagram; `None` if none is waiting.
@@ -133,11 +158,16 @@ impl Netlink {
                 handle(&message);
                 continue;
             }
-            return match array(message.payload, 0).map_or(0, i32::from_ne_bytes) {
-                0 => Ok(Progress::Done),
-                code => Err(io::Error::from_raw_os_error(code.saturating_neg())),
-            };
+            return to_result(message.payload).map(|()| Progress::Done);
         }
         Ok(Progress::Continues)
+    }
+}
+
+/// The error code at the start of a payload.
+fn to_result(payload: &[u8]) -> io::Result<()> {
+    match array(payload, 0).map_or(0, i32::from_ne_bytes) {
+        0 => Ok(()),
+        code => Err(io::Error::from_raw_os_error(code.saturating_neg())),
     }
 }

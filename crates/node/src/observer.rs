@@ -13,6 +13,7 @@ use tokio::sync::watch;
 
 use crate::conntrack::entry::Key;
 use crate::dns::{Capture, Names};
+use crate::enforcer::Denials;
 use crate::host;
 use crate::outbox::Outbox;
 use crate::problem::Problem;
@@ -50,6 +51,7 @@ pub struct Config {
 pub struct Observer {
     config: Config,
     outbox: Outbox,
+    denials: Denials,
     subscription: Option<Subscription>,
     capture: Option<Capture>,
     names: Names,
@@ -67,14 +69,15 @@ pub struct Observer {
 
 impl Observer {
     /// Starts to observe, and queues an empty report that announces the node. After a problem,
-    /// [`Self::run`] tries again.
+    /// [`Self::run`] tries again. Each report also has the `denials` of its time.
     ///
     /// # Errors
     /// If DNS answers cannot be read.
-    pub fn start(config: Config, outbox: Outbox) -> io::Result<Self> {
+    pub fn start(config: Config, outbox: Outbox, denials: Denials) -> io::Result<Self> {
         let capture = (!config.resolvers.is_empty()).then(|| Capture::open(&config.resolvers));
         let mut observer = Self {
             outbox,
+            denials,
             subscription: None,
             capture: capture.transpose()?,
             names: Names::new(&config.cluster_domain),
@@ -176,6 +179,7 @@ impl Observer {
         let start = std::mem::replace(&mut self.window_start, end);
         // The clock may have been set back.
         let (end, problem) = (end.max(start), self.problem_text());
+        self.denials.drain_into(&mut self.tracker.table);
         let mut window = self.tracker.table.close(start, end, problem);
         for (edge, totals) in window.edges.iter_mut().filter(|(edge, _)| edge.service.is_none()) {
             totals.names = self.names.get(edge.client, edge.server.0);

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use netenf_flows::protobuf_timestamp;
+use netenf_policy::{Direction, RuleId, Tier};
 use netenf_proto::netenf::v1;
 
 use crate::conntrack::entry::{SCTP, TCP, UDP, has_ports};
@@ -41,11 +42,17 @@ fn edge_report(edge: &NodeEdge, totals: &Totals) -> v1::EdgeReport {
         names: totals.names.iter().map(ToString::to_string).collect(),
         ..v1::Peer::default()
     };
+    let (direction, verdict) = match edge.denied {
+        // The kernel creates an entry only after the node's rules have passed the packet.
+        None => (v1::Direction::Unspecified, v1::Verdict::Allow),
+        Some(Direction::Ingress) => (v1::Direction::Ingress, v1::Verdict::Deny),
+        Some(Direction::Egress) => (v1::Direction::Egress, v1::Verdict::Deny),
+    };
     v1::EdgeReport {
         edge: Some(v1::Edge {
             source: Some(source),
             destination: Some(destination),
-            direction: v1::Direction::Unspecified.into(),
+            direction: direction.into(),
             protocol: protocol(edge.protocol).into(),
             port: edge.server.1.into(),
         }),
@@ -55,14 +62,34 @@ fn edge_report(edge: &NodeEdge, totals: &Totals) -> v1::EdgeReport {
         first_seen: Some(protobuf_timestamp(totals.first)),
         last_seen: Some(protobuf_timestamp(totals.last)),
         idle_since: (totals.active < totals.first).then(|| protobuf_timestamp(totals.active)),
-        // The kernel creates an entry only after the node's rules have passed the packet.
-        verdict: v1::Verdict::Allow.into(),
-        decision: None,
+        verdict: verdict.into(),
+        decision: edge.denied.map(|_| denial(totals.denied_by.as_deref())),
         service_address: edge
             .service
             .map(|it| SocketAddr::from(it).to_string())
             .unwrap_or_default(),
         source_port: edge.client_port.map(u32::from),
+    }
+}
+
+/// The decision of `rule`, or without one that of the NetworkPolicies that isolate a pod.
+fn denial(rule: Option<&RuleId>) -> v1::Decision {
+    let tier = match rule.map(|rule| &rule.tier) {
+        Some(tier) if *tier == Tier::ADMIN => v1::Tier::Admin,
+        Some(tier) if *tier == Tier::BASELINE => v1::Tier::Baseline,
+        Some(_) | None => v1::Tier::NetworkPolicy,
+    };
+    let policy = rule.map(|RuleId { policy, .. }| v1::PolicyRef {
+        kind: policy.kind.to_string(),
+        namespace: policy.key().0.to_owned(),
+        name: policy.name.to_string(),
+    });
+    v1::Decision {
+        verdict: v1::Verdict::Deny.into(),
+        tier: tier.into(),
+        policy,
+        rule: rule.and_then(|rule| rule.index.try_into().ok()),
+        mode: v1::Mode::Unspecified.into(),
     }
 }
 

@@ -84,6 +84,17 @@ impl EdgeTable {
         }
     }
 
+    /// Moves all edges and losses to `other`.
+    pub(crate) fn drain_into(&mut self, other: &mut Self) {
+        self.unanswered = 0;
+        for (edge, totals) in self.edges.drain() {
+            other.add(edge, totals, Merge::Sum);
+        }
+        for (loss, count) in std::mem::take(&mut self.losses) {
+            other.add_loss(loss, count);
+        }
+    }
+
     /// Takes everything out. Open vSwitch tracks one connection in several zones, so the largest
     /// count of the zones is used.
     pub(crate) fn close(&mut self, start: Timestamp, end: Timestamp, problem: String) -> Window {

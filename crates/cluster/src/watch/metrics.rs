@@ -12,6 +12,8 @@ use crate::kind::Kind;
 /// that none is missing instead of zero.
 #[derive(Debug, Clone, Default)]
 pub struct Metrics {
+    /// The kinds that are watched.
+    pub(super) kinds: Vec<Kind>,
     pub(super) changes: Family<KindLabel, Counter>,
     pub(super) lists: Family<KindLabel, Counter>,
     pub(super) errors: Family<KindLabel, Counter>,
@@ -35,10 +37,15 @@ impl KindLabel {
 // === impl Metrics ===
 
 impl Metrics {
-    /// Registers the metrics.
+    /// Registers the metrics for watches of all kinds.
     pub fn new(registry: &mut Registry) -> Self {
-        let metrics = Self::default();
-        for kind in Kind::all().map(KindLabel::new) {
+        Self::for_kinds(registry, Kind::all().collect())
+    }
+
+    /// Registers the metrics for watches of only these kinds.
+    pub fn for_kinds(registry: &mut Registry, kinds: Vec<Kind>) -> Self {
+        let metrics = Self { kinds, ..Self::default() };
+        for kind in metrics.kinds.iter().copied().map(KindLabel::new) {
             for family in [&metrics.changes, &metrics.lists, &metrics.errors, &metrics.unreadable] {
                 drop(family.get_or_create(&kind));
             }

@@ -16,7 +16,7 @@ const MAX_STREAMS: usize = 64;
 /// The most bytes that are kept of an incomplete message.
 const MAX_INCOMPLETE: usize = 8 << 10;
 
-pub(super) struct Messages {
+pub(crate) struct Messages {
     resolvers: Vec<IpAddr>,
     /// By client.
     streams: Generations<AddressPort, Stream>,
@@ -31,12 +31,12 @@ struct Stream {
 // === impl Messages ===
 
 impl Messages {
-    pub(super) fn new(resolvers: Vec<IpAddr>) -> Self {
+    pub(crate) fn new(resolvers: Vec<IpAddr>) -> Self {
         Self { resolvers, streams: Generations::new(MAX_STREAMS) }
     }
 
     /// Passes the messages that a resolver's packet completes to `handle`, with their receiver.
-    pub(super) fn add(&mut self, packet: &[u8], mut handle: impl FnMut(IpAddr, &[u8])) {
+    pub(crate) fn add(&mut self, packet: &[u8], mut handle: impl FnMut(IpAddr, &[u8])) {
         let Ok(packet) = SlicedPacket::from_ip(packet) else { return };
         let (source, client): (IpAddr, IpAddr) = match &packet.net {
             Some(NetSlice::Ipv4(ip)) => {

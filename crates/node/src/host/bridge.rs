@@ -18,6 +18,7 @@ const LINK_HEADER: usize = 16;
 const NAME: u16 = 3;
 const MASTER: u16 = 10;
 const INFO: u16 = 18;
+const PROMISCUITY: u16 = 30;
 const INFO_KIND: u16 = 1;
 const INFO_DATA: u16 = 2;
 const CALL_IPTABLES: u16 = 36;
@@ -29,6 +30,7 @@ struct Link {
     name: String,
     kind: String,
     master: Option<u32>,
+    is_promiscuous: bool,
     /// Whether a bridge passes IPv4 and IPv6 to netfilter, whatever the node's setting is.
     calls_netfilter: [bool; 2],
 }
@@ -56,6 +58,18 @@ pub(super) fn find_untracked() -> io::Result<Option<Problem>> {
     }))
 }
 
+/// The name of a promiscuous bridge that has a pod.
+pub(crate) fn find_promiscuous_bridge() -> Option<String> {
+    let links = read_links().ok()?;
+    let mut pods = links.iter().filter(|link| link.kind == "veth");
+    let bridge = pods.find_map(|pod| {
+        links.iter().find(|link| {
+            Some(link.index) == pod.master && link.kind == "bridge" && link.is_promiscuous
+        })
+    });
+    bridge.map(|bridge| bridge.name.clone())
+}
+
 fn read_links() -> io::Result<Vec<Link>> {
     let mut dump = Netlink::start_dump(SockProtocol::NetlinkRoute, GET_LINK, &[0; LINK_HEADER])?;
     let mut links = Vec::new();
@@ -74,6 +88,7 @@ fn parse(payload: &[u8]) -> Option<Link> {
         name: text(attribute(all, NAME)?),
         kind: text(attribute(info, INFO_KIND)?),
         master: fixed(all, MASTER).map(u32::from_ne_bytes),
+        is_promiscuous: fixed(all, PROMISCUITY).is_some_and(|users| users != [0; 4]),
         calls_netfilter: [CALL_IPTABLES, CALL_IP6TABLES].map(|it| fixed(data, it) == Some([1])),
     })
 }

@@ -1,0 +1,87 @@
+//! The flags of `netenf-agent node --enforce`. Those that kube-network-policies also has keep their
+//! names and defaults.
+
+use std::net::IpAddr;
+use std::str::FromStr;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use clap::{ArgAction, Args, value_parser};
+use netenf_node::enforcer::{Config, FailureMode};
+
+use crate::duration;
+use crate::listen_address::ListenAddress;
+
+#[derive(Debug, Args)]
+#[command(next_help_heading = "Enforcing")]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
+pub(crate) struct EnforcerArguments {
+    /// Enforce NetworkPolicies and cluster-wide policies on the pods of this node
+    #[arg(long, env = "NETENF_ENFORCE")]
+    pub(crate) enforce: bool,
+
+    /// Let new connections pass while the agent does not run
+    #[arg(long, env = "NETENF_FAIL_OPEN", action = ArgAction::Set, num_args = 0..=1, require_equals = true)]
+    #[arg(default_value_t = true, default_missing_value = "true")]
+    fail_open: bool,
+
+    /// Apply each change also to connections that are open
+    #[arg(long, env = "NETENF_STRICT_MODE", action = ArgAction::Set, num_args = 0..=1, require_equals = true)]
+    #[arg(default_value_t = true, default_missing_value = "true")]
+    strict_mode: bool,
+
+    /// Number of the first queue; the one after the last is for DNS answers
+    #[arg(long, env = "NETENF_NFQUEUE_ID", default_value = "100")]
+    nfqueue_id: u16,
+
+    /// How many queues there are, each with a thread
+    #[arg(long, env = "NETENF_QUEUES", default_value = "4", value_parser = value_parser!(u16).range(1..=64))]
+    queues: u16,
+
+    /// Longest time that a packet waits for the address of a starting pod
+    #[arg(long, env = "NETENF_NEW_POD_TIMEOUT", default_value = "30s", value_parser = duration::parse)]
+    new_pod_timeout: Duration,
+
+    /// Start although the cluster has another enforcer of NetworkPolicies
+    #[arg(long, env = "NETENF_ALLOW_OTHER_ENFORCER")]
+    pub(crate) allow_other_enforcer: bool,
+
+    /// The `DaemonSet` of this agent. If it is deleted or no longer has --enforce, the agent removes
+    /// its rules when it stops
+    #[arg(long, value_name = "NAMESPACE/NAME", env = "NETENF_DAEMON_SET")]
+    pub(crate) daemon_set: Option<DaemonSetName>,
+
+    /// Address that serves /metrics over HTTP; 0 turns it off
+    #[arg(long, env = "NETENF_METRICS_BIND_ADDRESS", default_value = ":9080")]
+    pub(crate) metrics_bind_address: ListenAddress,
+}
+
+/// The namespace and the name of a `DaemonSet`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct DaemonSetName {
+    pub(crate) namespace: String,
+    pub(crate) name: String,
+}
+
+impl EnforcerArguments {
+    pub(crate) fn config(&self, node: &str, resolvers: Vec<IpAddr>) -> anyhow::Result<Config> {
+        let end = self.nfqueue_id.checked_add(self.queues).filter(|end| *end < u16::MAX);
+        Ok(Config {
+            node: node.into(),
+            failure: if self.fail_open { FailureMode::Open } else { FailureMode::Closed },
+            is_strict: self.strict_mode,
+            queues: self.nfqueue_id..end.context("--nfqueue-id is too large for the queues")?,
+            new_pod_timeout: self.new_pod_timeout,
+            resolvers,
+        })
+    }
+}
+
+impl FromStr for DaemonSetName {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let (namespace, name) = text.split_once('/').ok_or("use NAMESPACE/NAME")?;
+        Ok(Self { namespace: namespace.to_owned(), name: name.to_owned() })
+    }
+}

@@ -1,0 +1,66 @@
+//! Counts denied connections until the observer reports them.
+
+use std::sync::{Arc, Mutex};
+use std::time::SystemTime;
+
+use netenf_policy::{Direction, RuleId};
+
+use super::header::Header;
+use super::lock;
+use crate::edge::{Merge, NodeEdge, Outcome, Totals};
+use crate::generations::Generations;
+use crate::window::EdgeTable;
+
+/// At most twice as many connections are remembered, so that a repeated packet is not counted again.
+const MAX_CONNECTIONS: usize = 4096;
+
+/// The denials since the last report. Clones share them; the default keeps none.
+#[derive(Clone, Default)]
+pub struct Denials(Option<Arc<Mutex<State>>>);
+
+struct State {
+    table: EdgeTable,
+    counted: Generations<Header, ()>,
+}
+
+impl Denials {
+    /// Keeps denials as the observer keeps unanswered edges: up to half of `max_edges`. More are
+    /// counted as lost.
+    pub fn new(max_edges: usize) -> Self {
+        let (table, counted) = (EdgeTable::new(max_edges), Generations::new(MAX_CONNECTIONS));
+        Self(Some(Arc::new(Mutex::new(State { table, counted }))))
+    }
+
+    /// Adds a denied packet from a client. `rule` returns the rule that denied it, if one did.
+    pub(super) fn add(
+        &self,
+        header: Header,
+        direction: Direction,
+        rule: impl FnOnce() -> Option<RuleId>,
+    ) {
+        let Some(state) = &self.0 else { return };
+        let mut state = lock(state);
+        if state.counted.get(&header).is_some() {
+            return;
+        }
+        state.counted.insert(header, (), drop);
+        let edge = NodeEdge {
+            client: header.source,
+            server: (header.destination, header.ports.map_or(0, |[_, port]| port)),
+            protocol: header.protocol,
+            service: None,
+            client_port: None,
+            zone: 0,
+            denied: Some(direction),
+        };
+        let totals = Totals::one(Outcome::Unanswered, SystemTime::now().into());
+        state.table.add(edge, Totals { denied_by: rule().map(Arc::new), ..totals }, Merge::Sum);
+    }
+
+    /// Moves the denials and their losses to `table`.
+    pub(crate) fn drain_into(&self, table: &mut EdgeTable) {
+        if let Some(state) = &self.0 {
+            lock(state).table.drain_into(table);
+        }
+    }
+}

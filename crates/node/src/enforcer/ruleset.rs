@@ -1,0 +1,235 @@
+//! The chains and sets of the table. `nft list table inet netenf` prints them.
+//!
+//! Packets are checked after a Service's address is replaced and before the client's is, so they
+//! have the addresses of both pods. That also holds for IPVS, which passes no `forward` hook.
+
+use std::net::IpAddr;
+use std::ops::Range;
+
+use netenf_policy::Protocol;
+
+use super::header::number_of;
+use super::mark::{GENERATION, MASK, RECORD, Record, State};
+use super::nftables::Target::{Accept, Goto};
+use super::nftables::{Family, Field, Hook, Rule, Set};
+use super::view::{LINK_LOCAL, View};
+use super::{Config, FailureMode, MAX_TUPLES};
+
+// The bits of `ct state`.
+const INVALID: u32 = 1;
+const ESTABLISHED: u32 = 2;
+const RELATED: u32 = 4;
+
+/// The flag of a queue whose packets pass while nobody reads it.
+const BYPASS: u16 = 1;
+
+const ICMPV6: u8 = 58;
+const DNS_PORT: u16 = 53;
+
+// The types of keys, as `nft` numbers them.
+const IPV4_TYPE: u32 = 7;
+const IPV6_TYPE: u32 = 8;
+const PROTOCOL_TYPE: u32 = 12;
+const PORT_TYPE: u32 = 13;
+const MARK_TYPE: u32 = 19;
+
+/// Holds the generation, so that the next process continues with another one.
+pub(super) const GENERATION_SET: Set =
+    Set { name: "generation", key_type: MARK_TYPE, key_length: 4, dynamic_size: None };
+
+/// How a rule sends a packet to a queue.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum QueueStatement {
+    /// nftables' own `queue`.
+    Native,
+    /// iptables' `NFQUEUE`, through `nft_compat`.
+    Compatible,
+}
+
+/// The sets of one family.
+pub(super) struct Sets {
+    pub(super) selected: Set,
+    pub(super) unselected: Set,
+    pub(super) tuples: Set,
+}
+
+/// A chain with its rules.
+pub(super) struct Chain {
+    pub(super) name: &'static str,
+    pub(super) hook: Option<Hook>,
+    pub(super) rules: Vec<Rule>,
+}
+
+/// All chains, which are the same for every view: removing a hook would drop the packets in all
+/// queues. Source NAT has the priority 100, and IPVS takes its packets at 99.
+pub(super) fn chains(view: &View, config: &Config, statement: QueueStatement) -> Vec<Chain> {
+    let generation = view.generation.bits();
+    let bypass = if config.failure == FailureMode::Open { BYPASS } else { 0 };
+    let mut postrouting = diversion(view, config, &[Field::Source, Field::Destination]);
+    if !view.diverted.selected.is_empty() {
+        let is_link_local =
+            Rule::of(Family::V6).in_range(Field::Destination(Family::V6), LINK_LOCAL);
+        postrouting.push(is_link_local.then(Goto("selected")));
+    }
+    // A pod's answer to its node is always allowed.
+    let mut input = vec![rule().in_reply_direction().then(Accept)];
+    input.extend(diversion(view, config, &[Field::Source]));
+    let by_name = Record::ByName as u32;
+    let to_queue = vec![
+        // The old generation must not count again when its number returns.
+        rule().mark_connection(GENERATION, 0),
+        rule().has_bits(Field::ConnectionMark, RECORD, by_name).mark_packet(RECORD, by_name),
+        statement.rule(&config.queues, bypass),
+    ];
+    let has_verdict = || vec![rule().has_any_bit(Field::PacketMark, MASK).then(Goto("record"))];
+    let dns_queue = config.queues.end..config.queues.end + 1;
+    let chain = |name, hook, rules| Chain { name, hook, rules };
+    vec![
+        chain("postrouting", Some(Hook::Postrouting(95)), postrouting),
+        chain("input", Some(Hook::Input(101)), input),
+        chain("selected", None, selected()),
+        chain(
+            "reply",
+            None,
+            [known_tuples(reversed_key), vec![to_agent(State::Reply, rule())]].concat(),
+        ),
+        chain("known", None, vec![rule().mark_connection(MASK, generation)]),
+        chain("to-agent", None, to_queue),
+        chain("postrouting-verdict", Some(Hook::Postrouting(96)), has_verdict()),
+        chain("input-verdict", Some(Hook::Input(102)), has_verdict()),
+        chain("record", None, record(generation)),
+        chain("dns", Some(Hook::Postrouting(200)), dns(view, &config.resolvers)),
+        chain("dns-to-agent", None, vec![statement.rule(&dns_queue, BYPASS)]),
+    ]
+}
+
+impl QueueStatement {
+    pub(super) fn rule(self, queues: &Range<u16>, flags: u16) -> Rule {
+        match self {
+            Self::Native => rule().queue(queues, flags),
+            Self::Compatible => rule().queue_by_target(queues, flags),
+        }
+    }
+}
+
+impl Sets {
+    pub(super) fn of(family: Family) -> Self {
+        let (key_type, key_length, [selected, unselected, tuples]) = match family {
+            Family::V4 => (IPV4_TYPE, 4, ["selected4", "unselected4", "tuples4"]),
+            Family::V6 => (IPV6_TYPE, 16, ["selected6", "unselected6", "tuples6"]),
+        };
+        let addresses = |name| Set { name, key_type, key_length, dynamic_size: None };
+        let parts = [key_type, key_type, PROTOCOL_TYPE, PORT_TYPE];
+        let tuples = Set {
+            name: tuples,
+            key_type: parts.into_iter().fold(0, |joined, part| joined << 6 | part),
+            key_length: 2 * key_length + 8,
+            // Tuples arrive during a change, and revoking one adds it for a moment.
+            dynamic_size: u32::try_from(3 * MAX_TUPLES).ok(),
+        };
+        Self { selected: addresses(selected), unselected: addresses(unselected), tuples }
+    }
+}
+
+fn rule() -> Rule {
+    Rule::default()
+}
+
+/// Passes the connections of this generation, and sends on those with one of these `ends` at a
+/// selected or unknown pod.
+fn diversion(view: &View, config: &Config, ends: &[fn(Family) -> Field]) -> Vec<Rule> {
+    let passing = if config.is_strict { RELATED } else { RELATED | ESTABLISHED };
+    let mut rules = vec![
+        rule().has_bits(Field::ConnectionMark, GENERATION, view.generation.bits()).then(Accept),
+        rule().has_any_bit(Field::ConnectionState, passing).then(Accept),
+    ];
+    for end in ends {
+        for family in Family::BOTH {
+            let is_selected =
+                Rule::of(family).in_set(&[end(family)], Sets::of(family).selected.name);
+            rules.push(is_selected.then(Goto("selected")));
+        }
+        for range in &view.diverted.ranges {
+            let family = Family::of(range.addr());
+            let in_range = Rule::of(family).in_range(end(family), *range);
+            let is_unknown = in_range.not_in_set(end(family), Sets::of(family).unselected.name);
+            rules.push(is_unknown.then(Goto("selected")));
+        }
+    }
+    rules
+}
+
+fn selected() -> Vec<Rule> {
+    let icmpv6 = Rule::of(Family::V6).equals(Field::Protocol, &[ICMPV6]);
+    let mut rules = vec![
+        // Neighbor discovery (RFC 4861).
+        icmpv6.between(Field::IcmpType, 133..=137).then(Accept),
+        // A node may always reach its pods.
+        rule().has_local_source().then(Accept),
+        rule().in_reply_direction().then(Goto("reply")),
+    ];
+    rules.extend(known_tuples(key));
+    rules.extend([
+        to_agent(State::Established, rule().has_any_bit(Field::ConnectionState, ESTABLISHED)),
+        to_agent(State::Invalid, rule().has_any_bit(Field::ConnectionState, INVALID)),
+        to_agent(State::New, rule()),
+    ]);
+    rules
+}
+
+fn known_tuples(key: fn(Family) -> [Field; 4]) -> Vec<Rule> {
+    let is_known = |family| Rule::of(family).in_set(&key(family), Sets::of(family).tuples.name);
+    Family::BOTH.map(|family| is_known(family).then(Goto("known"))).into()
+}
+
+fn to_agent(state: State, condition: Rule) -> Rule {
+    condition.mark_packet(MASK, state as u32).then(Goto("to-agent"))
+}
+
+/// Remembers what a verdict of this generation says, and removes our bits from the packet's mark.
+fn record(generation: u32) -> Vec<Rule> {
+    let by_name = generation | Record::ByName as u32;
+    let mut rules = vec![
+        rule()
+            .has_bits(Field::PacketMark, GENERATION, generation)
+            .mark_connection(MASK, generation),
+        rule().has_bits(Field::PacketMark, MASK, by_name).mark_connection(MASK, by_name),
+    ];
+    for family in Family::BOTH {
+        for (record, key) in
+            [(Record::Tuple, key(family)), (Record::ReversedTuple, reversed_key(family))]
+        {
+            let is_new =
+                Rule::of(family).has_bits(Field::PacketMark, MASK, generation | record as u32);
+            rules.push(is_new.add_to_set(&key, Sets::of(family).tuples.name));
+        }
+    }
+    rules.push(rule().mark_packet(MASK, 0));
+    rules
+}
+
+/// Diverts the answers of resolvers to pods, once the node has restored the address that
+/// the pod asked. An answer must belong to a query, or come from a cache on the node itself.
+fn dns(view: &View, resolvers: &[IpAddr]) -> Vec<Rule> {
+    let mut rules = Vec::new();
+    for resolver in resolvers.iter().filter(|_| view.diverted.has_names) {
+        let family = Family::of(*resolver);
+        for protocol in [Protocol::Udp, Protocol::Tcp] {
+            let answer = Rule::of(family)
+                .equals(Field::Source(family), &Family::octets(*resolver))
+                .equals(Field::Protocol, &[number_of(protocol)])
+                .equals(Field::SourcePort, &DNS_PORT.to_be_bytes());
+            let trusted = [answer.clone().in_reply_direction(), answer.has_local_source()];
+            rules.extend(trusted.map(|answer| answer.then(Goto("dns-to-agent"))));
+        }
+    }
+    rules
+}
+
+fn key(family: Family) -> [Field; 4] {
+    [Field::Source(family), Field::Destination(family), Field::Protocol, Field::DestinationPort]
+}
+
+fn reversed_key(family: Family) -> [Field; 4] {
+    [Field::Destination(family), Field::Source(family), Field::Protocol, Field::SourcePort]
+}

@@ -1,0 +1,236 @@
+//! One state of the cluster as this node enforces it. It decides about packets, without I/O.
+
+use std::collections::BTreeSet;
+use std::hash::{BuildHasher as _, Hash as _, Hasher as _};
+use std::net::{IpAddr, Ipv6Addr};
+use std::sync::Arc;
+use std::time::Duration;
+
+use foldhash::HashSet;
+use foldhash::fast::FixedState;
+use ipnet::IpNet;
+use netenf_policy::cluster::{Phase, Pod};
+use netenf_policy::peer::PodLabels;
+use netenf_policy::{Cluster, Decision, Direction, Engine, Packet, Policy, Snapshot, Transport};
+
+use super::mark::{Generation, Record, State};
+
+/// Each pod also has one of these addresses, which the API server does not know.
+pub(super) const LINK_LOCAL: IpNet =
+    IpNet::new_assert(IpAddr::V6(Ipv6Addr::new(0xfe80, 0, 0, 0, 0, 0, 0, 0)), 10);
+
+/// A time at which every domain name has expired.
+const AFTER_ALL_NAMES: Duration = Duration::MAX;
+
+/// The compiled policies, and what this node needs to know about pods.
+#[derive(Debug, Clone)]
+pub(super) struct View {
+    pub(super) snapshot: Arc<Snapshot>,
+    pub(super) generation: Generation,
+    pub(super) diverted: Arc<Diverted>,
+    /// Changes with the set of pods that have a node and no address yet.
+    pub(super) starting_pods: u64,
+    node: Arc<str>,
+    /// Sorted.
+    ranges: Arc<[PodRange]>,
+}
+
+/// The addresses whose packets are checked.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Diverted {
+    /// The pods of this node that a policy selects; all of them beside a cluster-wide policy.
+    pub(super) selected: BTreeSet<IpAddr>,
+    /// Its other pods.
+    pub(super) unselected: BTreeSet<IpAddr>,
+    /// Its ranges, in which an unknown address may be that of a new pod. Empty without policies.
+    pub(super) ranges: Vec<IpNet>,
+    /// The selected pods for which a rule has domain names.
+    pub(super) with_names: BTreeSet<IpAddr>,
+    /// Whether any rule has domain names. A new pod looks one up before it is among those.
+    pub(super) has_names: bool,
+}
+
+/// Addresses that one node gives to its pods.
+#[derive(Debug)]
+pub(super) struct PodRange {
+    addresses: IpNet,
+    /// Whether it belongs to this node.
+    pub(super) is_local: bool,
+    /// Whether a pod of its node has no address yet.
+    pub(super) has_starting_pod: bool,
+}
+
+/// What a packet's verdict depends on.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Query {
+    /// From the client to the server, also for a reply.
+    pub(super) tuple: Packet,
+    pub(super) state: State,
+    /// Whether a domain name allowed its connection earlier.
+    pub(super) was_allowed_by_name: bool,
+}
+
+/// The verdict of the pods of this node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Verdict {
+    Accept(Record),
+    Deny(Direction, Decision),
+}
+
+impl View {
+    /// The view before any object is known.
+    pub(super) fn empty(node: Arc<str>, generation: Generation) -> Self {
+        let (snapshot, diverted, ranges) = (Arc::default(), Arc::default(), Arc::default());
+        Self { snapshot, generation, diverted, starting_pods: 0, node, ranges }
+    }
+
+    /// The state of `engine`, in the same generation.
+    pub(super) fn next(&self, engine: &mut Engine, pod_ranges: &[(Arc<str>, IpNet)]) -> Self {
+        let snapshot = engine.publish();
+        let cluster = engine.cluster();
+        let (mut local_pods, mut starting_nodes) = (Vec::new(), HashSet::default());
+        let mut starting_pods = FixedState::default().build_hasher();
+        for pod in cluster.pods.values().filter(|pod| pod.owns_addresses()) {
+            let Some(node) = &pod.node else { continue };
+            if pod.addresses.is_empty() && pod.phase == Phase::Pending {
+                starting_nodes.insert(node);
+                (&pod.namespace, &pod.name).hash(&mut starting_pods);
+            } else if *node == self.node {
+                local_pods.push(pod);
+            }
+        }
+        let range = |(node, addresses): &(Arc<str>, IpNet)| PodRange {
+            addresses: addresses.trunc(),
+            is_local: *node == self.node,
+            has_starting_pod: starting_nodes.contains(node),
+        };
+        let mut ranges: Vec<_> = pod_ranges.iter().map(range).collect();
+        ranges.sort_unstable_by_key(|range| range.addresses);
+        Self {
+            snapshot,
+            generation: self.generation,
+            diverted: Arc::new(Diverted::find(cluster, &local_pods, &ranges)),
+            starting_pods: starting_pods.finish(),
+            node: self.node.clone(),
+            ranges: ranges.into(),
+        }
+    }
+
+    /// The verdict at the engine's time `now`.
+    pub(super) fn verdict(&self, query: &Query, now: Duration) -> Verdict {
+        let Query { tuple, state, was_allowed_by_name } = *query;
+        let Some(denial) = self.denial(&tuple, AFTER_ALL_NAMES) else {
+            return Verdict::Accept(match state {
+                _ if !self.can_be_known(&tuple) => Record::Connection,
+                State::New | State::Established => Record::Tuple,
+                State::Reply => Record::ReversedTuple,
+                State::Invalid => Record::Connection,
+            });
+        };
+        if !self.diverted.with_names.contains(&tuple.source) {
+            return Verdict::Deny(denial.0, denial.1);
+        }
+        // A connection may last longer than the name that it was opened to.
+        let now = if state.is_open() || was_allowed_by_name { Duration::ZERO } else { now };
+        // The name is unknown after a restart, or if the connection is hours old.
+        let denial = if was_allowed_by_name && !self.snapshot.has_name(&tuple) {
+            self.denial_in(&tuple, &[Direction::Ingress], now)
+        } else {
+            self.denial(&tuple, now)
+        };
+        denial.map_or(Verdict::Accept(Record::ByName), |(side, why)| Verdict::Deny(side, why))
+    }
+
+    /// Whether the kernel may go on accepting a tuple.
+    pub(super) fn keeps(&self, tuple: &Packet) -> bool {
+        self.can_be_known(tuple) && self.denial(tuple, AFTER_ALL_NAMES).is_none()
+    }
+
+    /// The addresses of a tuple that are in the range of a node, and of no known pod.
+    pub(super) fn unknown_addresses(
+        &self,
+        tuple: &Packet,
+    ) -> impl Iterator<Item = (IpAddr, &PodRange)> {
+        let addresses = [tuple.source, tuple.destination].into_iter();
+        let unknown = addresses.filter(|address| self.snapshot.pod_at(*address).is_none());
+        unknown.filter_map(|address| Some((address, self.range_of(address)?)))
+    }
+
+    /// Whether the address is that of a pod of this node.
+    pub(super) fn is_local(&self, address: IpAddr) -> bool {
+        self.snapshot.pod_at(address).is_some_and(|pod| pod.node == Some(&self.node))
+    }
+
+    /// Whether a tuple may enter the kernel's set. One with an unknown address may not, since the
+    /// first packet of a new pod must be held.
+    fn can_be_known(&self, tuple: &Packet) -> bool {
+        matches!(tuple.transport, Transport::Port(..))
+            && self.unknown_addresses(tuple).next().is_none()
+    }
+
+    fn denial(&self, tuple: &Packet, now: Duration) -> Option<(Direction, Decision)> {
+        self.denial_in(tuple, &Direction::BOTH, now)
+    }
+
+    /// The first denial by the policies of a pod of this node. Other nodes decide for their pods.
+    fn denial_in(
+        &self,
+        tuple: &Packet,
+        directions: &[Direction],
+        now: Duration,
+    ) -> Option<(Direction, Decision)> {
+        let verdict = self.snapshot.verdict(tuple, now);
+        directions.iter().find_map(|direction| {
+            let (subject, decision) = match direction {
+                Direction::Egress => (tuple.source, verdict.egress),
+                Direction::Ingress => (tuple.destination, verdict.ingress),
+            };
+            (!decision.is_allowed() && self.is_local(subject)).then_some((*direction, decision))
+        })
+    }
+
+    /// The range in which a pod can get the address. Bridges and tunnels have the first two
+    /// addresses.
+    fn range_of(&self, address: IpAddr) -> Option<&PodRange> {
+        let after = self.ranges.partition_point(|range| range.addresses.network() <= address);
+        let range = self.ranges[..after].last()?;
+        let is_reserved = address == range.addresses.network()
+            || range.addresses.hosts().find(|host| *host != range.addresses.network())
+                == Some(address);
+        (range.addresses.contains(&address) && !is_reserved).then_some(range)
+    }
+}
+
+impl Diverted {
+    fn find(cluster: &Cluster, local_pods: &[&Pod], ranges: &[PodRange]) -> Self {
+        let mut diverted = Self::default();
+        let policies = || cluster.policies.values();
+        let has_names = |policy: &Policy| {
+            policy.peers(Direction::Egress).any(|peer| !peer.domains().is_empty())
+        };
+        let with_names: Vec<_> = policies().filter(|policy| has_names(policy)).collect();
+        diverted.has_names = !with_names.is_empty();
+        let selects_all = policies().any(|policy| policy.object.namespace.is_none());
+        for pod in local_pods {
+            let namespace_labels = &cluster.namespace_labels(&pod.namespace);
+            let labels =
+                PodLabels { namespace: &pod.namespace, namespace_labels, labels: &pod.labels };
+            if selects_all || policies().any(|policy| policy.subject.contains(labels)) {
+                diverted.selected.extend(&pod.addresses);
+            } else {
+                diverted.unselected.extend(&pod.addresses);
+            }
+            if with_names.iter().any(|policy| policy.subject.contains(labels)) {
+                diverted.with_names.extend(&pod.addresses);
+            }
+        }
+        if !cluster.policies.is_empty() {
+            let local = ranges.iter().filter(|range| range.is_local);
+            diverted.ranges = local.map(|range| range.addresses).collect();
+        }
+        diverted
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,101 @@
+//! Rules with domain names.
+
+use std::io::{Read as _, Write as _};
+use std::net::Ipv4Addr;
+
+use rustix::process::Signal;
+use serde_json::json;
+
+use super::cluster::{Cluster, assert_cut, open, transfer};
+use crate::namespace::exchange;
+use crate::node::Node;
+
+const RESOLVER: &str = "10.96.0.10:53";
+const FLAGS: &str = "--dns-servers=10.96.0.10";
+
+/// Lets pods reach other pods and one pattern of names, and nothing else.
+fn allow_only(cluster: &Cluster, pattern: &str) {
+    let rules = format!(
+        "[{{action: Accept, to: [{{namespaces: {{}}}}]}}, {{action: Accept, to: [{{domainNames: ['{pattern}']}}]}}, \
+         {{action: Deny, to: [{{networks: [0.0.0.0/0]}}]}}]"
+    );
+    let spec =
+        format!("{{tier: Admin, priority: 1, subject: {{namespaces: {{}}}}, egress: {rules}}}");
+    cluster.set_cluster_policy("ClusterNetworkPolicy", "names", &spec);
+}
+
+/// An answer that `name` is an alias of `cdn.test`, which has `count` addresses. The last one is
+/// 192.0.2.2.
+fn answer(name: &str, count: u8) -> Vec<u8> {
+    let encode = |name: &str| {
+        let label = |label: &str| [&[label.len().try_into().unwrap()], label.as_bytes()].concat();
+        name.split('.').flat_map(label).chain([0]).collect::<Vec<u8>>()
+    };
+    let record = |owner, kind, data: &[u8]| {
+        [&encode(owner)[..], &[0, kind, 0, 1, 0, 0, 0, 1, 0, data.len().try_into().unwrap()], data]
+            .concat()
+    };
+    let mut message = vec![0, 1, 0x81, 0x80, 0, 1, 0, count + 1, 0, 0, 0, 0];
+    message.extend([encode(name), vec![0, 1, 0, 1], record(name, 5, &encode("cdn.test"))].concat());
+    let addresses = (1..count).map(|last| Ipv4Addr::new(198, 51, 100, last));
+    for address in addresses.chain([Ipv4Addr::new(192, 0, 2, 2)]) {
+        message.extend(record("cdn.test", 1, &address.octets()));
+    }
+    message
+}
+
+#[test]
+fn only_a_resolvers_answer_opens_an_address_and_only_for_its_client() {
+    let Some(cluster) = Cluster::create() else { return };
+    let Node { web, db, dns, .. } = &cluster.node;
+    allow_only(&cluster, "*.example.test");
+    let agent = cluster.start_agent(FLAGS);
+    let allowed = || [web, db].map(|pod| agent.allows(pod, "192.0.2.2:443"));
+    let (udp, tcp) = (dns.udp(5353), dns.listen(5353));
+
+    exchange(&web.udp(0), RESOLVER, &udp, &answer("other.test", 1));
+    exchange(&web.udp(0), RESOLVER, &udp, b"\0\x01\x81\x80\0\x01 cut off");
+    exchange(&web.udp(0), "10.244.0.3:53", &db.udp(53), &answer("api.example.test", 1));
+    // A packet with the resolver's address that answers no query.
+    db.shell("ip address add 10.96.0.10/32 dev lo");
+    let (forger, victim) =
+        (db.enter(|| std::net::UdpSocket::bind(RESOLVER).unwrap()), web.udp(4000));
+    forger.send_to(&answer("api.example.test", 1), "10.244.0.2:4000").unwrap();
+    victim.recv(&mut [0; 512]).unwrap();
+    db.shell("ip address del 10.96.0.10/32 dev lo");
+    assert_eq!(allowed(), [false, false]);
+
+    exchange(&web.udp(0), RESOLVER, &udp, &answer("ApI.Example.TEST", 100));
+    assert_eq!(allowed(), [true, false]);
+
+    let ([mut client, mut server], message) =
+        (open(db, RESOLVER, &tcp), answer("a.b.example.test", 100));
+    let length = u16::try_from(message.len()).unwrap().to_be_bytes();
+    for part in [&length[..], &message[..1000], &message[1000..]] {
+        server.write_all(part).unwrap();
+        client.read_exact(&mut part.to_vec()).unwrap();
+    }
+    assert_eq!(allowed(), [true, true]);
+}
+
+#[test]
+fn a_connection_to_a_name_outlasts_a_restart_and_ends_with_its_rule() {
+    let Some(cluster) = Cluster::create() else { return };
+    let Node { web, dns, outside, .. } = &cluster.node;
+    allow_only(&cluster, "api.example.test");
+    let (first, listener, resolver) =
+        (cluster.start_agent(FLAGS), outside.listen(443), dns.udp(5353));
+    let look_up = || exchange(&web.udp(0), RESOLVER, &resolver, &answer("api.example.test", 1));
+    look_up();
+    let [client, server] = open(web, "192.0.2.2:443", &listener);
+    first.await_update(|| cluster.label_pod("dns", &json!({"unrelated": "change"})));
+    transfer(&server, &client);
+
+    first.process.stop(Signal::KILL);
+    let agent = cluster.start_agent(FLAGS);
+    transfer(&client, &server);
+    assert!(!agent.allows(web, "192.0.2.2:443"));
+    look_up();
+    agent.await_update(|| allow_only(&cluster, "other.example.test"));
+    assert_cut(&agent, &client, &server);
+}
