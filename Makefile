@@ -23,7 +23,7 @@ DIST_BUILD ?= $(CURDIR)/target/dist-build
 # Where the archives will be published. Without it, krew needs --archive.
 DIST_URL ?= file://$(CURDIR)/target/dist
 
-.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance soak test-e2e test-kernel build static-agent image dist-tools dist demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench-tools bench bench-review bench-cluster bench-node score doc clean
+.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance conformance-enforcer soak test-e2e test-kernel build static-agent image dist-tools dist demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench-tools bench bench-review bench-cluster bench-node score doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -78,7 +78,8 @@ demo: toolchain ## Run the tutorial on a recording in this repository: no cluste
 local-cluster: toolchain
 	@$(CARGO) build --locked -p netenf-testkit --bin local-cluster
 
-cluster: deps local-cluster ## Start a Kubernetes cluster on this machine, as root: CLUSTER=netenf NODES=2 IP_FAMILY=ipv4|dual ENFORCER=kube-router|none
+cluster: deps local-cluster ## Start a Kubernetes cluster on this machine, as root: CLUSTER=netenf NODES=2 IP_FAMILY=ipv4|dual ENFORCER=kube-router|netenf|none
+	@[ "$(ENFORCER)" != netenf ] || $(CARGO) build --locked -p netenf-agent
 	@$(LOCAL_CLUSTER) up
 
 cluster-down: ## End that cluster and remove its files
@@ -144,7 +145,11 @@ soak: deps image bench-tools ## The agent under churn on a local cluster for 30 
 	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" NETENF_SOAK_MINUTES=$${MINUTES:-30} $(BENCH) soak
 
 conformance: deps ## Kubernetes' NetworkPolicy tests and those of network-policy-api on local clusters; writes docs/conformance.md
-	NETENF_TEST_VERSIONS=source $(CARGO) test --locked $(ALL) --test conformance -- --ignored --nocapture
+	NETENF_TEST_VERSIONS=source $(CARGO) test --locked $(ALL) --test conformance -- --ignored --nocapture the_upstream_suites
+
+conformance-enforcer: deps ## The same suites with netenf-agent node --enforce, as root; a failed test fails the run
+	$(CARGO) build --locked $(ALL) --bins --test conformance
+	$(CARGO) test --locked $(ALL) --test conformance -- --ignored --nocapture --test-threads=1 our_enforcer_passes
 
 score: toolchain ## Compare derived policies with hand-written ones, beside np-guard; writes docs/derive-score.md
 	$(CARGO) test --locked $(ALL) --test it -- --ignored --nocapture score::page::write
@@ -176,9 +181,9 @@ bench-review: bench-tools ## Write the section on the review: 10,000 proposals a
 bench-cluster: deps image bench-tools ## Write the section on the start of a local cluster and of the agent's pod, as root; about five minutes
 	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(BENCH) cluster
 
-bench-node: deps bench-tools ## Write the section on what the node agent costs, beside conntrack -E, as root; about six minutes
+bench-node: deps bench-tools ## Write the sections on what observing and enforcing cost, as root; about eight minutes
 	[ -n "$${NETENF_BENCH_PROGRAMS:-}" ] || $(MAKE) static-agent
-	NETENF_BENCH_PROGRAMS=$${NETENF_BENCH_PROGRAMS:-target/image} $(BENCH) node
+	NETENF_BENCH_PROGRAMS=$${NETENF_BENCH_PROGRAMS:-target/image} $(BENCH) node enforcer
 
 doc: ## Build the documentation of the crates
 	$(CARGO) doc --locked --workspace --no-deps

@@ -169,6 +169,7 @@ k3s\t''
 kindnet\t''
 kube-network-policies\t''
 kube-router\t''
+node\t''
 ovn-kubernetes\t''
 weave\t''
 other\t''"
@@ -254,6 +255,7 @@ k3s\t''
 kindnet\t''
 kube-network-policies\t''
 kube-router\t''
+node\t''
 ovn-kubernetes\t''
 weave\t''
 other\t''"
@@ -1216,6 +1218,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l cache-dir -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l disable-compression -r -f -a "true\t''
 false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l enforce -d 'Let the node agents enforce policies, for a cluster whose network plugin does not'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'

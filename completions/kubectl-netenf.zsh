@@ -141,7 +141,7 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '*-f+[File or folder with manifests; - is standard input (repeatable)]:PLACE:_files' \
 '*--filename=[File or folder with manifests; - is standard input (repeatable)]:PLACE:_files' \
-'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router ovn-kubernetes weave other)' \
+'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--default-deny=[Directions that are denied for all pods of the managed namespaces]:DIRECTIONS:((both\:"Ingress and egress"
 ingress\:"Ingress; no egress policies are written"
 egress\:"Egress; no ingress policies are written"
@@ -221,7 +221,7 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '*-f+[File or folder with manifests; - is standard input (repeatable)]:PLACE:_files' \
 '*--filename=[File or folder with manifests; - is standard input (repeatable)]:PLACE:_files' \
-'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router ovn-kubernetes weave other)' \
+'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--default-deny=[Directions that are denied for all pods of the managed namespaces]:DIRECTIONS:((both\:"Ingress and egress"
 ingress\:"Ingress; no egress policies are written"
 egress\:"Egress; no ingress policies are written"
@@ -1302,6 +1302,7 @@ never\:"Never"))' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
+'(--provider)--enforce[Let the node agents enforce policies, for a cluster whose network plugin does not]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \

@@ -119,6 +119,13 @@ istio:
 
 # Observes the connections of each node; only for the provider node. It has the controller's image.
 nodeAgent:
+  # Enforce NetworkPolicies and cluster-wide policies, also those that exist already. Only for a
+  # cluster whose network plugin does not; see docs/guides/enforce-on-nodes.md.
+  enforce: false
+  # With enforce: whether new connections pass while the agent of a node does not run.
+  failOpen: true
+  # With enforce: the address on each node that serves metrics over HTTP; "0" turns them off.
+  metricsAddress: 127.0.0.1:9447
   # Name outside peers by the DNS answers that pods get. This adds the capability NET_RAW.
   dnsNames: false
   # Most distinct edges in five seconds, and while the controller is away. More are counted as lost.

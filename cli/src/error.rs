@@ -116,7 +116,8 @@ impl From<NoEnforcer> for CommandError {
                 "name it with --enforcer, or add the cluster's objects with --cluster-state"
             }
             NoEnforcer::Absent(_) => {
-                "install a network plugin that enforces them, or name it with --enforcer"
+                "run kubectl netenf install --enforce or install a network plugin that enforces them, \
+                 or name it with --enforcer"
             }
         })
     }

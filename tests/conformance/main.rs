@@ -6,8 +6,9 @@ use std::{fs, thread};
 use anyhow::{Context as _, ensure};
 use netenf_testkit::binary::peer_program;
 use netenf_testkit::cluster::{Cluster, Enforcer, Name, Options};
+use rstest::rstest;
 
-use results::{Column, Results};
+use results::{Column, Outcome, Results};
 use sctp::Sctp;
 
 mod kubernetes;
@@ -21,6 +22,9 @@ const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 const LOGS: &str = "target/conformance";
 const ENFORCERS: [(&str, Enforcer); 2] =
     [("none", Enforcer::None), ("kube-router", Enforcer::KubeRouter)];
+
+/// Runs a suite on a cluster, and writes its logs to a folder.
+type Suite = fn(&Cluster, Sctp, &Path) -> anyhow::Result<Results>;
 
 #[test]
 #[ignore = "slow; run `make conformance`"]
@@ -43,6 +47,24 @@ fn the_upstream_suites_run_with_each_enforcer() -> anyhow::Result<()> {
     Ok(fs::write(Path::new(ROOT).join("docs/conformance.md"), page)?)
 }
 
+#[rstest]
+#[case::policy_api(policy_api::PEER, policy_api::run)]
+#[case::kubernetes(kubernetes::PEER, kubernetes::run)]
+#[ignore = "slow; run `make conformance-enforcer`"]
+fn our_enforcer_passes(#[case] suite: &str, #[case] run: Suite) -> anyhow::Result<()> {
+    let logs = Path::new(ROOT).join(LOGS).join("netenf").join(suite);
+    fs::create_dir_all(&logs)?;
+    eprintln!("using {}", peer_program(suite).display());
+    let options = Options { enforcer: Enforcer::Netenf, ..Options::default() };
+    let results = run(&Cluster::start(&Name::unique(), options)?, Sctp::detect(), &logs)?;
+    eprintln!("netenf: {suite}: {}", results::total(&results));
+    let failed: Vec<_> =
+        results.iter().filter(|(_, outcome)| **outcome >= Outcome::Failed).collect();
+    ensure!(failed.is_empty(), "see {}: {failed:#?}", logs.display());
+    ensure!(results.values().any(|outcome| *outcome == Outcome::Passed), "no test ran");
+    Ok(())
+}
+
 /// Runs both suites on a new cluster, one at a time because the second has cluster-wide policies.
 #[expect(clippy::print_stderr, reason = "a long run reports its progress")]
 fn run_suites(name: &'static str, enforcer: Enforcer) -> anyhow::Result<(Column, Column)> {
@@ -52,7 +74,7 @@ fn run_suites(name: &'static str, enforcer: Enforcer) -> anyhow::Result<(Column,
     }
     fs::create_dir_all(&logs)?;
     let cluster = Cluster::start(&Name::unique(), Options { enforcer, ..Options::default() })?;
-    let column = |suite: &str, run: fn(&Cluster, Sctp, &Path) -> anyhow::Result<Results>| {
+    let column = |suite: &str, run: Suite| {
         eprintln!("{name}: running {suite}; the logs are in {LOGS}/{name}");
         let results = run(&cluster, Sctp::detect(), &logs);
         log::copy_cluster_logs(&cluster, &logs)?;

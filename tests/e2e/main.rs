@@ -7,6 +7,7 @@ mod apply;
 mod benchmark;
 mod chart;
 mod command_line;
+mod enforcing;
 mod failure;
 mod learning;
 mod live_flows;

@@ -52,6 +52,9 @@
 {{- if and $settings.isNode (ne (eq $mode "existingSecret") (ne .Values.nodeAgent.certificateSecret "")) }}
   {{- fail "set both nodeAgent.certificateSecret and controller.provider.tls.existingSecret.name, or neither" }}
 {{- end }}
+{{- if and .Values.nodeAgent.enforce (not $settings.isNode) }}
+  {{- fail "nodeAgent.enforce needs the node agents: set controller.provider.name to node" }}
+{{- end }}
 {{- if and $settings.isIstio (not $settings.hasFluentBit) .Values.networkPolicy.enabled (not .Values.networkPolicy.logShippersFrom) }}
   {{- fail "no pod may send logs to the agent: select your log shipper in networkPolicy.logShippersFrom" }}
 {{- end }}

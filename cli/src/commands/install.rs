@@ -27,11 +27,15 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 ///
 /// It runs helm with the chart of this version, in the namespace netenf unless you give -n. A new
 /// installation has no OpenTelemetry Collector, and an upgrade keeps the earlier values. Nothing is
-/// blocked until you promote a policy to protect mode.
+/// blocked until you promote a policy to protect mode, except that --enforce puts the cluster's
+/// existing policies in force.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Install the agent, with the source of flows that the cluster has
   kubectl netenf install --image registry.example.com/netenf-agent
+
+  # The same on flannel or a plain bridge, where nothing else enforces policies
+  kubectl netenf install --image registry.example.com/netenf-agent --enforce
 
   # Check values of the chart without a change
   kubectl netenf install -f values.yaml --dry-run=server
@@ -45,6 +49,9 @@ pub(crate) struct Args {
     /// Source of the flows; a new installation takes the first that the cluster has
     #[arg(long, value_name = "NAME", value_parser = ["auto", "cilium", "calico", "istio", "node"])]
     provider: Option<String>,
+    /// Let the node agents enforce policies, for a cluster whose network plugin does not
+    #[arg(long, conflicts_with = "provider")]
+    enforce: bool,
     /// File with values of the chart (repeatable)
     #[arg(short, long, alias = "values", value_name = "FILE")]
     filename: Vec<PathBuf>,
@@ -120,6 +127,9 @@ impl Args {
         arguments.extend(
             self.provider.iter().map(|name| format!("--set=controller.provider.name={name}")),
         );
+        if self.enforce {
+            arguments.push("--set=controller.provider.name=node,nodeAgent.enforce=true".to_owned());
+        }
         arguments.extend(self.set.iter().map(|value| format!("--set={value}")));
         // The provider auto has to look into the cluster, also for a dry run of the client.
         arguments.extend(self.dry_run.mode.map(|_| "--dry-run=server".to_owned()));

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 use netenf_api::FlowSourceStatus;
 use netenf_client::{ClientError, Connection, Leader};
+use netenf_objects::Plugin;
 use netenf_proto::netenf::v1;
 use netenf_workflow::Level;
 use serde::Serialize;
@@ -68,7 +69,11 @@ pub(crate) struct Outcomes {
 /// look like no harm.
 pub(crate) fn warn_unseen_denials(global: &GlobalArgs) {
     let source = global.cluster.as_ref().and_then(|cluster| cluster.flow_source(None));
-    if source.is_some_and(|source| source.provider == "node") {
+    let nodes_enforce = || {
+        let status = live_flows::agent(global).ok().and_then(|agent| agent.status().ok());
+        status.is_some_and(|status| status.enforcer == Plugin::NODE_AGENT.title)
+    };
+    if source.is_some_and(|source| source.provider == "node") && !nodes_enforce() {
         global.reporter.send([Level::Warning.message(
             "node agents do not see what protect mode blocks; only monitor mode reports violations",
         )]);

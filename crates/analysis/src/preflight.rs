@@ -145,8 +145,8 @@ fn enforcer(input: &PreflightInput<'_>) -> Check {
     let (result, finding) = match input.enforcer {
         Enforcer::Present { name } => (CheckResult::Pass, name),
         Enforcer::Absent { why } => {
-            let hint =
-                "install a network plugin that enforces policies, or accept with --accept enforcer";
+            let hint = "run kubectl netenf install --enforce or install a network plugin that enforces policies, \
+                 or accept with --accept enforcer";
             return failure(CheckName::Enforcer, format!("no enforcer: {why}"), hint);
         }
         Enforcer::Unknown if has_no_objects => {

@@ -3,6 +3,10 @@
 {{- $agent := list . "node-agent" }}
 {{- $tls := .Values.controller.provider.tls }}
 {{- $values := merge (deepCopy .Values.nodeAgent) (pick .Values.controller "image" "imagePullSecrets") }}
+{{- if $values.enforce }}
+  {{- /* New connections wait for this pod, so others must not take its place. */}}
+  {{- $values = merge $values (dict "priorityClassName" "system-node-critical") }}
+{{- end }}
 {{- if $values.dnsNames }}
   {{- $added := append (dig "containerSecurityContext" "capabilities" "add" list $values) "NET_RAW" }}
   {{- $values = mergeOverwrite $values (dict "containerSecurityContext" (dict "capabilities" (dict "add" $added))) }}
@@ -10,7 +14,7 @@
 apiVersion: v1
 kind: ServiceAccount
 {{ include "netenf.metadata" $agent }}
-automountServiceAccountToken: false
+automountServiceAccountToken: {{ $values.enforce | default false }}
 ---
 apiVersion: apps/v1
 kind: DaemonSet
@@ -18,9 +22,9 @@ kind: DaemonSet
 spec:
   selector:
     matchLabels: {{- include "netenf.selector" $agent | nindent 6 }}
-  # No traffic depends on the agents.
+  # Only if they enforce does traffic depend on the agents.
   updateStrategy:
-    rollingUpdate: {maxUnavailable: 25%}
+    rollingUpdate: {maxUnavailable: {{ $values.enforce | default false | ternary "10%" "25%" }}}
   template:
     {{- include "netenf.pod" (dict "component" $agent "values" $values) | nindent 4 }}
       hostNetwork: true
@@ -44,6 +48,12 @@ spec:
         {{- if $values.dnsNames }}
         - --dns-names
         - --cluster-domain={{ .Values.kubernetesClusterDomain }}
+        {{- end }}
+        {{- if $values.enforce }}
+        - --enforce
+        - --fail-open={{ ne (toString $values.failOpen) "false" }}
+        - --daemon-set={{ .Release.Namespace }}/{{ include "netenf.name" $agent }}
+        - {{ print "--metrics-bind-address=" ($values.metricsAddress | default "0") | quote }}
         {{- end }}
         - --max-edges={{ int64 $values.maxEdges }}
         - --health-probe-bind-address=127.0.0.1:{{ int $values.healthPort }}

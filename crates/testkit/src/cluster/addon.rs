@@ -1,7 +1,10 @@
 //! The images and pods that every cluster has.
 
+use netenf_image::agent;
+
 use super::options::{Enforcer, IpFamily};
 use super::{Cluster, image, network};
+use crate::binary::workspace_program;
 
 /// Installs DNS and the enforcer, and returns when they and all nodes are ready.
 pub(super) fn install(cluster: &Cluster) -> anyhow::Result<()> {
@@ -22,6 +25,14 @@ pub(super) fn install(cluster: &Cluster) -> anyhow::Result<()> {
         Enforcer::KubeRouter => {
             cluster.load(&image::kube_router(&programs.join("kube-router"))?)?;
             cluster.apply(&kube_router(cluster.options().ip_family))?;
+        }
+        Enforcer::Netenf => {
+            cluster.load(&image::debug_agent(&workspace_program("netenf-agent"))?)?;
+            let rules = include_str!(
+                "../../../../charts/network-enforcer/generated/node-enforcer-rules.yaml"
+            );
+            let manifest = include_str!("files/netenf.yaml").replace("$IMAGE", agent::NAME);
+            cluster.apply(&(manifest + rules))?;
         }
         Enforcer::None => {}
     }

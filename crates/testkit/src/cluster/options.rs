@@ -42,6 +42,8 @@ pub enum Enforcer {
     /// The firewall of kube-router
     #[default]
     KubeRouter,
+    /// The debug build of `netenf-agent node --enforce`
+    Netenf,
     /// Nothing: all connections are allowed
     None,
 }
