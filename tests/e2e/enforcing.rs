@@ -7,7 +7,7 @@ use netenf_testkit::cluster::{Cluster, Enforcer, Name, Options};
 use netenf_testkit::command::run;
 use serde_json::json;
 
-use crate::namespace::{POLICY, client, pod};
+use crate::namespace::{POLICY, pod};
 use crate::release::{Release, agent_archive};
 use crate::wait;
 
@@ -29,7 +29,7 @@ fn a_cluster_without_an_enforcer_is_protected_until_the_uninstall() {
 
     let idle = pod("node-1", "exec /agnhost pause");
     let server = pod("node-1", "httpd -p 8080; exec /agnhost pause");
-    for (name, spec) in [("db", server), ("web", client("node-1", "db 8080")), ("guest", idle)] {
+    for (name, spec) in [("db", server), ("web", idle.clone()), ("guest", idle)] {
         let labels = json!({"app": name});
         let template = json!({"metadata": {"labels": labels}, "spec": spec});
         let spec = json!({"selector": {"matchLabels": labels}, "template": template});
@@ -50,13 +50,12 @@ fn a_cluster_without_an_enforcer_is_protected_until_the_uninstall() {
     let protect = format!("promote {POLICY} --protect --accept=window,quiet");
     wait("the preflight passes", || run(&mut plugin(&protect)).is_ok());
     kubectl(&format!("wait wnp/{POLICY} --for=condition=Enforced --timeout=2m")).unwrap();
-    wait("guest is blocked", || {
+    wait("guest is blocked, and that is shown", || {
+        let is_shown = |line: &str| line.contains("guest") && line.contains("protect");
         connect("guest", "2s").is_err_and(|error| error.to_string().contains("TIMEOUT"))
+            && violations.text().lines().any(is_shown)
     });
     connect("web", "20s").unwrap();
-    wait("the blocked connection is shown", || {
-        violations.text().lines().any(|line| line.contains("guest") && line.contains("protect"))
-    });
     assert!(!violations.text().contains("do not see"), "{}", violations.text());
 
     run(cluster.command("helm").args(["uninstall", "-n=netenf", "network-enforcer"])).unwrap();

@@ -17,9 +17,11 @@ fn a_known_tuple_does_not_reach_the_agent_again() {
     let (agent, listener) = (cluster.start_agent(""), db.listen(8080));
     let addresses = [SERVICE, "[fd00:244::3]:8080"];
     let connections = addresses.map(|address| open(web, address, &listener));
-    assert_eq!(agent.metric("packets_total"), 2);
 
     agent.await_update(|| cluster.label_pod("dns", &json!({"unrelated": "change"})));
+    // There are more if a SYN was repeated.
+    let first_packets = agent.metric("packets_total");
+    assert!(first_packets >= 2);
     for [client, server] in &connections {
         transfer(server, client);
         transfer(client, server);
@@ -27,7 +29,7 @@ fn a_known_tuple_does_not_reach_the_agent_again() {
     for address in addresses {
         drop(open(web, address, &listener));
     }
-    assert_eq!(agent.metric("packets_total"), 2);
+    assert_eq!(agent.metric("packets_total"), first_packets);
 }
 
 #[rstest]
