@@ -176,7 +176,9 @@ impl PolicyInput {
         objects.read(&self.filename, "--filename", namespace)?;
         let (state, files) = objects.policies.split_at(in_state);
         report_replaced(state, files);
-        report_default_namespace(files);
+        if !objects.index.top_workloads().any(|workload| &*workload.namespace == "default") {
+            report_default_namespace(files);
+        }
         Ok(objects)
     }
 }
@@ -249,7 +251,8 @@ fn report_replaced(state: &[Object], files: &[Object]) {
     }
 }
 
-/// Reports the policies of `--filename` that have no namespace, not even by `-n`.
+/// Reports the policies of `--filename` that have no namespace, not even by `-n`, and so select
+/// nothing while `default` has no workload.
 fn report_default_namespace(files: &[Object]) {
     for object in files {
         if matches!(object, Object::NetworkPolicy(policy) if policy.metadata.namespace.is_none())
