@@ -37,6 +37,8 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 struct Enforcing {
     enforcer: Enforcer,
     feed: EngineFeed,
+    /// The name of this node.
+    node: String,
     /// Kinds that were not listed yet.
     pending: BTreeSet<Kind>,
     allows_other_enforcer: bool,
@@ -53,7 +55,8 @@ pub(super) async fn run(
     signal: impl Future<Output = ()>,
 ) -> anyhow::Result<()> {
     let flags = &arguments.enforcer;
-    let config = flags.config(&arguments.node_name()?, arguments.resolvers())?;
+    let node = arguments.node_name()?;
+    let config = flags.config(&node, arguments.resolvers())?;
     let mut registry = Registry::with_prefix(PREFIX);
     let metrics = enforcer::Metrics::new(&mut registry);
     let enforcer = match Enforcer::new(config, denials, metrics) {
@@ -74,6 +77,7 @@ pub(super) async fn run(
     let mut enforcing = Enforcing {
         enforcer,
         feed: EngineFeed::default(),
+        node,
         pending: Kind::for_enforcing().collect(),
         allows_other_enforcer: flags.allow_other_enforcer,
         has_started: false,
@@ -192,7 +196,11 @@ impl Enforcing {
             Some(format!("{kind}: {}", state.problem(kind.presence())?))
         });
         let starting = || (!self.has_started).then(|| "the rules are not written yet".to_owned());
-        self.failure.clone().or_else(|| problems.next()).or_else(starting)
+        let misnamed = || {
+            let is_known = self.feed.index().nodes().any(|node| *node.name == self.node);
+            (!is_known).then(|| format!("the cluster has no node {}; set --node-name", self.node))
+        };
+        self.failure.clone().or_else(|| problems.next()).or_else(starting).or_else(misnamed)
     }
 }
 

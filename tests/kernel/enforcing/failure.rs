@@ -159,4 +159,6 @@ fn an_agent_that_cannot_enforce_says_why() {
     cluster.spawn_agent("+net_admin", "").process.ends(3, &["queue 100", "--nfqueue-id"]);
     cluster.node.host.shell("sysctl -q net.bridge.bridge-nf-call-iptables=0");
     wait("the bypass is found", || first.get("health", "/readyz").contains("br_netfilter"));
+    cluster.request("DELETE", "/api/v1/nodes/node-1", &json!(null));
+    wait("the node is missed", || first.get("health", "/readyz").contains("no node node-1"));
 }
