@@ -206,10 +206,12 @@ impl Term {
         if has_news {
             self.news_flushed = flush.time();
         }
-        let expects_answers =
-            !has_ended && flush.time().duration_since(self.news_flushed) < ANSWER_DELAY;
-        has_news |= self.has_waiting_attempts && !expects_answers;
         self.has_new_counts |= has_news;
+        // A node agent has waited for the answers before it reports.
+        let expects_answers = !has_ended
+            && self.learning.source.provider() != Provider::Node
+            && flush.time().duration_since(self.news_flushed) < ANSWER_DELAY;
+        has_news |= self.has_waiting_attempts && !expects_answers;
         let saves_counts = self.has_new_counts
             && self.learning.count_store.is_some()
             && self.counts_collected.elapsed() >= self.learning.status_interval;

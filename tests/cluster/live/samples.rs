@@ -153,7 +153,8 @@ impl Cluster {
     #[track_caller]
     fn compare(&self, agent: Agent, expected: &Learned) {
         await_eq(|| agent.metric("flows_received"), &Some(expected.flows));
-        assert_eq!(outcomes(&agent), expected.outcomes);
+        // The latest attempts wait for their answers.
+        await_eq(|| outcomes(&agent), &expected.outcomes);
         let differences = differences("", &self.take_proposals(agent), &expected.proposals);
         assert!(differences.is_empty(), "{differences:#?}");
     }
