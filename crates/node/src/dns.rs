@@ -19,8 +19,7 @@ use crate::socket_filter::{Instruction, Operation, PACKET_TYPE, PROTOCOL, Target
 mod message;
 mod names;
 
-pub(crate) use message::Messages;
-use message::PORT;
+pub(crate) use message::{Messages, PORT, address_of, answered_name};
 pub(crate) use names::Names;
 
 /// The packet type of packets that the node sends or forwards.

@@ -6,12 +6,11 @@ use netenf_flows::protobuf_timestamp;
 use netenf_policy::{Direction, RuleId, Tier};
 use netenf_proto::netenf::v1;
 
-use crate::conntrack::entry::{SCTP, TCP, UDP, has_ports};
+use crate::conntrack::entry::{ICMPV6, SCTP, TCP, UDP, has_ports};
 use crate::edge::{NodeEdge, Outcome, Totals};
 use crate::window::{Loss, Window};
 
 const ICMP: u8 = 1;
-const ICMPV6: u8 = 58;
 
 /// The report of a window, without the fields that name the agent.
 pub(crate) fn report(sequence: u64, window: &Window) -> v1::ReportEdgesRequest {

@@ -37,6 +37,7 @@ const BE_LIBERAL: u8 = 0x08;
 // The numbers of IP protocols.
 pub(crate) const TCP: u8 = 6;
 pub(crate) const UDP: u8 = 17;
+pub(crate) const ICMPV6: u8 = 58;
 pub(crate) const SCTP: u8 = 132;
 
 /// An address and a port, which is 0 for protocols without ports.

@@ -4,11 +4,13 @@
 use std::net::IpAddr;
 
 use etherparse::{NetSlice, SlicedPacket, TcpSlice, TransportSlice};
+use simple_dns::rdata::RData;
+use simple_dns::{Packet, PacketFlag, RCODE, ResourceRecord};
 
 use crate::conntrack::entry::AddressPort;
 use crate::generations::Generations;
 
-pub(super) const PORT: u16 = 53;
+pub(crate) const PORT: u16 = 53;
 
 /// At most twice as many TCP connections are followed.
 const MAX_STREAMS: usize = 64;
@@ -26,6 +28,21 @@ pub(crate) struct Messages {
 struct Stream {
     next_sequence: u32,
     incomplete: Vec<u8>,
+}
+
+/// The name that was asked for, not its aliases; `None` unless the message is a successful answer.
+pub(crate) fn answered_name(message: &Packet<'_>) -> Option<String> {
+    let is_success = message.has_flags(PacketFlag::RESPONSE) && message.rcode() == RCODE::NoError;
+    message.questions.first().filter(|_| is_success).map(|question| question.qname.to_string())
+}
+
+/// The address of an A or AAAA record.
+pub(crate) fn address_of(record: &ResourceRecord<'_>) -> Option<IpAddr> {
+    match &record.rdata {
+        RData::A(ipv4) => Some(IpAddr::V4(ipv4.address.into())),
+        RData::AAAA(ipv6) => Some(IpAddr::V6(ipv6.address.into())),
+        _ => None,
+    }
 }
 
 // === impl Messages ===

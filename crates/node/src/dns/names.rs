@@ -6,9 +6,9 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use simple_dns::rdata::RData;
-use simple_dns::{Packet, PacketFlag, RCODE};
+use simple_dns::Packet;
 
+use super::message::{address_of, answered_name};
 use crate::generations::Generations;
 
 /// At most twice as many pairs of a client and an address are kept. TTLs are not used, since
@@ -44,12 +44,7 @@ impl Names {
         else {
             return;
         };
-        let addresses = answer.answers.iter().filter_map(|record| match &record.rdata {
-            RData::A(ipv4) => Some(IpAddr::V4(ipv4.address.into())),
-            RData::AAAA(ipv6) => Some(IpAddr::V6(ipv6.address.into())),
-            _ => None,
-        });
-        for address in addresses.take(MAX_ADDRESSES) {
+        for address in answer.answers.iter().filter_map(address_of).take(MAX_ADDRESSES) {
             let mut names = self.by_pair.remove(&(client, address)).unwrap_or_default();
             names.retain(|known| *known != name);
             names.truncate(MAX_NAMES - 1);
@@ -66,11 +61,9 @@ impl Names {
     }
 }
 
-/// The name that was asked for, not its aliases.
+/// The name that was asked for, in lower case, if it is valid and has records.
 fn asked_name(answer: &Packet<'_>) -> Option<Arc<str>> {
-    let is_answer = answer.has_flags(PacketFlag::RESPONSE) && answer.rcode() == RCODE::NoError;
-    let question = answer.questions.first().filter(|_| is_answer && !answer.answers.is_empty())?;
-    let name = question.qname.to_string().to_ascii_lowercase();
+    let name = answered_name(answer).filter(|_| !answer.answers.is_empty())?.to_ascii_lowercase();
     let is_valid = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
     (is_valid && !name.is_empty()).then(|| name.into())
 }

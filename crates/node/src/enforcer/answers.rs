@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use netenf_policy::dns::{Answer, DnsClient, Record, RecordData};
 use simple_dns::rdata::RData;
-use simple_dns::{Packet, PacketFlag, RCODE, ResourceRecord};
+use simple_dns::{Packet, ResourceRecord};
 
 use super::header::Header;
 use super::queue::Queue;
 use super::{Shared, lock};
-use crate::dns::Messages;
+use crate::dns::{Messages, address_of, answered_name};
 
 /// The text of a record, which the engine's [`Record`] borrows.
 struct OwnedRecord {
@@ -65,8 +65,7 @@ fn add(shared: &Shared, resolver: IpAddr, client: IpAddr, message: &[u8]) {
 /// The question and the records of a successful answer; `None` if it has no address.
 fn parse(message: &[u8]) -> Option<(String, Vec<OwnedRecord>)> {
     let answer = Packet::parse(message).ok()?;
-    let is_success = answer.has_flags(PacketFlag::RESPONSE) && answer.rcode() == RCODE::NoError;
-    let question = answer.questions.first().filter(|_| is_success)?.qname.to_string();
+    let question = answered_name(&answer)?;
     let records: Vec<_> = answer.answers.iter().filter_map(OwnedRecord::read).collect();
     records
         .iter()
@@ -77,10 +76,8 @@ fn parse(message: &[u8]) -> Option<(String, Vec<OwnedRecord>)> {
 impl OwnedRecord {
     fn read(record: &ResourceRecord<'_>) -> Option<Self> {
         let data = match &record.rdata {
-            RData::A(ipv4) => OwnedData::Address(IpAddr::V4(ipv4.address.into())),
-            RData::AAAA(ipv6) => OwnedData::Address(IpAddr::V6(ipv6.address.into())),
             RData::CNAME(alias) => OwnedData::Cname(alias.0.to_string()),
-            _ => return None,
+            _ => OwnedData::Address(address_of(record)?),
         };
         let ttl = Duration::from_secs(record.ttl.into());
         Some(Self { owner: record.name.to_string(), ttl, data })

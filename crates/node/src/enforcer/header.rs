@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use etherparse::{IpNumber, Ipv6ExtensionSlice, LaxIpSlice};
 use netenf_policy::{Packet, Protocol, Transport};
 
+use crate::conntrack::entry::{SCTP, TCP, UDP};
 use crate::netlink::array;
 
 /// What identifies the connection of a packet.
@@ -22,9 +23,9 @@ pub(super) struct Header {
 /// The IP protocol number of a protocol.
 pub(super) fn number_of(protocol: Protocol) -> u8 {
     match protocol {
-        Protocol::Tcp => IpNumber::TCP.0,
-        Protocol::Udp => IpNumber::UDP.0,
-        Protocol::Sctp => IpNumber::SCTP.0,
+        Protocol::Tcp => TCP,
+        Protocol::Udp => UDP,
+        Protocol::Sctp => SCTP,
     }
 }
 

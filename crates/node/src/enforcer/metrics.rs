@@ -103,12 +103,7 @@ impl Metrics {
 
     /// Counts a packet; `header` is `None` if it cannot be read.
     pub(super) fn count(&self, header: Option<Header>, outcome: Outcome) {
-        let protocol = match header.and_then(Header::policy_protocol) {
-            Some(Protocol::Tcp) => "TCP",
-            Some(Protocol::Udp) => "UDP",
-            Some(Protocol::Sctp) => "SCTP",
-            None => "other",
-        };
+        let protocol = header.and_then(Header::policy_protocol).map_or("other", Protocol::name);
         let family = match header {
             Some(header) if header.source.is_ipv4() => "IPv4",
             Some(_) => "IPv6",

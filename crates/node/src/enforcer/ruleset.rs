@@ -14,6 +14,8 @@ use super::nftables::Target::{Accept, Goto};
 use super::nftables::{Family, Field, Hook, Rule, Set};
 use super::view::{LINK_LOCAL, View};
 use super::{Config, FailureMode, MAX_TUPLES};
+use crate::conntrack::entry::ICMPV6;
+use crate::dns;
 
 // The bits of `ct state`.
 const INVALID: u32 = 1;
@@ -22,9 +24,6 @@ const RELATED: u32 = 4;
 
 /// The flag of a queue whose packets pass while nobody reads it.
 const BYPASS: u16 = 1;
-
-const ICMPV6: u8 = 58;
-const DNS_PORT: u16 = 53;
 
 // The types of keys, as `nft` numbers them.
 const IPV4_TYPE: u32 = 7;
@@ -218,7 +217,7 @@ fn dns(view: &View, resolvers: &[IpAddr]) -> Vec<Rule> {
             let answer = Rule::of(family)
                 .equals(Field::Source(family), &Family::octets(*resolver))
                 .equals(Field::Protocol, &[number_of(protocol)])
-                .equals(Field::SourcePort, &DNS_PORT.to_be_bytes());
+                .equals(Field::SourcePort, &dns::PORT.to_be_bytes());
             let trusted = [answer.clone().in_reply_direction(), answer.has_local_source()];
             rules.extend(trusted.map(|answer| answer.then(Goto("dns-to-agent"))));
         }
