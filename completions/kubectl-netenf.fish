@@ -282,7 +282,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l 
 replaced\t'A policy of the same name has rules that the derived one lacks'
 isolated\t'Default-deny blocks pods that get no rules'
 uncovered\t'Declared or guessed connections have no rule'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l settle -d 'Time that nodes get to program the policies, which no API reports' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l settle -d 'Time that nodes get to program the policies, unless netenf\'s node agents enforce them' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"

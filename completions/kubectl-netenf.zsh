@@ -245,7 +245,7 @@ protect\:"WorkloadNetworkPolicy in protect mode, which the agent enforces and ac
 replaced\:"A policy of the same name has rules that the derived one lacks"
 isolated\:"Default-deny blocks pods that get no rules"
 uncovered\:"Declared or guessed connections have no rule"))' \
-'--settle=[Time that nodes get to program the policies, which no API reports]:TIME:_default' \
+'--settle=[Time that nodes get to program the policies, unless netenf'\''s node agents enforce them]:TIME:_default' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \

@@ -46,7 +46,7 @@ const RECONCILED_KINDS: [Kind; 8] = [
     Kind::Pod,
 ];
 
-/// How often time limits of protect mode are checked.
+/// How often time limits of protect mode and the acknowledgements of nodes are checked.
 const DEADLINE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The state of the loop.
@@ -92,7 +92,7 @@ impl Controller {
                     None => return,
                 },
                 _ = cleanup.tick() => self.index_mut().remove_expired(now()),
-                _ = deadlines.tick() => self.enqueue_expired(),
+                _ = deadlines.tick() => self.enqueue_due(),
                 _ = resync.tick() => {
                     self.cache.lock().pending.retry_given_up();
                     self.enqueue_all();
@@ -148,12 +148,14 @@ impl Controller {
         }
     }
 
-    /// Queues the policies whose time in protect mode has passed.
-    fn enqueue_expired(&self) {
+    /// Queues the policies whose time in protect mode has passed, and those that wait for nodes.
+    fn enqueue_due(&self) {
         let (cache, now) = (self.cache.lock(), now_in_seconds());
         let policies = cache.policies.iter();
-        let expired = policies.filter(|(_, policy)| !reconcile_revert(policy, &now).is_empty());
-        let keys = expired.map(|(key, _)| key.clone()).collect();
+        let due = policies.filter(|(_, policy)| {
+            policy.waits_for_nodes() || !reconcile_revert(policy, &now).is_empty()
+        });
+        let keys = due.map(|(key, _)| key.clone()).collect();
         drop(cache);
         self.enqueue(keys);
     }

@@ -1,22 +1,26 @@
 //! Finds out what enforces policies in the cluster, and how.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use netenf_analysis::preflight::find_missed_pods;
 use netenf_analysis::root_policy::{Reach, find_reach};
 use netenf_api::{Backend, WorkloadNetworkPolicy};
+use netenf_flows::node::PolicyVersions;
 use netenf_learn::Provider;
-use netenf_objects::Index;
 use netenf_objects::enforcer::Enforcer;
 use netenf_objects::istio::DryRunSupport;
+use netenf_objects::{Index, Plugin};
 use netenf_proposals::lifecycle::Resource;
-use netenf_reconcile::{self as reconcile, Step};
+use netenf_reconcile::{self as reconcile, NodeVersions, Step};
 
 /// Reads the enforcer from the index, and notices when it changes.
 pub(crate) struct Enforcement {
     index: Arc<RwLock<Index>>,
     provider: Option<Provider>,
     backend: Backend,
+    /// `None` unless node agents report to this controller.
+    versions: Option<PolicyVersions>,
     last: Mutex<(Enforcer, DryRunSupport)>,
 }
 
@@ -29,7 +33,29 @@ impl Enforcement {
         provider: Option<Provider>,
         backend: Backend,
     ) -> Self {
-        Self { index, provider, backend, last: Mutex::default() }
+        Self { index, provider, backend, versions: None, last: Mutex::default() }
+    }
+
+    /// Takes the acknowledgements of node agents into account.
+    pub(crate) fn with_node_agents(self, versions: Option<PolicyVersions>) -> Self {
+        Self { versions, ..self }
+    }
+
+    /// What each node agent has put in force.
+    pub(crate) fn policy_versions(&self) -> BTreeMap<Arc<str>, u64> {
+        self.versions.as_ref().map(PolicyVersions::by_node).unwrap_or_default()
+    }
+
+    /// Whether the node agents enforce, and acknowledge each policy.
+    pub(crate) fn is_acknowledged(&self) -> bool {
+        self.versions.is_some()
+            && self.enforcer() == Enforcer::Present { name: Plugin::NODE_AGENT.title }
+    }
+
+    /// The nodes that must acknowledge the policy.
+    pub(crate) fn node_versions(&self, policy: &WorkloadNetworkPolicy) -> NodeVersions {
+        let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
+        NodeVersions::for_policy(self.policy_versions(), policy, &index)
     }
 
     /// Returns what enforces policies of the agent's backend.

@@ -41,6 +41,11 @@ pub(crate) trait Source: fmt::Debug + Send + Sync {
     /// Where its certificates are; `None` without TLS.
     fn certificates(&self) -> Option<&CertificateOrigin>;
 
+    /// What the node agents behind it enforce; `None` for other sources.
+    fn policy_versions(&self) -> Option<node::PolicyVersions> {
+        None
+    }
+
     /// Delivers flows until the receiver of `output` is closed, or there are no more.
     fn run(self: Arc<Self>, start: Start, tls: Option<CertificateStore>, output: Output) -> Task;
 }

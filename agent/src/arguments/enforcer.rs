@@ -30,7 +30,7 @@ pub(crate) struct EnforcerArguments {
     #[arg(default_value_t = true, default_missing_value = "true")]
     strict_mode: bool,
 
-    /// Number of the first queue; the one after the last is for DNS answers
+    /// Number of the first queue; the two after the last are for DNS answers and floods
     #[arg(long, env = "NETENF_NFQUEUE_ID", default_value = "100")]
     nfqueue_id: u16,
 
@@ -65,7 +65,7 @@ pub(crate) struct DaemonSetName {
 
 impl EnforcerArguments {
     pub(crate) fn config(&self, node: &str, resolvers: Vec<IpAddr>) -> anyhow::Result<Config> {
-        let end = self.nfqueue_id.checked_add(self.queues).filter(|end| *end < u16::MAX);
+        let end = self.nfqueue_id.checked_add(self.queues).filter(|end| *end < u16::MAX - 1);
         Ok(Config {
             node: node.into(),
             failure: if self.fail_open { FailureMode::Open } else { FailureMode::Closed },

@@ -126,7 +126,10 @@ impl ProviderArguments {
                 let ztunnel_namespace = self.ztunnel_namespace.clone();
                 Arc::new(self.listener(Senders::LogShippers { ztunnel_namespace }, OTLP_ENDPOINT)?)
             }
-            ProviderName::Node => Arc::new(self.listener(Senders::NodeAgents, NODE_ENDPOINT)?),
+            ProviderName::Node => Arc::new(self.listener(
+                Senders::NodeAgents(netenf_flows::node::PolicyVersions::default()),
+                NODE_ENDPOINT,
+            )?),
             ProviderName::Replay => {
                 let path = self.provider_endpoint.as_ref().context(
                     "--provider-name replay needs the path of a recording as --provider-endpoint",

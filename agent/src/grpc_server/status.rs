@@ -22,6 +22,9 @@ pub(super) fn response(service: &Service) -> v1::StatusResponse {
             Enforcer::Absent { .. } | Enforcer::Unknown => String::new(),
         },
         edges: status.edges.try_into().unwrap_or(u64::MAX),
+        policy_versions: (service.enforcement.policy_versions().into_iter())
+            .map(|(node, version)| (node.to_string(), version))
+            .collect(),
         sources: source_status(&status).into_iter().collect(),
     }
 }

@@ -11,10 +11,11 @@ use k8s_openapi::api::apps::v1::DaemonSet;
 use kube::{Api, Client};
 use netenf_cluster::Kind;
 use netenf_cluster::watch::{self as watches, Change, States, Watches};
+use netenf_node::Outbox;
 use netenf_node::enforcer::{self, Denials, Enforcer, Urgency, remove_rules};
-use netenf_objects::enforcer::runs_enforcing_agent;
+use netenf_objects::enforcer::{resource_version, runs_enforcing_agent};
 use netenf_objects::index::ModelChange;
-use netenf_objects::{EngineFeed, Plugin};
+use netenf_objects::{EngineFeed, Object, Plugin};
 use prometheus_client::registry::Registry;
 use tokio::sync::watch;
 use tokio::task::block_in_place;
@@ -45,12 +46,15 @@ struct Enforcing {
     has_started: bool,
     /// Why the last update failed.
     failure: Option<String>,
+    /// The largest `resourceVersion` of the NetworkPolicies that the engine has.
+    policy_version: u64,
+    outbox: Outbox,
 }
 
 /// Runs until `signal`. `fault` receives the reason why the agent is not ready.
 pub(super) async fn run(
     arguments: &NodeArguments,
-    denials: Denials,
+    (denials, outbox): (Denials, Outbox),
     fault: &watch::Sender<Option<String>>,
     signal: impl Future<Output = ()>,
 ) -> anyhow::Result<()> {
@@ -82,6 +86,8 @@ pub(super) async fn run(
         allows_other_enforcer: flags.allow_other_enforcer,
         has_started: false,
         failure: None,
+        policy_version: 0,
+        outbox,
     };
     tokio::select! {
         Err(error) = enforcing.follow(Watches::start(&client, metrics), fault) => return Err(error),
@@ -130,6 +136,9 @@ impl Enforcing {
                 Ok(()) = watches.states.changed() => {}
             }
             let found = self.fault(&watches.states.borrow()).or_else(|| obstacle.clone());
+            if found.is_none() && !has_changes {
+                self.outbox.set_policy_version(self.policy_version);
+            }
             if fault.send_replace(found.clone()) != found && self.has_started {
                 match found {
                     Some(cause) => tracing::warn!(cause, "policies may not be enforced"),
@@ -140,11 +149,17 @@ impl Enforcing {
     }
 
     fn apply(&mut self, changes: impl Iterator<Item = Change>) {
-        let Self { enforcer, feed, pending, .. } = self;
+        let Self { enforcer, feed, pending, policy_version, .. } = self;
         enforcer.change(|engine| {
             for change in changes {
                 match change {
-                    Change::Applied(object) => feed.apply(object, engine),
+                    Change::Applied(object) => {
+                        if let Object::NetworkPolicy(policy) = &object {
+                            let version = resource_version(&policy.metadata).unwrap_or_default();
+                            *policy_version = version.max(*policy_version);
+                        }
+                        feed.apply(object, engine);
+                    }
                     Change::Deleted(object) => feed.delete(&object, engine),
                     Change::Listed(kind, names) => {
                         feed.remove_unlisted(&kind.into(), &names, engine);

@@ -35,6 +35,8 @@ struct ClusterState {
     reach: Option<Reach>,
     /// Pods that the policy's selectors miss.
     missed_pods: Vec<String>,
+    /// The nodes that must acknowledge the policy.
+    nodes: Option<reconcile::NodeVersions>,
 }
 
 // === impl Reconciler ===
@@ -152,6 +154,7 @@ impl Reconciler {
             dry_run: cluster.dry_run,
             reach: cluster.reach.as_ref(),
             missed_pods: &cluster.missed_pods,
+            nodes: cluster.nodes.as_ref(),
             refusal,
             now: &now_in_seconds(),
         })
@@ -160,8 +163,9 @@ impl Reconciler {
     /// Reads what the index shows. The index is not locked together with the cache.
     fn cluster_state(&self, key: &ObjectKey) -> ClusterState {
         let compares_pods = |policy: &WorkloadNetworkPolicy| policy.spec.mode == Mode::Monitor;
+        let is_acknowledged = self.enforcement.is_acknowledged();
         let is_needed = |policy: &&WorkloadNetworkPolicy| {
-            has_root_namespace(policy.spec.backend) || compares_pods(policy)
+            has_root_namespace(policy.spec.backend) || compares_pods(policy) || is_acknowledged
         };
         let policy = self.cache.lock().policies.get(key).filter(is_needed).cloned();
         let compared = policy.as_ref().filter(|policy| compares_pods(policy));
@@ -169,6 +173,8 @@ impl Reconciler {
             enforcer: self.enforcement.enforcer(),
             dry_run: self.enforcement.dry_run_support(),
             missed_pods: compared.map_or_else(Vec::new, |it| self.enforcement.missed_pods(it)),
+            nodes: (policy.as_ref().filter(|_| is_acknowledged))
+                .map(|policy| self.enforcement.node_versions(policy)),
             reach: policy.and_then(|policy| self.enforcement.reach(&policy)),
         }
     }

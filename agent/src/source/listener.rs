@@ -29,7 +29,7 @@ pub(crate) struct Listener {
 /// The clients of a [`Listener`].
 #[derive(Debug)]
 pub(crate) enum Senders {
-    NodeAgents,
+    NodeAgents(node::PolicyVersions),
     LogShippers { ztunnel_namespace: String },
 }
 
@@ -38,7 +38,7 @@ pub(crate) enum Senders {
 impl Source for Listener {
     fn provider(&self) -> Provider {
         match self.senders {
-            Senders::NodeAgents => Provider::Node,
+            Senders::NodeAgents(_) => Provider::Node,
             Senders::LogShippers { .. } => Provider::Istio,
         }
     }
@@ -49,13 +49,20 @@ impl Source for Listener {
 
     fn history(&self) -> History {
         match self.senders {
-            Senders::NodeAgents => History::Unwritten,
+            Senders::NodeAgents(_) => History::Unwritten,
             Senders::LogShippers { .. } => History::None,
         }
     }
 
     fn certificates(&self) -> Option<&CertificateOrigin> {
         self.certificates.as_ref()
+    }
+
+    fn policy_versions(&self) -> Option<node::PolicyVersions> {
+        match &self.senders {
+            Senders::NodeAgents(versions) => Some(versions.clone()),
+            Senders::LogShippers { .. } => None,
+        }
     }
 
     /// Tries again after an error: the certificates may be created later, and the process that uses
@@ -96,7 +103,9 @@ impl Listener {
         }
         output.set_state(State::Streaming);
         let served = match &self.senders {
-            Senders::NodeAgents => node::serve(listener, tls, output.deliveries.clone()).await,
+            Senders::NodeAgents(versions) => {
+                node::serve(listener, tls, output.deliveries.clone(), versions.clone()).await
+            }
             Senders::LogShippers { ztunnel_namespace } => {
                 otlp::serve(listener, tls, ztunnel_namespace, output).await
             }
@@ -116,7 +125,7 @@ impl Senders {
     /// The name of their service in the log.
     fn service(&self) -> &'static str {
         match self {
-            Self::NodeAgents => "node",
+            Self::NodeAgents(_) => "node",
             Self::LogShippers { .. } => "otlp",
         }
     }
@@ -125,7 +134,7 @@ impl Senders {
 impl fmt::Display for Senders {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(match self {
-            Self::NodeAgents => "node agents",
+            Self::NodeAgents(_) => "node agents",
             Self::LogShippers { .. } => "log shippers",
         })
     }

@@ -178,7 +178,9 @@ impl Shared {
         let index = Index::with_istio_root_namespace(arguments.istio_root_namespace.clone());
         let index = Arc::new(RwLock::new(index));
         let enforcer = arguments.provider.enforcer();
-        let enforcement = Enforcement::new(Arc::clone(&index), enforcer, backend);
+        let versions = source.and_then(|source| source.policy_versions());
+        let enforcement =
+            Enforcement::new(Arc::clone(&index), enforcer, backend).with_node_agents(versions);
         Self {
             backend,
             index,

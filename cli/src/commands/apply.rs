@@ -7,12 +7,14 @@ use netenf_api::Mode;
 use netenf_client::{ApplyOptions, Conflicts, Connection};
 use netenf_derive::order::{self, Plan, Stage};
 use netenf_derive::{Derivation, Language, backend};
+use netenf_objects::Plugin;
 use netenf_objects::object::Detail;
 
 use crate::args::{DryRun, DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, print, report};
 use crate::wiring::derivation::{DeriveArgs, is_incomplete, summary};
+use crate::wiring::live_flows;
 
 mod check;
 mod execute;
@@ -50,7 +52,7 @@ pub(crate) struct Args {
     /// Apply although these checks fail
     #[arg(long, value_enum, value_delimiter = ',', value_name = "CHECKS")]
     accept: Vec<check::Check>,
-    /// Time that nodes get to program the policies, which no API reports
+    /// Time that nodes get to program the policies, unless netenf's node agents enforce them
     #[arg(long, default_value = "2s", value_name = "TIME", value_parser = crate::clock::parse_seconds)]
     settle: i64,
     /// Wait until each group of workloads is available before the next is applied
@@ -115,7 +117,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         return checked.map(|()| Exit::Done);
     }
     checked?;
-    args.executor(global, cluster).run(&plan)?;
+    let agent = (derivation.enforcer == Plugin::NODE_AGENT).then(|| live_flows::agent(global));
+    Executor { agent: agent.and_then(Result::ok), ..args.executor(global, cluster) }.run(&plan)?;
     Ok(Exit::Done)
 }
 
@@ -152,6 +155,7 @@ impl Args {
         let conflicts = if self.force_conflicts { Conflicts::Force } else { Conflicts::Fail };
         Executor {
             cluster,
+            agent: None,
             options: ApplyOptions { conflicts, is_dry_run: self.dry_run.mode.is_some() },
             timeout: global.timeout_or(DEFAULT_TIMEOUT),
             settle: Duration::from_secs(self.settle.unsigned_abs()),

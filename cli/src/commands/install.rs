@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 use std::{fs, io};
 
 use include_dir::{Dir, include_dir};
-use netenf_client::Connection;
+use netenf_client::{Agent, Connection};
+use netenf_proto::netenf::v1::Provider;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -85,6 +86,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let timeout = global.timeout_or(DEFAULT_TIMEOUT);
     if args.dry_run.mode.is_none() && !timeout.is_zero() {
         await_agent(&helm.cluster, &release, timeout)?;
+        offer_enforcing(&helm.cluster);
         report("the agent runs; kubectl netenf learn -A shows what it sees and proposes");
     }
     Ok(Exit::Done)
@@ -160,6 +162,18 @@ fn report_notes(notes: &str) {
     report(&escaped(paragraphs.next().unwrap_or_default()));
     for warning in paragraphs.filter_map(|text| text.strip_prefix("WARNING: ")) {
         report(&escaped(&format!("warning: {warning}")));
+    }
+}
+
+/// Names `--enforce` if node agents observe a cluster in which no enforcer is found.
+fn offer_enforcing(cluster: &Connection) {
+    let Ok(status) = Agent::in_cluster(cluster).status() else { return };
+    let has_node_agents = status.sources.iter().any(|source| source.provider() == Provider::Node);
+    if has_node_agents && status.enforcer.is_empty() {
+        report(
+            "warning: nothing was found that enforces policies, so protect mode may block nothing\n\
+             hint: kubectl netenf install --enforce lets the node agents enforce them",
+        );
     }
 }
 

@@ -40,6 +40,8 @@ words! {
         Monitoring = "Monitoring",
         /// The policy blocks violations.
         Protecting = "Protecting",
+        /// Not every node agent has acknowledged that it enforces the policy.
+        WaitingForNodes = "WaitingForNodes",
         /// Nothing in the cluster enforces policies.
         NoEnforcer = "NoEnforcer",
         /// It is unknown whether anything in the cluster enforces policies.

@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::backend::{self, Backend, Mode};
+use crate::condition::ConditionReason;
 use crate::evidence::{Gap, RuleEvidence, UncoveredPeer};
 use crate::istio::IstioPolicySpec;
 use crate::reference::{Direction, TargetRef};
@@ -153,4 +154,12 @@ pub struct WorkloadNetworkPolicyStatus {
     /// Periods without complete observations, before and after the promotion.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub gaps: Vec<Gap>,
+}
+
+impl WorkloadNetworkPolicy {
+    /// Whether its status says that nodes have yet to put it in force.
+    pub fn waits_for_nodes(&self) -> bool {
+        let mut conditions = self.status.iter().flat_map(|status| &status.conditions);
+        conditions.any(|condition| condition.reason == ConditionReason::WaitingForNodes.as_str())
+    }
 }

@@ -1,6 +1,6 @@
 //! Decides from an object's status whether it has its effect.
 
-use netenf_api::ConditionType;
+use netenf_api::{ConditionReason, ConditionType};
 use serde_json::Value;
 
 /// How far an applied object is.
@@ -42,6 +42,11 @@ pub fn of(object: &Value) -> Readiness {
 }
 
 fn agent_answer(policy: &Value) -> Readiness {
+    let mut conditions = policy["status"]["conditions"].as_array().into_iter().flatten();
+    if conditions.any(|condition| condition["reason"] == ConditionReason::WaitingForNodes.as_str())
+    {
+        return Readiness::Pending;
+    }
     match (
         condition(policy, ConditionType::Ready.as_str()),
         condition(policy, ConditionType::Enforced.as_str()),

@@ -25,6 +25,7 @@ use service::Service;
 
 mod connected_nodes;
 mod convert;
+mod policy_versions;
 mod recording;
 mod report_sequence;
 #[cfg(test)]
@@ -33,6 +34,7 @@ mod sender;
 mod service;
 
 pub use convert::{MAX_LOSSES, MAX_REPORT_EDGES};
+pub use policy_versions::PolicyVersions;
 pub use recording::recording_lines;
 pub use sender::{ReportQueue, send};
 
@@ -58,8 +60,10 @@ pub async fn serve(
     listener: TcpListener,
     tls: Option<ServerTls>,
     deliveries: mpsc::Sender<Delivery>,
+    versions: PolicyVersions,
 ) -> Result<(), tonic::transport::Error> {
-    run(listener, tls, Service::new(deliveries)).await
+    versions.clear();
+    run(listener, tls, Service::new(deliveries, versions)).await
 }
 
 async fn run(

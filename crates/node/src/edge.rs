@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use netenf_learn::Timestamp;
 use netenf_learn::classify::FIRST_CLIENT_PORT;
-use netenf_policy::{Direction, RuleId};
+use netenf_policy::{Direction, PolicyObject, Tier};
 
 use crate::conntrack::entry::{AddressPort, ConntrackEntry, TCP, UDP};
 
@@ -52,7 +52,16 @@ pub(crate) struct Totals {
     /// The names under which the client looked up the server.
     pub(crate) names: Box<[Arc<str>]>,
     /// The rule that last denied one of them; `None` also if a pod's isolation did.
-    pub(crate) denied_by: Option<Arc<RuleId>>,
+    pub(crate) denied_by: Option<Arc<Denier>>,
+}
+
+/// The policy that denied a connection.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Denier {
+    pub(crate) tier: Tier,
+    pub(crate) policy: PolicyObject,
+    /// The index of its rule; `None` if it isolates the pod, and no rule allows the connection.
+    pub(crate) rule: Option<usize>,
 }
 
 // === impl NodeEdge ===

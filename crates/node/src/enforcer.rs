@@ -39,6 +39,8 @@ use crate::host;
 
 mod answers;
 mod denials;
+#[doc(hidden)]
+pub mod fuzzing;
 mod header;
 mod held_packets;
 mod mark;
@@ -78,7 +80,7 @@ pub struct Config {
     pub failure: FailureMode,
     /// Whether a change also applies to connections that are open.
     pub is_strict: bool,
-    /// The numbers of the queues for packets. The next one is for DNS answers.
+    /// The numbers of the queues for packets. The next two are for DNS answers and for floods.
     pub queues: Range<u16>,
     /// The longest time that a packet waits for the address of a starting pod.
     pub new_pod_timeout: Duration,
@@ -184,6 +186,21 @@ pub fn remove_rules() -> Result<(), Error> {
     table::remove()
 }
 
+impl Config {
+    fn dns_queue(&self) -> u16 {
+        self.queues.end
+    }
+
+    fn flood_queue(&self) -> u16 {
+        self.queues.end + 1
+    }
+
+    /// The numbers of the queues whose packets get a verdict.
+    fn verdict_queues(&self) -> impl Iterator<Item = u16> {
+        self.queues.clone().chain([self.flood_queue()])
+    }
+}
+
 impl Enforcer {
     /// Checks that the kernel has every feature that is needed. No packet is affected yet.
     ///
@@ -280,7 +297,10 @@ impl Enforcer {
         let expired_by = shared.started.elapsed().saturating_sub(NAME_RETENTION);
         lock(&shared.engine).remove_expired_names(expired_by);
         let tuples = lock(&shared.tuples).len();
-        shared.metrics.set_kernel_state(tuples, queue::statistics(&shared.config.queues));
+        shared.metrics.set_kernel_state(
+            tuples,
+            queue::statistics(&shared.config.verdict_queues().collect::<Vec<_>>()),
+        );
         if self.kernel != Kernel::Unknown && !self.table.is_intact() {
             tracing::warn!("somebody changed the nftables table netenf; restoring it");
             shared.metrics.count_repair();
@@ -325,19 +345,19 @@ fn check_bridges() -> Result<(), Error> {
 
 /// Starts a thread for each queue. They run until the process ends.
 fn start_workers(shared: &Arc<Shared>) -> Result<Vec<JoinHandle<io::Error>>, Error> {
-    let numbers = &shared.config.queues;
+    let config = &shared.config;
     let start = |number| {
-        let (purpose, run): (_, fn(&Shared, Queue) -> io::Error) = if numbers.contains(&number) {
-            (Purpose::Verdicts, worker::run)
-        } else {
+        let (purpose, run): (_, fn(&Shared, Queue) -> io::Error) = if number == config.dns_queue() {
             (Purpose::Answers, answers::run)
+        } else {
+            (Purpose::Verdicts, worker::run)
         };
         let queue =
             Queue::open(number, purpose).map_err(|source| Error::Queue { number, source })?;
         let (shared, name) = (Arc::clone(shared), format!("queue-{number}"));
         thread::Builder::new().name(name).spawn(move || run(&shared, queue)).map_err(Error::Worker)
     };
-    (numbers.start..=numbers.end).map(start).collect()
+    config.verdict_queues().chain([config.dns_queue()]).map(start).collect()
 }
 
 /// Ignores a panic of another thread: [`Enforcer::maintain`] reports it.

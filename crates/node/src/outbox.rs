@@ -22,6 +22,7 @@ const MAX_WINDOWS: usize = 64;
 #[derive(Clone)]
 pub struct Outbox {
     queue: watch::Sender<Queue>,
+    policy_version: watch::Sender<Option<u64>>,
     node: Arc<str>,
     run: u64,
 }
@@ -41,7 +42,13 @@ impl Outbox {
     /// Creates an outbox that keeps `max_edges` distinct edges besides those that were sent.
     pub fn new(node: &str, max_edges: usize) -> Self {
         let queue = watch::Sender::new(Queue { max_edges, ..Queue::default() });
-        Self { queue, node: node.into(), run: RandomState::new().hash_one(node) }
+        let run = RandomState::new().hash_one(node);
+        Self { queue, policy_version: watch::Sender::default(), node: node.into(), run }
+    }
+
+    /// Tells the controller that the NetworkPolicies up to this `resourceVersion` are in force.
+    pub fn set_policy_version(&self, version: u64) {
+        self.policy_version.send_if_modified(|known| known.replace(version) != Some(version));
     }
 
     /// Waits until all reports are acknowledged.
@@ -52,6 +59,12 @@ impl Outbox {
 
     pub(crate) fn push(&self, window: Window) {
         self.queue.send_modify(|queue| queue.push(window));
+    }
+
+    /// Adds the fields that name the agent.
+    fn sign(&self, report: ReportEdgesRequest) -> ReportEdgesRequest {
+        let (node, run) = (self.node.to_string(), format!("{:016x}", self.run));
+        ReportEdgesRequest { node, run, version: env!("CARGO_PKG_VERSION").to_owned(), ..report }
     }
 }
 
@@ -65,13 +78,19 @@ impl ReportQueue for Outbox {
                 false
             });
             if let Some(report) = next {
-                let (node, run) = (self.node.to_string(), format!("{:016x}", self.run));
-                let version = env!("CARGO_PKG_VERSION").to_owned();
-                return ReportEdgesRequest { node, run, version, ..report };
+                return self.sign(report);
             }
             // This cannot fail, since `self` has a sender.
             let _ = changes.changed().await;
         }
+    }
+
+    async fn next_version(&self, sent: Option<u64>) -> ReportEdgesRequest {
+        let mut versions = self.policy_version.subscribe();
+        // This cannot fail, since `self` has a sender.
+        let policy_version =
+            versions.wait_for(|version| *version != sent).await.map_or(sent, |version| *version);
+        self.sign(ReportEdgesRequest { policy_version, ..ReportEdgesRequest::default() })
     }
 
     fn acknowledge(&self, sequence: u64) {

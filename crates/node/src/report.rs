@@ -3,11 +3,11 @@
 use std::net::SocketAddr;
 
 use netenf_flows::protobuf_timestamp;
-use netenf_policy::{Direction, RuleId, Tier};
+use netenf_policy::{Direction, Tier};
 use netenf_proto::netenf::v1;
 
 use crate::conntrack::entry::{ICMPV6, SCTP, TCP, UDP, has_ports};
-use crate::edge::{NodeEdge, Outcome, Totals};
+use crate::edge::{Denier, NodeEdge, Outcome, Totals};
 use crate::window::{Loss, Window};
 
 const ICMP: u8 = 1;
@@ -71,14 +71,14 @@ fn edge_report(edge: &NodeEdge, totals: &Totals) -> v1::EdgeReport {
     }
 }
 
-/// The decision of `rule`, or without one that of the NetworkPolicies that isolate a pod.
-fn denial(rule: Option<&RuleId>) -> v1::Decision {
-    let tier = match rule.map(|rule| &rule.tier) {
+/// The decision of a policy, or without one that of the NetworkPolicies that isolate a pod.
+fn denial(denier: Option<&Denier>) -> v1::Decision {
+    let tier = match denier.map(|denier| &denier.tier) {
         Some(tier) if *tier == Tier::ADMIN => v1::Tier::Admin,
         Some(tier) if *tier == Tier::BASELINE => v1::Tier::Baseline,
         Some(_) | None => v1::Tier::NetworkPolicy,
     };
-    let policy = rule.map(|RuleId { policy, .. }| v1::PolicyRef {
+    let policy = denier.map(|Denier { policy, .. }| v1::PolicyRef {
         kind: policy.kind.to_string(),
         namespace: policy.key().0.to_owned(),
         name: policy.name.to_string(),
@@ -87,7 +87,7 @@ fn denial(rule: Option<&RuleId>) -> v1::Decision {
         verdict: v1::Verdict::Deny.into(),
         tier: tier.into(),
         policy,
-        rule: rule.and_then(|rule| rule.index.try_into().ok()),
+        rule: denier.and_then(|denier| denier.rule?.try_into().ok()),
         mode: v1::Mode::Unspecified.into(),
     }
 }

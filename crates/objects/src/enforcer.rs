@@ -10,6 +10,7 @@
 
 use k8s_openapi::api::apps::v1::DaemonSet;
 use k8s_openapi::api::core::v1::{Container, Node, PodSpec, Volume};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use netenf_api::Backend;
 use netenf_learn::Provider;
 use netenf_learn::cluster_lookup::AddressMatching;
@@ -148,6 +149,12 @@ pub fn runs_enforcing_agent(pod: &PodSpec) -> bool {
     pod.containers
         .iter()
         .any(|container| NODE_AGENT_ARGUMENTS.iter().all(|flag| has(container, flag)))
+}
+
+/// The `resourceVersion` of an object as a number, by which node agents say what they enforce. It
+/// grows with each change among the objects of one kind (KEP-5504).
+pub fn resource_version(metadata: &ObjectMeta) -> Option<u64> {
+    metadata.resource_version.as_ref()?.parse().ok()
 }
 
 /// Whether a volume is the folder of the node that ztunnel uses in every namespace. Tenants may not

@@ -52,6 +52,8 @@ pub(super) fn events(
             Some(before) => before.reason != update.reason.as_str(),
             None => EventKind::of(update.reason) == EventKind::Warning,
         };
+        // Each change of a policy waits for a moment.
+        let is_new = is_new && update.reason != ConditionReason::WaitingForNodes;
         if is_new && !reported.contains(&update.reason) {
             reported.push(update.reason);
             events.push(Step::event(about.clone(), update.reason, &update.message));

@@ -35,6 +35,7 @@ impl EventKind {
             | ConditionReason::NameFree
             | ConditionReason::Monitoring
             | ConditionReason::Protecting
+            | ConditionReason::WaitingForNodes
             | ConditionReason::ViolationsCleared
             | ConditionReason::NothingDenied
             | ConditionReason::ActiveViolations

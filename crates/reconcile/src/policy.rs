@@ -13,7 +13,10 @@ use netenf_proposals::native_policy::native_policy;
 use netenf_proposals::native_policy::{NativePolicy, NativePolicyKind};
 
 mod native_policy;
+mod node_versions;
 mod status;
+
+pub use node_versions::NodeVersions;
 
 /// Everything that the decision about a policy needs.
 #[derive(Debug, Clone, Copy)]
@@ -32,6 +35,9 @@ pub struct PolicyState<'a> {
     pub reach: Option<&'a Reach>,
     /// Sentences about the pods that the selectors of a policy in monitor mode miss.
     pub missed_pods: &'a [String],
+    /// The nodes that must acknowledge the native policy; `None` if the enforcer gives no
+    /// acknowledgements.
+    pub nodes: Option<&'a NodeVersions>,
     /// The API server's message if it refused the last write of the native policy. Conflicts do not
     /// count.
     pub refusal: Option<&'a str>,
@@ -75,7 +81,8 @@ pub fn reconcile_policy(state: &PolicyState<'_>) -> Vec<Step> {
     }
     let (desired, stored) = (state.desired(), state.stored());
     let write = native_policy::write_step(&desired, stored, state.policy.spec.mode);
-    let status = state.status_steps(&status::conditions(state, &desired, stored));
+    let conditions = status::conditions(state, &desired, stored, write.is_none());
+    let status = state.status_steps(&conditions);
     if state.refusal.is_some() && !status.is_empty() {
         return status;
     }

@@ -120,6 +120,7 @@ fn plan(server: &Server, controller: Controller) -> Vec<Step> {
             dry_run: DryRunSupport::Unknown,
             reach: None,
             missed_pods: &[],
+            nodes: None,
             refusal: None,
             now: &now,
         }),
@@ -393,6 +394,7 @@ fn handles_empty_objects() {
         dry_run: DryRunSupport::Unknown,
         reach: None,
         missed_pods: &[],
+        nodes: None,
         refusal: None,
         now: &now(),
     };

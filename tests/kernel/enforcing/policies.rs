@@ -130,7 +130,7 @@ fn denials_are_reported_with_the_rule_that_decided() {
     };
     assert_eq!(
         flows.filter(|flow| flow["verdict"] == "Dropped").map(describe).collect::<Vec<_>>(),
-        [json!(["10.244.0.3", "Ingress", 2, null]), json!(["192.0.2.2", "Egress", 1, "guard"])]
+        [json!(["10.244.0.3", "Ingress", 2, "db"]), json!(["192.0.2.2", "Egress", 1, "guard"])]
     );
 }
 

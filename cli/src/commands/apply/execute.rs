@@ -1,9 +1,10 @@
 //! Applies the stages of a plan, and waits between them.
 
+use std::collections::BTreeMap;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use netenf_client::{Applied, Applier, ApplyOptions, ClientError, Connection};
+use netenf_client::{Agent, Applied, Applier, ApplyOptions, ClientError, Connection};
 use netenf_derive::order::{Plan, Planned, Stage};
 use netenf_derive::readiness::{self, Readiness};
 use serde_json::Value;
@@ -21,6 +22,8 @@ const QUIET_TIME: Duration = Duration::from_secs(3);
 
 pub(super) struct Executor<'a> {
     pub(super) cluster: &'a Connection,
+    /// The controller, if node agents enforce the policies and acknowledge them to it.
+    pub(super) agent: Option<Agent>,
     pub(super) options: ApplyOptions,
     /// The time limit of each wait; zero does not wait.
     pub(super) timeout: Duration,
@@ -33,6 +36,7 @@ pub(super) struct Executor<'a> {
 impl Executor<'_> {
     pub(super) fn run(&self, plan: &Plan) -> Result<(), CommandError> {
         let mut applier = Applier::new(self.cluster.clone(), self.options);
+        let mut policy_version = 0;
         for (stage, objects) in plan {
             let mut applied = Vec::new();
             for object in objects {
@@ -40,6 +44,9 @@ impl Executor<'_> {
                     self.apply(&mut applier, object).map_err(|error| stopped(error, *stage))?,
                 );
             }
+            let versions =
+                applied.iter().filter_map(|applied| network_policy_version(&applied.object));
+            policy_version = versions.fold(policy_version, u64::max);
             let awaits = match stage {
                 Stage::Definitions
                 | Stage::FirstDefaultDeny
@@ -51,15 +58,42 @@ impl Executor<'_> {
             if awaits && !self.options.is_dry_run && !self.timeout.is_zero() {
                 self.await_all(&applier, applied).map_err(|error| stopped(error, *stage))?;
             }
-            if *stage == Stage::Policies && !self.options.is_dry_run && !self.settle.is_zero() {
-                report(&format!(
-                    "giving the nodes {}s to program the policies",
-                    self.settle.as_secs()
-                ));
-                sleep(self.settle);
+            if *stage == Stage::Policies && !self.options.is_dry_run {
+                self.await_nodes(policy_version).map_err(|error| stopped(error, *stage))?;
             }
         }
         Ok(())
+    }
+
+    /// Waits until the nodes enforce the NetworkPolicies up to `version`, or pauses if they cannot be
+    /// asked.
+    fn await_nodes(&self, version: u64) -> Result<(), CommandError> {
+        let started = Instant::now();
+        while let Some(nodes) = self.policy_versions() {
+            let behind = nodes.iter().filter(|(_, acknowledged)| **acknowledged < version);
+            let Some(node) = behind.map(|(node, _)| node).min() else {
+                report("the node agents have put the policies in force");
+                return Ok(());
+            };
+            if started.elapsed() >= self.timeout {
+                let seconds = self.timeout.as_secs();
+                let text = format!("the policies are not in force on {node} after {seconds}s");
+                return Err(CommandError::failed(text)
+                    .with_hint("check the node agents with kubectl netenf status"));
+            }
+            sleep(POLL_INTERVAL);
+        }
+        if !self.settle.is_zero() {
+            report(&format!("giving the nodes {}s to program the policies", self.settle.as_secs()));
+            sleep(self.settle);
+        }
+        Ok(())
+    }
+
+    /// What each node has acknowledged; `None` if that is unknown.
+    fn policy_versions(&self) -> Option<BTreeMap<String, u64>> {
+        let status = self.agent.as_ref().filter(|_| !self.timeout.is_zero())?.status().ok()?;
+        Some(status.policy_versions).filter(|versions| !versions.is_empty())
     }
 
     /// `None` in a dry run for an object whose namespace or CRD would be created first.
@@ -155,6 +189,13 @@ pub(super) fn describe(object: &Value) -> String {
         .flatten()
         .collect::<Vec<_>>()
         .join("/")
+}
+
+fn network_policy_version(object: &Value) -> Option<u64> {
+    let version = object["metadata"]["resourceVersion"].as_str()?.parse().ok();
+    version.filter(|_| {
+        object["kind"] == "NetworkPolicy" && object["apiVersion"] == "networking.k8s.io/v1"
+    })
 }
 
 fn refused(error: &ClientError) -> CommandError {

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use netenf_api::metadata::REVERT_AT_ANNOTATION;
-use netenf_api::{ConditionReason, ConditionType, Mode};
+use netenf_api::{ConditionReason, ConditionType, Mode, WorkloadNetworkPolicy};
 use netenf_client::{Answer, ClusterStore};
 use netenf_proposals::native_policy::NativePolicyKind;
 use netenf_store::{Resource, ResourceKey, Store as _};
@@ -57,6 +57,7 @@ fn await_answer(
     let (started, mut is_reported) = (Instant::now(), false);
     loop {
         match store.answer(key)? {
+            Answer::Done(object) if waits_for_nodes(&object) && started.elapsed() < timeout => {}
             Answer::Done(object) => return Ok(object),
             Answer::Rejected => {
                 let ResourceKey { namespace, name, kind } = key;
@@ -105,6 +106,10 @@ fn unanswered(store: &ClusterStore, key: &ResourceKey) -> CommandError {
     }
 }
 
+fn waits_for_nodes(object: &Resource) -> bool {
+    object.as_policy().is_some_and(WorkloadNetworkPolicy::waits_for_nodes)
+}
+
 /// Whether the policy was demoted, and its native policy may still exist.
 fn is_still_enforced(object: &Resource) -> bool {
     let enforced = object.condition(ConditionType::Enforced.as_str());
@@ -120,6 +125,11 @@ fn report_answer(object: &Resource, reporter: &Reporter) -> Result<(), CommandEr
             .with_hint(format!("see kubectl describe wnp {} -n {}", key.name, key.namespace)));
     }
     let enforced = object.condition(ConditionType::Enforced.as_str());
+    if let Some(enforced) = enforced.filter(|_| waits_for_nodes(object)) {
+        let text = format!("the {key} is stored, but {}", enforced.message);
+        return Err(CommandError::negative(text)
+            .with_hint("check the node agents with kubectl netenf status"));
+    }
     if let Some(enforced) = enforced.filter(|it| it.reason != ConditionReason::Monitoring.as_str())
     {
         let level = if enforced.status == "True" { Level::Info } else { Level::Warning };

@@ -13,6 +13,7 @@ const VALID: &str = "{type: Ready, status: 'True'}";
 #[case::no_answer(POLICY, "", Pending)]
 #[case::earlier_answer(POLICY, &format!("observedGeneration: 1, conditions: [{VALID}]"), Pending)]
 #[case::enforced(POLICY, &format!("observedGeneration: 2, conditions: [{VALID}, {{type: Enforced, status: 'True'}}]"), Ready)]
+#[case::nodes(POLICY, &format!("observedGeneration: 2, conditions: [{VALID}, {{type: Enforced, status: Unknown, reason: WaitingForNodes}}]"), Pending)]
 #[case::no_enforcer(POLICY, &format!("observedGeneration: 2, conditions: [{VALID}, {{type: Enforced, status: 'False', message: flannel}}]"), Failed("flannel".into()))]
 #[case::conflict(POLICY, "observedGeneration: 2, conditions: [{type: Ready, status: 'False', message: taken}]", Failed("taken".into()))]
 #[case::cilium_pending("kind: CiliumNetworkPolicy", "", Pending)]

@@ -19,6 +19,10 @@ pub trait ReportQueue: Sync {
     /// Waits for the first such report with a number above `sequence`. May be cancelled.
     fn next_after(&self, sequence: u64) -> impl Future<Output = ReportEdgesRequest> + Send;
 
+    /// Waits until the version of the policies in force differs from `sent`, and returns the message
+    /// that says so. May be cancelled.
+    fn next_version(&self, sent: Option<u64>) -> impl Future<Output = ReportEdgesRequest> + Send;
+
     /// Drops the reports up to `sequence`.
     fn acknowledge(&self, sequence: u64);
 }
@@ -51,11 +55,16 @@ impl<Q: ReportQueue> StreamReader for Sender<'_, Q> {
     async fn read(&mut self, connection: &Connection) -> Result<Infallible, Status> {
         let (requests, stream) = mpsc::channel(1);
         let sending = async {
-            let mut sequence = 0;
+            let (mut sequence, mut version) = (0, None);
             // If the stream breaks, the answers end with the cause.
             while let Ok(permit) = requests.reserve().await {
-                let report = self.queue.next_after(sequence).await;
-                sequence = report.sequence;
+                let report = tokio::select! {
+                    biased;
+                    report = self.queue.next_version(version) => report,
+                    report = self.queue.next_after(sequence) => report,
+                };
+                sequence = sequence.max(report.sequence);
+                version = report.policy_version.or(version);
                 permit.send(report.encode_to_vec());
             }
             std::future::pending().await

@@ -18,6 +18,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use super::connected_nodes::{ConnectedNodes, Disconnection};
 use super::convert::{Converter, window};
+use super::policy_versions::PolicyVersions;
 use super::report_sequence::{Acceptance, ReportSequences};
 use crate::{Delivery, Record};
 
@@ -43,6 +44,7 @@ pub(super) struct Service {
     sequences: Arc<Mutex<ReportSequences>>,
     nodes: Arc<Mutex<ConnectedNodes>>,
     streams: Arc<Semaphore>,
+    versions: PolicyVersions,
 }
 
 /// The stream of one agent.
@@ -68,9 +70,9 @@ struct Agent {
 // === impl Service ===
 
 impl Service {
-    pub(super) fn new(deliveries: mpsc::Sender<Delivery>) -> Self {
+    pub(super) fn new(deliveries: mpsc::Sender<Delivery>, versions: PolicyVersions) -> Self {
         let streams = Arc::new(Semaphore::new(MAX_STREAMS));
-        Self { deliveries, sequences: Arc::default(), nodes: Arc::default(), streams }
+        Self { deliveries, sequences: Arc::default(), nodes: Arc::default(), streams, versions }
     }
 
     /// The number of open streams.
@@ -107,6 +109,7 @@ impl Service {
             // it.
             let mut nodes = self.lock_nodes();
             let Some((node, disconnection)) = nodes.take_unavailable(now) else { return Ok(()) };
+            self.versions.remove(&node);
             let details = (disconnection.reason.as_str(), disconnection.version.as_str());
             permit.send(node_status((&node, disconnection.time), NodeState::Unavailable, details));
         }
@@ -242,7 +245,7 @@ impl Stream {
     }
 
     /// Checks and delivers a report, and returns its sequence number. A duplicate is answered with
-    /// the last acknowledgement, and gives `None`.
+    /// the last acknowledgement, and gives `None`, like a message with only a version of policies.
     async fn accept(
         &mut self,
         report: &ReportEdgesRequest,
@@ -251,6 +254,12 @@ impl Stream {
     ) -> Result<Option<u64>, Status> {
         if self.agent(report)? != *agent {
             return Err(Status::invalid_argument("node and run must not change within a stream"));
+        }
+        if let Some(version) = report.policy_version {
+            self.service.versions.set(&agent.node, version);
+            if report.sequence == 0 {
+                return Ok(None);
+            }
         }
         if report.sequence == 0 {
             return Err(Status::invalid_argument("sequence must be at least 1"));

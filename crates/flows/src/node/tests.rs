@@ -27,6 +27,7 @@ struct Server {
     address: SocketAddr,
     deliveries: mpsc::Receiver<Delivery>,
     task: JoinHandle<Result<(), tonic::transport::Error>>,
+    versions: PolicyVersions,
 }
 
 /// A client that reports as a node agent.
@@ -40,7 +41,9 @@ impl Server {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let (sender, deliveries) = mpsc::channel(CHANNEL_CAPACITY);
-        Self { address, deliveries, task: tokio::spawn(serve(listener, tls, sender)) }
+        let versions = PolicyVersions::default();
+        let task = tokio::spawn(serve(listener, tls, sender, versions.clone()));
+        Self { address, deliveries, task, versions }
     }
 
     async fn delivery(&mut self) -> Delivery {
@@ -158,9 +161,10 @@ async fn a_node_is_unavailable_only_if_it_does_not_reconnect() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let (sender, deliveries) = mpsc::channel(CHANNEL_CAPACITY);
-    let service = Service::new(sender);
+    let versions = PolicyVersions::default();
+    let service = Service::new(sender, versions.clone());
     let task = tokio::spawn(run(listener, None, service.clone()));
-    let mut server = Server { address, deliveries, task };
+    let mut server = Server { address, deliveries, task, versions };
     let later = || Instant::now() + 2 * connected_nodes::UNAVAILABLE_AFTER;
 
     let old = server.connect().await;
@@ -319,4 +323,17 @@ async fn acknowledges_reports_while_the_channel_is_full() {
     drop(server.deliveries);
     assert_eq!(agent.acknowledged().await.unwrap(), 2);
     assert_eq!(agent.error().await.code(), Code::Unavailable);
+}
+
+#[tokio::test]
+async fn a_version_of_policies_is_kept_and_is_no_report() {
+    let mut server = Server::start(None).await;
+    let agent = server.connect().await;
+    let message = ReportEdgesRequest { policy_version: Some(41), ..report(0, vec![]) };
+    let node = message.node.as_str().into();
+    agent.send(message).await;
+    agent.send(report(1, vec![edge()])).await;
+    let ((flows, lost), _) = server.next_report().await;
+    assert!(flows > 0 && lost == 0, "{flows} flows, {lost} lost");
+    assert_eq!(server.versions.by_node(), [(node, 41)].into());
 }

@@ -14,7 +14,7 @@ use super::{Shared, lock};
 use crate::dns::{Messages, address_of, answered_name};
 
 /// The text of a record, which the engine's [`Record`] borrows.
-struct OwnedRecord {
+pub(super) struct OwnedRecord {
     owner: String,
     ttl: Duration,
     data: OwnedData,
@@ -63,7 +63,7 @@ fn add(shared: &Shared, resolver: IpAddr, client: IpAddr, message: &[u8]) {
 }
 
 /// The question and the records of a successful answer; `None` if it has no address.
-fn parse(message: &[u8]) -> Option<(String, Vec<OwnedRecord>)> {
+pub(super) fn parse(message: &[u8]) -> Option<(String, Vec<OwnedRecord>)> {
     let answer = Packet::parse(message).ok()?;
     let question = answered_name(&answer)?;
     let records: Vec<_> = answer.answers.iter().filter_map(OwnedRecord::read).collect();

@@ -3,11 +3,11 @@
 use std::sync::{Arc, Mutex};
 use std::time::SystemTime;
 
-use netenf_policy::{Direction, RuleId};
+use netenf_policy::Direction;
 
 use super::header::Header;
 use super::lock;
-use crate::edge::{Merge, NodeEdge, Outcome, Totals};
+use crate::edge::{Denier, Merge, NodeEdge, Outcome, Totals};
 use crate::generations::Generations;
 use crate::window::EdgeTable;
 
@@ -31,12 +31,12 @@ impl Denials {
         Self(Some(Arc::new(Mutex::new(State { table, counted }))))
     }
 
-    /// Adds a denied packet from a client. `rule` returns the rule that denied it, if one did.
+    /// Adds a denied packet from a client. `denier` is called once for each connection.
     pub(super) fn add(
         &self,
         header: Header,
         direction: Direction,
-        rule: impl FnOnce() -> Option<RuleId>,
+        denier: impl FnOnce() -> Option<Denier>,
     ) {
         let Some(state) = &self.0 else { return };
         let mut state = lock(state);
@@ -54,7 +54,7 @@ impl Denials {
             denied: Some(direction),
         };
         let totals = Totals::one(Outcome::Unanswered, SystemTime::now().into());
-        state.table.add(edge, Totals { denied_by: rule().map(Arc::new), ..totals }, Merge::Sum);
+        state.table.add(edge, Totals { denied_by: denier().map(Arc::new), ..totals }, Merge::Sum);
     }
 
     /// Moves the denials and their losses to `table`.

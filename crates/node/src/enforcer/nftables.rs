@@ -58,6 +58,8 @@ const DATA_VALUE: u16 = 1;
 
 /// The flag of a set to which rules add elements.
 const DYNAMIC: u32 = 0x20;
+/// The flag of a set whose elements expire.
+const EXPIRING: u32 = 0x10;
 
 /// The most elements of one message, whose attributes have a length of 16 bits.
 const MAX_ELEMENTS: usize = 512;
@@ -82,8 +84,17 @@ pub(super) struct Set {
     /// The type by which `nft` prints a key.
     pub(super) key_type: u32,
     pub(super) key_length: u32,
-    /// The most elements of a set to which rules add; `None` for other sets.
-    pub(super) dynamic_size: Option<u32>,
+    pub(super) writer: Writer,
+}
+
+/// What adds the elements of a set.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Writer {
+    Agent,
+    /// Rules, up to this size.
+    Rules(u32),
+    /// [`Rule::exceeds_rate`], up to this size.
+    Meter(u32),
 }
 
 /// The number of rules in a table.
@@ -154,9 +165,13 @@ impl Batch {
             number(SET_KEY_TYPE, set.key_type),
             number(SET_KEY_LENGTH, set.key_length),
         ];
-        if let Some(size) = set.dynamic_size {
-            let description = nested(SET_DESCRIPTION, &[number(SET_SIZE, size)]);
-            parts.extend([number(SET_FLAGS, DYNAMIC), description]);
+        let dynamic = |flags, size| {
+            [number(SET_FLAGS, flags), nested(SET_DESCRIPTION, &[number(SET_SIZE, size)])]
+        };
+        match set.writer {
+            Writer::Agent => {}
+            Writer::Rules(size) => parts.extend(dynamic(DYNAMIC, size)),
+            Writer::Meter(size) => parts.extend(dynamic(DYNAMIC | EXPIRING, size)),
         }
         self.push(NEW_SET, CREATE, &parts);
     }

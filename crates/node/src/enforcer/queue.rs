@@ -2,7 +2,6 @@
 //!
 //! The numbers are those of `linux/netfilter/nfnetlink_queue.h`.
 
-use std::ops::Range;
 use std::time::Duration;
 use std::{fs, io};
 
@@ -81,7 +80,7 @@ pub(super) struct Statistics {
 }
 
 /// The sums for these queues, from `/proc/net/netfilter/nfnetlink_queue`.
-pub(super) fn statistics(numbers: &Range<u16>) -> Statistics {
+pub(super) fn statistics(numbers: &[u16]) -> Statistics {
     let text = fs::read_to_string("/proc/net/netfilter/nfnetlink_queue").unwrap_or_default();
     let mut sums = Statistics::default();
     for line in text.lines() {

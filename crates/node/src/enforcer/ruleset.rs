@@ -3,6 +3,7 @@
 //! Packets are checked after a Service's address is replaced and before the client's is, so they
 //! have the addresses of both pods. That also holds for IPVS, which passes no `forward` hook.
 
+use std::convert::identity;
 use std::net::IpAddr;
 use std::ops::Range;
 
@@ -11,7 +12,7 @@ use netenf_policy::Protocol;
 use super::header::number_of;
 use super::mark::{GENERATION, MASK, RECORD, Record, State};
 use super::nftables::Target::{Accept, Goto};
-use super::nftables::{Family, Field, Hook, Rule, Set};
+use super::nftables::{Family, Field, Hook, Rule, Set, Writer};
 use super::view::{LINK_LOCAL, View};
 use super::{Config, FailureMode, MAX_TUPLES};
 use crate::conntrack::entry::ICMPV6;
@@ -21,6 +22,15 @@ use crate::dns;
 const INVALID: u32 = 1;
 const ESTABLISHED: u32 = 2;
 const RELATED: u32 = 4;
+const NEW: u32 = 8;
+
+/// The packets a second of one tuple, and of one source, beyond which they are a flood. An allowed
+/// tuple is queued only once, so a flood is mostly of denied packets.
+const TUPLE_RATE: u32 = 100;
+const SOURCE_RATE: u32 = 1000;
+
+/// The most tuples or sources whose rate is measured at a time. Others count as no flood.
+const METER_SIZE: u32 = 16_384;
 
 /// The flag of a queue whose packets pass while nobody reads it.
 const BYPASS: u16 = 1;
@@ -34,7 +44,7 @@ const MARK_TYPE: u32 = 19;
 
 /// Holds the generation, so that the next process continues with another one.
 pub(super) const GENERATION_SET: Set =
-    Set { name: "generation", key_type: MARK_TYPE, key_length: 4, dynamic_size: None };
+    Set { name: "generation", key_type: MARK_TYPE, key_length: 4, writer: Writer::Agent };
 
 /// How a rule sends a packet to a queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -50,6 +60,8 @@ pub(super) struct Sets {
     pub(super) selected: Set,
     pub(super) unselected: Set,
     pub(super) tuples: Set,
+    pub(super) tuple_rates: Set,
+    pub(super) source_rates: Set,
 }
 
 /// A chain with its rules.
@@ -74,14 +86,16 @@ pub(super) fn chains(view: &View, config: &Config, statement: QueueStatement) ->
     let mut input = vec![rule().in_reply_direction().then(Accept)];
     input.extend(diversion(view, config, &[Field::Source]));
     let by_name = Record::ByName as u32;
-    let to_queue = vec![
+    let mut to_queue = vec![
         // The old generation must not count again when its number returns.
         rule().mark_connection(GENERATION, 0),
         rule().has_bits(Field::ConnectionMark, RECORD, by_name).mark_packet(RECORD, by_name),
-        statement.rule(&config.queues, bypass),
     ];
+    to_queue.extend(floods());
+    to_queue.push(statement.rule(&config.queues, bypass));
     let has_verdict = || vec![rule().has_any_bit(Field::PacketMark, MASK).then(Goto("record"))];
-    let dns_queue = config.queues.end..config.queues.end + 1;
+    let [dns_queue, flood_queue] =
+        [config.dns_queue(), config.flood_queue()].map(|number| number..number + 1);
     let chain = |name, hook, rules| Chain { name, hook, rules };
     vec![
         chain("postrouting", Some(Hook::Postrouting(95)), postrouting),
@@ -90,10 +104,11 @@ pub(super) fn chains(view: &View, config: &Config, statement: QueueStatement) ->
         chain(
             "reply",
             None,
-            [known_tuples(reversed_key), vec![to_agent(State::Reply, rule())]].concat(),
+            [known_tuples(reversed_key, identity), vec![to_agent(State::Reply, rule())]].concat(),
         ),
         chain("known", None, vec![rule().mark_connection(MASK, generation)]),
         chain("to-agent", None, to_queue),
+        chain("flood-to-agent", None, vec![statement.rule(&flood_queue, bypass)]),
         chain("postrouting-verdict", Some(Hook::Postrouting(96)), has_verdict()),
         chain("input-verdict", Some(Hook::Input(102)), has_verdict()),
         chain("record", None, record(generation)),
@@ -113,20 +128,37 @@ impl QueueStatement {
 
 impl Sets {
     pub(super) fn of(family: Family) -> Self {
-        let (key_type, key_length, [selected, unselected, tuples]) = match family {
-            Family::V4 => (IPV4_TYPE, 4, ["selected4", "unselected4", "tuples4"]),
-            Family::V6 => (IPV6_TYPE, 16, ["selected6", "unselected6", "tuples6"]),
+        let (key_type, key_length, [selected, unselected, tuples], rates) = match family {
+            Family::V4 => (
+                IPV4_TYPE,
+                4,
+                ["selected4", "unselected4", "tuples4"],
+                ["tuple-rates4", "source-rates4"],
+            ),
+            Family::V6 => (
+                IPV6_TYPE,
+                16,
+                ["selected6", "unselected6", "tuples6"],
+                ["tuple-rates6", "source-rates6"],
+            ),
         };
-        let addresses = |name| Set { name, key_type, key_length, dynamic_size: None };
+        let addresses = |name| Set { name, key_type, key_length, writer: Writer::Agent };
         let parts = [key_type, key_type, PROTOCOL_TYPE, PORT_TYPE];
         let tuples = Set {
             name: tuples,
             key_type: parts.into_iter().fold(0, |joined, part| joined << 6 | part),
             key_length: 2 * key_length + 8,
             // Tuples arrive during a change, and revoking one adds it for a moment.
-            dynamic_size: u32::try_from(3 * MAX_TUPLES).ok(),
+            writer: Writer::Rules(u32::try_from(3 * MAX_TUPLES).unwrap_or(u32::MAX)),
         };
-        Self { selected: addresses(selected), unselected: addresses(unselected), tuples }
+        let writer = Writer::Meter(METER_SIZE);
+        Self {
+            selected: addresses(selected),
+            unselected: addresses(unselected),
+            tuples,
+            tuple_rates: Set { name: rates[0], writer, ..tuples },
+            source_rates: Set { writer, ..addresses(rates[1]) },
+        }
     }
 }
 
@@ -142,6 +174,10 @@ fn diversion(view: &View, config: &Config, ends: &[fn(Family) -> Field]) -> Vec<
         rule().has_bits(Field::ConnectionMark, GENERATION, view.generation.bits()).then(Accept),
         rule().has_any_bit(Field::ConnectionState, passing).then(Accept),
     ];
+    // Most new connections are known, so they skip the other rules.
+    if !view.diverted.selected.is_empty() {
+        rules.extend(known_tuples(key, |rule| rule.has_any_bit(Field::ConnectionState, NEW)));
+    }
     for end in ends {
         for family in Family::BOTH {
             let is_selected =
@@ -167,7 +203,7 @@ fn selected() -> Vec<Rule> {
         rule().has_local_source().then(Accept),
         rule().in_reply_direction().then(Goto("reply")),
     ];
-    rules.extend(known_tuples(key));
+    rules.extend(known_tuples(key, identity));
     rules.extend([
         to_agent(State::Established, rule().has_any_bit(Field::ConnectionState, ESTABLISHED)),
         to_agent(State::Invalid, rule().has_any_bit(Field::ConnectionState, INVALID)),
@@ -176,9 +212,27 @@ fn selected() -> Vec<Rule> {
     rules
 }
 
-fn known_tuples(key: fn(Family) -> [Field; 4]) -> Vec<Rule> {
-    let is_known = |family| Rule::of(family).in_set(&key(family), Sets::of(family).tuples.name);
+fn known_tuples(key: fn(Family) -> [Field; 4], condition: fn(Rule) -> Rule) -> Vec<Rule> {
+    let is_known =
+        |family| condition(Rule::of(family)).in_set(&key(family), Sets::of(family).tuples.name);
     Family::BOTH.map(|family| is_known(family).then(Goto("known"))).into()
+}
+
+/// Sends the excess of a flood to a queue of its own. The flood of one tuple does not count for its
+/// source, whose other connections go on.
+fn floods() -> Vec<Rule> {
+    let meters = |family| {
+        let Sets { tuple_rates, source_rates, .. } = Sets::of(family);
+        [
+            Rule::of(family).exceeds_rate(&key(family), tuple_rates.name, TUPLE_RATE),
+            Rule::of(family).exceeds_rate(&[Field::Source(family)], source_rates.name, SOURCE_RATE),
+        ]
+    };
+    Family::BOTH
+        .into_iter()
+        .flat_map(meters)
+        .map(|rule| rule.then(Goto("flood-to-agent")))
+        .collect()
 }
 
 fn to_agent(state: State, condition: Rule) -> Rule {

@@ -9,7 +9,7 @@ use netenf_policy::{Packet, Transport};
 
 use super::header::number_of;
 use super::mark::Generation;
-use super::nftables::{Batch, Family, Rule, count_rules, read_set};
+use super::nftables::{Batch, Family, Field, Rule, count_rules, read_set};
 use super::ruleset::{self, Chain, GENERATION_SET, QueueStatement, Sets};
 use super::view::{Diverted, View};
 use super::{Config, Error};
@@ -50,6 +50,9 @@ impl Table {
         let marking = Rule::default().mark_connection(0, 0);
         require("marks of connections (CONFIG_NFT_CT, CONFIG_NF_CONNTRACK_MARK)", marking)?;
         require("route lookups (CONFIG_NFT_FIB_INET)", Rule::default().has_local_source())?;
+        let rates = Sets::of(Family::V4).source_rates.name;
+        let metering = Rule::of(Family::V4).exceeds_rate(&[Field::Source(Family::V4)], rates, 1);
+        require("limits of rates (CONFIG_NFT_LIMIT)", metering)?;
         let queueing = |statement: QueueStatement| {
             let feature = "queues (CONFIG_NFT_QUEUE, or CONFIG_NFT_COMPAT with the target NFQUEUE)";
             require(feature, statement.rule(&config.queues, 0)).map(|()| statement)
@@ -112,6 +115,7 @@ impl Table {
 fn require(feature: &'static str, rule: Rule) -> Result<(), Error> {
     let mut batch = Batch::new(PROBE);
     batch.add_chain("test", None);
+    batch.add_set(&Sets::of(Family::V4).source_rates);
     batch.replace_rules("test", &[rule]);
     batch.delete_table();
     batch.commit().map_err(|error| match error.kind() {
@@ -127,8 +131,9 @@ fn create(batch: &mut Batch, chains: &[Chain]) {
         batch.add_chain(chain.name, chain.hook);
     }
     batch.add_set(&GENERATION_SET);
-    for Sets { selected, unselected, tuples } in Family::BOTH.map(Sets::of) {
-        for set in [selected, unselected, tuples] {
+    for sets in Family::BOTH.map(Sets::of) {
+        let Sets { selected, unselected, tuples, tuple_rates, source_rates } = sets;
+        for set in [selected, unselected, tuples, tuple_rates, source_rates] {
             batch.add_set(&set);
         }
     }

@@ -1,6 +1,6 @@
 //! One state of the cluster as this node enforces it. It decides about packets, without I/O.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, Hash as _, Hasher as _};
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::Arc;
@@ -14,6 +14,7 @@ use netenf_policy::peer::PodLabels;
 use netenf_policy::{Cluster, Decision, Direction, Engine, Packet, Policy, Snapshot, Transport};
 
 use super::mark::{Generation, Record, State};
+use crate::edge::Denier;
 
 /// Each pod also has one of these addresses, which the API server does not know.
 pub(super) const LINK_LOCAL: IpNet =
@@ -30,6 +31,8 @@ pub(super) struct View {
     pub(super) diverted: Arc<Diverted>,
     /// Changes with the set of pods that have a node and no address yet.
     pub(super) starting_pods: u64,
+    /// The NetworkPolicy of each pod of this node that only one isolates in a direction.
+    sole_policies: Arc<BTreeMap<(IpAddr, Direction), Denier>>,
     node: Arc<str>,
     /// Sorted.
     ranges: Arc<[PodRange]>,
@@ -81,7 +84,8 @@ impl View {
     /// The view before any object is known.
     pub(super) fn empty(node: Arc<str>, generation: Generation) -> Self {
         let (snapshot, diverted, ranges) = (Arc::default(), Arc::default(), Arc::default());
-        Self { snapshot, generation, diverted, starting_pods: 0, node, ranges }
+        let sole_policies = Arc::default();
+        Self { snapshot, generation, diverted, starting_pods: 0, sole_policies, node, ranges }
     }
 
     /// The state of `engine`, in the same generation.
@@ -111,6 +115,7 @@ impl View {
             generation: self.generation,
             diverted: Arc::new(Diverted::find(cluster, &local_pods, &ranges)),
             starting_pods: starting_pods.finish(),
+            sole_policies: Arc::new(sole_policies(cluster, &local_pods)),
             node: self.node.clone(),
             ranges: ranges.into(),
         }
@@ -139,6 +144,20 @@ impl View {
             self.denial(&tuple, now)
         };
         denial.map_or(Verdict::Accept(Record::ByName), |(side, why)| Verdict::Deny(side, why))
+    }
+
+    /// The policy behind a denial; `None` if several isolate the pod, which deny together.
+    pub(super) fn denier(
+        &self,
+        tuple: &Packet,
+        direction: Direction,
+        decision: Decision,
+    ) -> Option<Denier> {
+        if let Decision::Denied(position) = decision {
+            let rule = self.snapshot.rule(direction, position)?;
+            return Some(Denier { tier: rule.tier, policy: rule.policy, rule: Some(rule.index) });
+        }
+        self.sole_policies.get(&(subject(tuple, direction), direction)).cloned()
     }
 
     /// Whether the kernel may go on accepting a tuple.
@@ -181,11 +200,12 @@ impl View {
     ) -> Option<(Direction, Decision)> {
         let verdict = self.snapshot.verdict(tuple, now);
         directions.iter().find_map(|direction| {
-            let (subject, decision) = match direction {
-                Direction::Egress => (tuple.source, verdict.egress),
-                Direction::Ingress => (tuple.destination, verdict.ingress),
+            let decision = match direction {
+                Direction::Egress => verdict.egress,
+                Direction::Ingress => verdict.ingress,
             };
-            (!decision.is_allowed() && self.is_local(subject)).then_some((*direction, decision))
+            let is_denied = !decision.is_allowed() && self.is_local(subject(tuple, *direction));
+            is_denied.then_some((*direction, decision))
         })
     }
 
@@ -229,6 +249,37 @@ impl Diverted {
             diverted.ranges = local.map(|range| range.addresses).collect();
         }
         diverted
+    }
+}
+
+fn sole_policies(cluster: &Cluster, pods: &[&Pod]) -> BTreeMap<(IpAddr, Direction), Denier> {
+    let mut found = BTreeMap::new();
+    for pod in pods {
+        let namespace_labels = &cluster.namespace_labels(&pod.namespace);
+        let labels = PodLabels { namespace: &pod.namespace, namespace_labels, labels: &pod.labels };
+        for direction in Direction::BOTH {
+            let mut isolating = cluster.policies.values().filter(|policy| {
+                policy.object.namespace.as_ref() == Some(&pod.namespace)
+                    && policy.rules(direction).is_some()
+                    && policy.subject.contains(labels)
+            });
+            if let (Some(only), None) = (isolating.next(), isolating.next()) {
+                let denier =
+                    Denier { tier: only.tier.clone(), policy: only.object.clone(), rule: None };
+                found.extend(
+                    pod.addresses.iter().map(|address| ((*address, direction), denier.clone())),
+                );
+            }
+        }
+    }
+    found
+}
+
+/// The address of the pod whose policies decide in a direction.
+fn subject(tuple: &Packet, direction: Direction) -> IpAddr {
+    match direction {
+        Direction::Egress => tuple.source,
+        Direction::Ingress => tuple.destination,
     }
 }
 

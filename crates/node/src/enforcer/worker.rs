@@ -156,15 +156,9 @@ impl Worker<'_> {
             State::Invalid => true,
         };
         if !is_late {
-            self.shared.denials.add(header, direction, || match decision {
-                Decision::Denied(position) => view.snapshot.rule(direction, position),
-                Decision::Isolated(_)
-                | Decision::Accepted(_)
-                | Decision::NotAPod
-                | Decision::SamePod
-                | Decision::OwnNode
-                | Decision::Default => None,
-            });
+            self.shared
+                .denials
+                .add(header, direction, || view.denier(&query.tuple, direction, decision));
         }
     }
 }

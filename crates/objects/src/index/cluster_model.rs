@@ -1,14 +1,32 @@
 //! Builds the policy engine's model of the cluster.
 
-use netenf_policy::DomainCache;
+use std::sync::Arc;
+
 use netenf_policy::cluster::{self, Cluster};
+use netenf_policy::{DomainCache, Selector};
 
 use super::{Index, ObjectKey, Pod};
+use crate::object::Kind;
 
 impl Index {
     /// The nodes with the addresses in their status, sorted by name.
     pub fn nodes(&self) -> impl Iterator<Item = &cluster::Node> {
         self.nodes.values().map(|node| &node.model)
+    }
+
+    /// The node of each pod of `namespace` that a NetworkPolicy with this selector applies to.
+    pub fn nodes_of_pods<'a>(
+        &'a self,
+        namespace: &'a Arc<str>,
+        selector: &'a Selector,
+    ) -> impl Iterator<Item = &'a Arc<str>> {
+        let objects = self.objects_by_namespace.get(namespace).into_iter().flatten();
+        objects
+            .filter(|(kind, _)| *kind == Kind::Pod)
+            .filter_map(|(_, name)| self.pods.get(&(namespace.clone(), name.clone())))
+            .filter(|pod| !pod.own_addresses().is_empty())
+            .filter(|pod| selector.matches(&pod.labels))
+            .filter_map(|pod| pod.node.as_ref())
     }
 
     /// Everything that verdicts depend on, except resolved domain names, which are in no object.

@@ -706,6 +706,12 @@ pub struct StatusResponse {
     /// Edges that are held in memory.
     #[prost(uint64, tag = "7")]
     pub edges: u64,
+    /// For each node whose agent enforces: the resourceVersion up to which NetworkPolicies are in force.
+    #[prost(btree_map = "string, uint64", tag = "8")]
+    pub policy_versions: ::prost::alloc::collections::BTreeMap<
+        ::prost::alloc::string::String,
+        u64,
+    >,
 }
 /// The state of a source of flows.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -1381,6 +1387,11 @@ pub struct ReportEdgesRequest {
     /// Why the node does not see some or all connections, and the fix. Empty if it sees all.
     #[prost(string, tag = "9")]
     pub problem: ::prost::alloc::string::String,
+    /// The largest resourceVersion among the NetworkPolicies that the node enforces; all older ones are
+    /// in force too. An agent that enforces sends it when a stream begins and after each change, in a
+    /// message without a window whose `sequence` is 0.
+    #[prost(uint64, optional, tag = "10")]
+    pub policy_version: ::core::option::Option<u64>,
 }
 /// The connections of an edge within a window that were decided alike.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

@@ -62,6 +62,7 @@ fn plan(own: &WorkloadNetworkPolicy) -> Vec<Step> {
         dry_run: DryRunSupport::Unknown,
         reach: None,
         missed_pods: &[],
+        nodes: None,
         refusal: None,
         now: &fixture::time(SINCE),
     })

@@ -5,19 +5,20 @@ use netenf_api::{Backend, ConditionReason, ConditionType, Mode};
 
 use super::{DesiredObject, PolicyState, StoredObject, policy_key};
 use crate::condition::{ConditionStatus, ConditionUpdate};
-use netenf_objects::enforcer::Enforcer;
+use netenf_objects::enforcer::{Enforcer, resource_version};
 use netenf_objects::istio::DryRunSupport;
 use netenf_proposals::native_policy::NativePolicy;
 
-/// All conditions of the policy.
+/// All conditions of the policy. `is_written` says that the stored native policy needs no change.
 pub(super) fn conditions(
     state: &PolicyState<'_>,
     desired: &DesiredObject,
     stored: StoredObject<'_>,
+    is_written: bool,
 ) -> Vec<ConditionUpdate> {
     vec![
         ready(state, desired, stored),
-        enforced(state, desired, stored),
+        enforced(state, desired, stored, is_written),
         conflict(state, desired, stored),
     ]
 }
@@ -52,6 +53,7 @@ fn enforced(
     state: &PolicyState<'_>,
     desired: &DesiredObject,
     stored: StoredObject<'_>,
+    is_written: bool,
 ) -> ConditionUpdate {
     let kind = state.kind();
     let (status, reason, message) = match (desired, state.policy.spec.mode) {
@@ -81,10 +83,29 @@ fn enforced(
             Some(error) => {
                 (ConditionStatus::False, ConditionReason::Refused, refused(state, error))
             }
-            None => by_enforcer(state.enforcer, kind),
+            None => match missing_nodes(state, is_written) {
+                Some(nodes) => (ConditionStatus::Unknown, ConditionReason::WaitingForNodes, nodes),
+                None => by_enforcer(state.enforcer, kind),
+            },
         },
     };
     ConditionUpdate { type_: ConditionType::Enforced, status, reason, message }
+}
+
+/// Says which nodes have not acknowledged the native policy. One that was acknowledged stays so,
+/// although a new leader has heard of no node yet.
+fn missing_nodes(state: &PolicyState<'_>, is_written: bool) -> Option<String> {
+    let nodes = state.nodes?;
+    let Some(native) = state.native.filter(|_| is_written) else {
+        return Some("the nodes have not read the NetworkPolicy yet".to_owned());
+    };
+    let mut known = state.policy.status.iter().flat_map(|status| &status.conditions);
+    let was_acknowledged = known.any(|condition| {
+        condition.reason == ConditionReason::Protecting.as_str()
+            && condition.observed_generation == state.policy.metadata.generation
+    });
+    let version = resource_version(&native.metadata).filter(|_| !was_acknowledged)?;
+    nodes.describe_missing(version)
 }
 
 /// How violations are found while nothing is blocked.

@@ -40,6 +40,7 @@ fn state<'a>(policy: &'a WorkloadNetworkPolicy, now: &'a Time) -> PolicyState<'a
         dry_run: DryRunSupport::Unknown,
         reach: None,
         missed_pods: &[],
+        nodes: None,
         refusal: None,
         now,
     }
@@ -347,6 +348,37 @@ fn without_an_enforcer_nothing_is_enforced(#[case] enforcer: Enforcer, #[case] e
         described(&reconcile_policy(&state))[..2],
         ["create NetworkPolicy".to_owned(), status]
     );
+}
+
+#[rstest]
+#[case::all(&[7, 9], false, "True/Protecting")]
+#[case::one_behind(&[7, 6], false, "Unknown/WaitingForNodes")]
+#[case::no_agent(&[], false, "Unknown/WaitingForNodes")]
+#[case::new_leader(&[], true, "")]
+fn a_policy_is_enforced_once_its_nodes_acknowledge_it(
+    #[case] versions: &[u64],
+    #[case] was_enforced: bool,
+    #[case] expected: &str,
+) {
+    let (mut own, now) = (written(KUBERNETES, Mode::Protect), now());
+    let native = render_native(&own, DryRunSupport::Unknown).unwrap().unwrap();
+    let mut native = native.owned_by(&own);
+    native.metadata.resource_version = Some("7".to_owned());
+    if was_enforced {
+        own = settled(own, Some(&native));
+    }
+    let nodes = ["n1", "n2"].map(Into::into).into_iter().zip(versions.iter().copied());
+    let nodes = NodeVersions(nodes.collect());
+    let conditions = |native| {
+        let state = PolicyState { native, nodes: Some(&nodes), ..state(&own, &now) };
+        described(&reconcile_policy(&state)).join(" ")
+    };
+    let found = conditions(Some(&native));
+    assert_eq!(
+        found.split(' ').find_map(|word| word.strip_prefix("Enforced=")).unwrap_or(""),
+        expected
+    );
+    assert!(conditions(None).contains("Enforced=Unknown/WaitingForNodes"));
 }
 
 /// A refused write is reported once, then tried again.

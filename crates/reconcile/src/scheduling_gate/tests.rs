@@ -10,7 +10,8 @@ fn policy(text: &str) -> WorkloadNetworkPolicy {
     };
     let condition = |type_: &str, status: bool| {
         let status = if status { "True" } else { "False" };
-        json!({"type": type_, "status": status, "reason": "", "message": "", "lastTransitionTime": "2026-01-01T00:00:00Z"})
+        let reason = if state == "waiting" { "WaitingForNodes" } else { "" };
+        json!({"type": type_, "status": status, "reason": reason, "message": "", "lastTransitionTime": "2026-01-01T00:00:00Z"})
     };
     serde_json::from_value(json!({
         "metadata": {"name": name, "generation": 2},
@@ -29,6 +30,7 @@ fn policy(text: &str) -> WorkloadNetworkPolicy {
 
 #[rstest]
 #[case::named(Some("a, b"), &["a web Ingress enforced", "b web Egress monitor"], true)]
+#[case::nodes_are_behind(Some("a"), &["a web Ingress waiting"], false)]
 #[case::named_is_missing(Some("a,b"), &["a web Ingress enforced"], false)]
 #[case::others_do_not_count(Some("a"), &["a web Ingress enforced", "b web Egress invalid"], true)]
 #[case::changed(Some("a"), &["a web Ingress changed"], false)]

@@ -24,7 +24,7 @@ const AT_LEAST: u32 = 5;
 const ACCEPT: u32 = 1;
 const GOTO: u32 = (-4_i32).cast_unsigned();
 
-/// The flag of a lookup that holds if the key is missing.
+/// The flag of a lookup that holds if the key is missing, and of a limit that holds above its rate.
 const INVERTED: u32 = 1;
 
 // The keys of `meta` and `ct`.
@@ -151,6 +151,15 @@ impl Rule {
     /// `add @SET { FIELD . FIELD }`
     pub(in crate::enforcer) fn add_to_set(self, key: &[Field], set: &str) -> Self {
         self.load(key).push("dynset", &[text(1, set), number(3, 0), number(4, REGISTER)])
+    }
+
+    /// `update @SET { FIELD . FIELD timeout 1s limit rate over RATE/second burst RATE packets }`
+    pub(in crate::enforcer) fn exceeds_rate(self, key: &[Field], set: &str, rate: u32) -> Self {
+        let long = |kind, number: u64| encode(kind, &number.to_be_bytes());
+        let limit = [long(1, rate.into()), long(2, 1), number(3, rate), number(5, INVERTED)];
+        let limit = nested(7, &[text(1, "limit"), nested(2, &limit)]);
+        let parts = [text(1, set), number(3, 1), number(4, REGISTER), long(6, 1000), limit];
+        self.load(key).push("dynset", &parts)
     }
 
     /// `meta mark set meta mark & ~MASK | BITS`
