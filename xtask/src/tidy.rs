@@ -74,7 +74,14 @@ pub const ALLOWED: [(&str, &[&str]); 27] = [
     ),
     (
         "netenf-fuzz",
-        &["netenf-api", "netenf-derive", "netenf-flows", "netenf-objects", "netenf-store"],
+        &[
+            "netenf-api",
+            "netenf-derive",
+            "netenf-flows",
+            "netenf-node",
+            "netenf-objects",
+            "netenf-store",
+        ],
     ),
     ("netenf-image", &[]),
     ("netenf-testkit", &["netenf-image", "netenf-proto"]),
