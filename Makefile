@@ -23,7 +23,7 @@ DIST_BUILD ?= $(CURDIR)/target/dist-build
 # Where the archives will be published. Without it, krew needs --archive.
 DIST_URL ?= file://$(CURDIR)/target/dist
 
-.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance conformance-enforcer soak test-e2e test-kernel build static-agent image dist-tools dist demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench-tools bench bench-review bench-cluster bench-node score doc clean
+.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance test-vm soak test-e2e test-kernel build static-agent image dist-tools dist demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench-tools bench bench-review bench-cluster bench-node score doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -129,6 +129,10 @@ test-e2e: deps ## On a local cluster with kubelets and pods, as root
 test-kernel: deps ## The node agent with real traffic in network namespaces, as root
 	@CI=1 tests/run.sh kernel
 
+test-vm: deps ## The enforcer on Debian's kernel in an emulated machine, as root; not part of `make test`
+	$(CARGO) build --locked $(ALL) --bins --test kernel
+	$(CARGO) test --locked $(ALL) --test kernel -- --ignored --nocapture virtual_machine::run
+
 test-oldest: deps ## The chart and the whole workflow on the oldest supported Kubernetes, as root; not part of `make test`
 	@CI=1 NETENF_TEST_VERSIONS=oldest tests/run.sh oldest
 
@@ -144,12 +148,9 @@ test-image: deps image ## The tests of the Helm chart and the local cluster with
 soak: deps image bench-tools ## The agent under churn on a local cluster for 30 minutes, or for MINUTES; writes target/soak and its section of docs/performance.md
 	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" NETENF_SOAK_MINUTES=$${MINUTES:-30} $(BENCH) soak
 
-conformance: deps ## Kubernetes' NetworkPolicy tests and those of network-policy-api on local clusters; writes docs/conformance.md
-	NETENF_TEST_VERSIONS=source $(CARGO) test --locked $(ALL) --test conformance -- --ignored --nocapture the_upstream_suites
-
-conformance-enforcer: deps ## The same suites with netenf-agent node --enforce, as root; a failed test fails the run
+conformance: deps ## Kubernetes' NetworkPolicy tests and those of network-policy-api, as root: ENFORCERS="netenf kube-router none"; writes docs/conformance.md
 	$(CARGO) build --locked $(ALL) --bins --test conformance
-	$(CARGO) test --locked $(ALL) --test conformance -- --ignored --nocapture --test-threads=1 our_enforcer_passes
+	$(CARGO) test --locked $(ALL) --test conformance -- --ignored --nocapture the_upstream_suites
 
 score: toolchain ## Compare derived policies with hand-written ones, beside np-guard; writes docs/derive-score.md
 	$(CARGO) test --locked $(ALL) --test it -- --ignored --nocapture score::page::write
@@ -181,9 +182,9 @@ bench-review: bench-tools ## Write the section on the review: 10,000 proposals a
 bench-cluster: deps image bench-tools ## Write the section on the start of a local cluster and of the agent's pod, as root; about five minutes
 	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(BENCH) cluster
 
-bench-node: deps bench-tools ## Write the sections on what observing and enforcing cost, as root; about eight minutes
+bench-node: deps bench-tools ## Write the sections on what observing and enforcing cost, as root; about half an hour
 	[ -n "$${NETENF_BENCH_PROGRAMS:-}" ] || $(MAKE) static-agent
-	NETENF_BENCH_PROGRAMS=$${NETENF_BENCH_PROGRAMS:-target/image} $(BENCH) node enforcer
+	NETENF_BENCH_PROGRAMS=$${NETENF_BENCH_PROGRAMS:-target/image} $(BENCH) node enforcer enforcer-scale new-pods
 
 doc: ## Build the documentation of the crates
 	$(CARGO) doc --locked --workspace --no-deps

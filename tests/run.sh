@@ -114,6 +114,8 @@ fetch_peers() {
   if has cluster kernel e2e oldest; then peers+=(control-plane kubectl etcd); fi
   if has cluster e2e oldest; then peers+=(helm hubble otelcol); fi
   if has e2e oldest; then peers+=(node addons agnhost); fi
+  if has e2e; then peers+=(network-policy-api); fi
+  if has kernel; then peers+=(addons); fi
   if has interop; then peers+=(kubectl otelcol knp-oracle kube-validate); fi
   for peer in $(printf '%s\n' "${peers[@]}" | awk '!seen[$0]++'); do
     step "peer $peer" tests/peers/build.sh "$peer"
@@ -124,7 +126,7 @@ fetch_peers() {
 build_tests() {
   local targets=()
   if has unit cli interop; then targets+=(--tests); fi
-  if has cluster kernel e2e oldest; then targets+=(--test={cluster,chart,kernel,e2e} --example='program-*'); fi
+  if has cluster kernel e2e oldest; then targets+=(--test={cluster,chart,kernel,e2e,conformance} --example='program-*'); fi
   if ((${#targets[@]} > 0)); then step build build --bins "${targets[@]}"; fi
 }
 
@@ -145,6 +147,7 @@ beside_nodes() {
   fi
   if has cluster oldest; then run_tests '/chart$' '' --test-threads=3; fi
   if has kernel; then run_tests '^kernel ' '' --test-threads=2; fi
+  if has e2e; then run_tests '/conformance$' selection --ignored our_enforcer_passes_a_selection; fi
 }
 
 with_api_servers() {

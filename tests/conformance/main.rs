@@ -1,12 +1,12 @@
 //! Runs the upstream conformance suites on local clusters, and writes `docs/conformance.md`.
 
 use std::path::Path;
-use std::{fs, thread};
+use std::{env, fs};
 
 use anyhow::{Context as _, ensure};
 use netenf_testkit::binary::peer_program;
-use netenf_testkit::cluster::{Cluster, Enforcer, Name, Options};
-use rstest::rstest;
+use netenf_testkit::cluster::{Cluster, Enforcer, Name, Options, host};
+use serde_json::Value;
 
 use results::{Column, Outcome, Results};
 use sctp::Sctp;
@@ -20,8 +20,15 @@ mod sctp;
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 const LOGS: &str = "target/conformance";
-const ENFORCERS: [(&str, Enforcer); 2] =
-    [("none", Enforcer::None), ("kube-router", Enforcer::KubeRouter)];
+const PAGE: &str = "docs/conformance.md";
+
+/// The columns of the page.
+const ENFORCERS: [(&str, Enforcer); 3] =
+    [("netenf", Enforcer::Netenf), ("kube-router", Enforcer::KubeRouter), ("none", Enforcer::None)];
+
+/// The tests of network-policy-api that `make test` runs: all three tiers together, and the order of
+/// policies.
+const SELECTION: [&str; 2] = ["CNPAdminTierIntegration", "CNPAdminTierPriorityField"];
 
 /// Runs a suite on a cluster, and writes its logs to a folder.
 type Suite = fn(&Cluster, Sctp, &Path) -> anyhow::Result<Results>;
@@ -32,36 +39,48 @@ fn the_upstream_suites_run_with_each_enforcer() -> anyhow::Result<()> {
     for peer in [kubernetes::PEER, policy_api::PEER] {
         eprintln!("using {}", peer_program(peer).display());
     }
-    let runs = thread::scope(|scope| {
-        ENFORCERS
-            .map(|(name, enforcer)| scope.spawn(move || run_suites(name, enforcer)))
-            .map(|thread| thread.join().unwrap())
+    let chosen = env::var("ENFORCERS").unwrap_or_default();
+    let is_known = |name| ENFORCERS.iter().any(|(known, _)| *known == name);
+    ensure!(
+        chosen.split_whitespace().all(is_known),
+        "ENFORCERS may name netenf, kube-router and none"
+    );
+    let earlier = fs::read_to_string(Path::new(ROOT).join(PAGE))?;
+    let columns = ENFORCERS.into_iter().map(|(name, enforcer)| {
+        if chosen.is_empty() || chosen.split_whitespace().any(|chosen| chosen == name) {
+            run_suites(name, enforcer)
+        } else {
+            page::read_columns(&earlier, name)
+        }
     });
-    let (kubernetes, policy_api): (Vec<_>, Vec<_>) = runs.into_iter().collect::<Result<_, _>>()?;
+    let (kubernetes, policy_api): (Vec<_>, Vec<_>) = columns.collect::<Result<_, _>>()?;
     let errors = [(kubernetes::PEER, &kubernetes), (policy_api::PEER, &policy_api)]
         .map(|(suite, columns)| results::errors(suite, columns))
         .concat();
     let page = page::render(&kubernetes, &policy_api)?;
     fs::write(Path::new(ROOT).join(LOGS).join("conformance.md"), &page)?;
     ensure!(errors.is_empty(), "the run is incomplete; see {LOGS}\n{}", errors.join("\n"));
-    Ok(fs::write(Path::new(ROOT).join("docs/conformance.md"), page)?)
+    fs::write(Path::new(ROOT).join(PAGE), page)?;
+    let mut ours =
+        [&kubernetes[0], &policy_api[0]].into_iter().flat_map(|column| column.results.values());
+    ensure!(!ours.any(|outcome| *outcome == Outcome::Failed), "netenf failed a test; see {PAGE}");
+    Ok(())
 }
 
-#[rstest]
-#[case::policy_api(policy_api::PEER, policy_api::run)]
-#[case::kubernetes(kubernetes::PEER, kubernetes::run)]
-#[ignore = "slow; run `make conformance-enforcer`"]
-fn our_enforcer_passes(#[case] suite: &str, #[case] run: Suite) -> anyhow::Result<()> {
-    let logs = Path::new(ROOT).join(LOGS).join("netenf").join(suite);
+#[test]
+#[ignore = "needs a cluster; run `make test-e2e`"]
+fn our_enforcer_passes_a_selection() -> anyhow::Result<()> {
+    if !host::is_supported() {
+        return Ok(());
+    }
+    let logs = Path::new(ROOT).join(LOGS).join("selection");
     fs::create_dir_all(&logs)?;
-    eprintln!("using {}", peer_program(suite).display());
     let options = Options { enforcer: Enforcer::Netenf, ..Options::default() };
-    let results = run(&Cluster::start(&Name::unique(), options)?, Sctp::detect(), &logs)?;
-    eprintln!("netenf: {suite}: {}", results::total(&results));
-    let failed: Vec<_> =
-        results.iter().filter(|(_, outcome)| **outcome >= Outcome::Failed).collect();
-    ensure!(failed.is_empty(), "see {}: {failed:#?}", logs.display());
-    ensure!(results.values().any(|outcome| *outcome == Outcome::Passed), "no test ran");
+    let cluster = Cluster::start(&Name::unique(), options)?;
+    let tests = format!("-test.run=TestConformance/^({})$", SELECTION.join("|"));
+    let results = policy_api::run_with(&cluster, Sctp::detect(), &logs, &[&tests, "-patient"])?;
+    let expected = SELECTION.map(|test| (test.to_owned(), Outcome::Passed));
+    ensure!(results == expected.into(), "see {}: {results:#?}", logs.display());
     Ok(())
 }
 
@@ -74,6 +93,8 @@ fn run_suites(name: &'static str, enforcer: Enforcer) -> anyhow::Result<(Column,
     }
     fs::create_dir_all(&logs)?;
     let cluster = Cluster::start(&Name::unique(), Options { enforcer, ..Options::default() })?;
+    let version = cluster.admin().request("GET", "/version", &Value::Null)?;
+    let version = version["gitVersion"].as_str().context("the cluster has no version")?;
     let column = |suite: &str, run: Suite| {
         eprintln!("{name}: running {suite}; the logs are in {LOGS}/{name}");
         let results = run(&cluster, Sctp::detect(), &logs);
@@ -81,7 +102,7 @@ fn run_suites(name: &'static str, enforcer: Enforcer) -> anyhow::Result<(Column,
         cluster.check()?;
         let results = results.with_context(|| format!("cannot run {suite}; see {LOGS}/{name}"))?;
         eprintln!("{name}: {suite}: {}", results::total(&results));
-        anyhow::Ok(Column { enforcer: name, results })
+        anyhow::Ok(Column { enforcer: name, cluster_version: version.to_owned(), results })
     };
     Ok((column(kubernetes::PEER, kubernetes::run)?, column(policy_api::PEER, policy_api::run)?))
 }

@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 
 use anyhow::Context as _;
 
-use crate::results::{self, Column};
+use crate::results::{self, Column, Outcome};
+
+const VERSION_ROW: &str = "Version of the cluster";
 
 /// Renders the page from the results of both suites.
 pub(crate) fn render(kubernetes: &[Column], policy_api: &[Column]) -> anyhow::Result<String> {
     Ok(format!(
         include_str!("page/template.txt"),
-        cluster_version = version(include_str!("../peers/node/go.mod"), "k8s.io/kubernetes")?,
         kube_router_version = version(include_str!("../peers/addons/go.mod"), "kube-router/v2")?,
         kubernetes_version =
             version(include_str!("../peers/netpol-e2e/go.mod"), "k8s.io/kubernetes")?,
@@ -19,6 +20,22 @@ pub(crate) fn render(kubernetes: &[Column], policy_api: &[Column]) -> anyhow::Re
         kubernetes_table = table(kubernetes),
         policy_api_table = table(policy_api),
     ))
+}
+
+/// Reads the columns of an enforcer from the two tables of a page.
+pub(crate) fn read_columns(page: &str, enforcer: &'static str) -> anyhow::Result<(Column, Column)> {
+    let mut tables = page.split("\n\n").filter(|block| block.starts_with("| Test |"));
+    let mut next = || tables.next().and_then(|table| read_column(table, enforcer));
+    next().zip(next()).with_context(|| format!("the page has no results of {enforcer}; run it too"))
+}
+
+fn read_column(table: &str, enforcer: &'static str) -> Option<Column> {
+    let mut rows =
+        table.lines().map(|line| line.trim_matches(['|', ' ']).split(" | ").collect::<Vec<_>>());
+    let position = rows.next()?.iter().position(|title| *title == enforcer)?;
+    let cluster_version = (*rows.find(|row| row[0] == VERSION_ROW)?.get(position)?).to_owned();
+    let result = |row: Vec<&str>| Some((row[0].to_owned(), Outcome::parse(row.get(position)?)?));
+    Some(Column { enforcer, cluster_version, results: rows.filter_map(result).collect() })
 }
 
 /// The version of a module. The last one counts, since `replace` comes after `require`.
@@ -33,6 +50,7 @@ fn table(columns: &[Column]) -> String {
     let mut rows = vec![
         row("Test", columns, |column| column.enforcer.to_owned()),
         row("---", columns, |_| "---".to_owned()),
+        row(VERSION_ROW, columns, |column| column.cluster_version.clone()),
         row(&format!("**Total: {}**", tests.len()), columns, |it| results::total(&it.results)),
     ];
     rows.extend(tests.into_iter().map(|test| {

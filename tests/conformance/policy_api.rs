@@ -24,12 +24,22 @@ const CRD: &str = "data/policy.networking.k8s.io_clusternetworkpolicies.yaml";
 
 /// Runs all standard and experimental tests.
 pub(crate) fn run(cluster: &Cluster, sctp: Sctp, logs: &Path) -> anyhow::Result<Results> {
+    run_with(cluster, sctp, logs, &[])
+}
+
+/// Runs the suite with more flags.
+pub(crate) fn run_with(
+    cluster: &Cluster,
+    sctp: Sctp,
+    logs: &Path,
+    flags: &[&str],
+) -> anyhow::Result<Results> {
     let program = peer_program(PEER);
     cluster.apply(&fs::read_to_string(program.with_file_name(CRD))?)?;
     cluster.load(&agnhost(sctp)?)?;
     cluster.admin().kubectl(&["wait", "--for=condition=Established", "crd", "--all"])?;
     let mut command = cluster.command(program);
-    command.args(["-test.v", "-test.timeout=1h"]);
+    command.args(["-test.v", "-test.timeout=1h"]).args(flags);
     if sctp == Sctp::Missing {
         command.args(["-skip-sctp", sctp::SKIP_REASON]);
     }

@@ -21,6 +21,8 @@ pub(crate) enum Outcome {
 /// The results of one suite with one enforcer.
 pub(crate) struct Column {
     pub(crate) enforcer: &'static str,
+    /// The version of the cluster's Kubernetes.
+    pub(crate) cluster_version: String,
     pub(crate) results: Results,
 }
 
@@ -42,7 +44,7 @@ pub(crate) fn total(results: &Results) -> String {
 /// Lists the tests with an error, and the enforcers with which no test ran.
 pub(crate) fn errors(suite: &str, columns: &[Column]) -> Vec<String> {
     let mut errors = Vec::new();
-    for Column { enforcer, results } in columns {
+    for Column { enforcer, results, .. } in columns {
         if results.values().all(|outcome| matches!(outcome, Outcome::Skipped(_))) {
             errors.push(format!("{enforcer}: {suite}: no test ran"));
         }
@@ -56,6 +58,17 @@ pub(crate) fn errors(suite: &str, columns: &[Column]) -> Vec<String> {
 }
 
 // === impl Outcome ===
+
+impl Outcome {
+    /// Reads what a page shows, on which no test has an error.
+    pub(crate) fn parse(cell: &str) -> Option<Self> {
+        let skipped = cell.strip_prefix("skipped: ").map(|reason| Self::Skipped(reason.to_owned()));
+        skipped
+            .into_iter()
+            .chain([Self::Passed, Self::Failed])
+            .find(|outcome| outcome.to_string() == cell)
+    }
+}
 
 impl fmt::Display for Outcome {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -1,67 +1,134 @@
 //! A cluster without any enforcer gets one from `kubectl netenf install --enforce`.
 
+use std::process::Command;
+
 use netenf_image::agent;
 use netenf_testkit::background::Background;
 use netenf_testkit::binary::workspace_program;
-use netenf_testkit::cluster::{Cluster, Enforcer, Name, Options};
+use netenf_testkit::cluster::{Cluster, Enforcer, Name, Options, host};
 use netenf_testkit::command::run;
+use netenf_testkit::foreign_crds;
 use serde_json::json;
 
 use crate::namespace::{POLICY, pod};
-use crate::release::{Release, agent_archive};
-use crate::wait;
+use crate::release::agent_archive;
+use crate::{REPOSITORY, condition, wait};
+
+/// Lets `guest` reach the gateway of the nodes only under one of its two names.
+const ONE_NAME: &str = "
+apiVersion: policy.networking.k8s.io/v1alpha1
+kind: AdminNetworkPolicy
+metadata: {name: one-name}
+spec:
+  priority: 1
+  subject: {pods: {namespaceSelector: {}, podSelector: {matchLabels: {app: guest}}}}
+  egress:
+  - {action: Allow, to: [{domainNames: [api.example.test]}]}
+  - {action: Deny, to: [{networks: [172.30.0.254/32]}]}";
+
+/// A cluster of one node, with the commands of its user.
+struct User(Cluster);
 
 #[test]
 fn a_cluster_without_an_enforcer_is_protected_until_the_uninstall() {
-    let Some(_release) = Release::shared() else { return };
-    let options = Options { nodes: 1, enforcer: Enforcer::None, ..Options::default() };
-    let cluster = Cluster::start(&Name::unique(), options).unwrap();
-    let kubectl = |words: &str| cluster.admin().kubectl(&words.split(' ').collect::<Vec<_>>());
-    let plugin = |words: &str| {
-        let mut command = cluster.command(workspace_program("kubectl-netenf"));
-        command.args(words.split(' '));
-        command
-    };
-    cluster.load_archive(agent_archive().path()).unwrap();
-    let values = "learning.flushInterval=1s,controller.wnpStatusUpdateInterval=1s,\
-                  nodeAgent.args={--report-interval=1s,--report-delay=2s}";
-    run(&mut plugin(&format!("install --enforce --image={} --set={values}", agent::NAME))).unwrap();
-
-    let idle = pod("node-1", "exec /agnhost pause");
-    let server = pod("node-1", "httpd -p 8080; exec /agnhost pause");
-    for (name, spec) in [("db", server), ("web", idle.clone()), ("guest", idle)] {
-        let labels = json!({"app": name});
-        let template = json!({"metadata": {"labels": labels}, "spec": spec});
-        let spec = json!({"selector": {"matchLabels": labels}, "template": template});
-        let deployment = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec});
-        cluster.apply(&deployment.to_string()).unwrap();
+    if !host::is_supported() {
+        return;
     }
-    kubectl("expose deployment/db --port=8080").unwrap();
-    cluster.await_workloads("default").unwrap();
-    let connect = |from: &str, timeout: &str| {
-        kubectl(&format!("exec deployment/{from} -- /agnhost connect --timeout={timeout} db:8080"))
-    };
-    wait("the connection is learned", || {
-        connect("web", "20s").is_ok() && kubectl(&format!("get wnpp/{POLICY}")).is_ok()
-    });
+    let Some(admin_policies) = foreign_crds::published("AdminNetworkPolicy") else { return };
+    let options = Options { nodes: 1, enforcer: Enforcer::None, ..Options::default() };
+    let user = User(Cluster::start(&Name::unique(), options).unwrap());
+    user.install();
+    user.kubectl(&format!("create -f {}", admin_policies.display())).unwrap();
+    user.start_workloads();
+    user.learn_and_protect();
+    user.allow_one_name();
 
-    run(&mut plugin(&format!("promote {POLICY}"))).unwrap();
-    let violations = Background::start(plugin("violations --watch"));
-    let protect = format!("promote {POLICY} --protect --accept=window,quiet");
-    wait("the preflight passes", || run(&mut plugin(&protect)).is_ok());
-    kubectl(&format!("wait wnp/{POLICY} --for=condition=Enforced --timeout=2m")).unwrap();
-    wait("guest is blocked, and that is shown", || {
-        let is_shown = |line: &str| line.contains("guest") && line.contains("protect");
-        connect("guest", "2s").is_err_and(|error| error.to_string().contains("TIMEOUT"))
-            && violations.text().lines().any(is_shown)
-    });
-    connect("web", "20s").unwrap();
-    assert!(!violations.text().contains("do not see"), "{}", violations.text());
+    user.kubectl("create namespace applied").unwrap();
+    let apply = format!("apply -n applied -f {REPOSITORY}/docs/demo/shop.yaml --form native");
+    Background::start(user.plugin(&apply)).ends(0, &["for node", "have put the policies in force"]);
 
-    run(cluster.command("helm").args(["uninstall", "-n=netenf", "network-enforcer"])).unwrap();
-    let node = cluster.nodes().next().unwrap();
+    run(user.0.command("helm").args(["uninstall", "-n=netenf", "network-enforcer"])).unwrap();
+    let node = user.0.nodes().next().unwrap();
     wait("no rule is left", || {
         !run(node.command("nft").unwrap().args(["list", "tables"])).unwrap().contains("netenf")
     });
-    connect("guest", "20s").unwrap();
+    user.connect("guest", "db:8080", "20s").unwrap();
+}
+
+impl User {
+    fn install(&self) {
+        self.0.load_archive(agent_archive().path()).unwrap();
+        let values = "learning.flushInterval=1s,controller.wnpStatusUpdateInterval=1s,\
+                      nodeAgent.args={--report-interval=1s,--report-delay=2s}";
+        let install = format!("install --image={} --set={values}", agent::NAME);
+        Background::start(self.plugin(&install))
+            .ends(0, &["hint: kubectl netenf install --enforce"]);
+        let text = Background::start(self.plugin("install --enforce")).ends(0, &["upgraded"]);
+        assert!(!text.contains("hint: "), "{text}");
+    }
+
+    fn start_workloads(&self) {
+        let idle = pod("node-1", "exec /agnhost pause");
+        let server = pod("node-1", "httpd -p 8080; exec /agnhost pause");
+        for (name, spec) in [("db", server), ("web", idle.clone()), ("guest", idle)] {
+            let labels = json!({"app": name});
+            let template = json!({"metadata": {"labels": labels}, "spec": spec});
+            let spec = json!({"selector": {"matchLabels": labels}, "template": template});
+            let deployment = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec});
+            self.0.apply(&deployment.to_string()).unwrap();
+        }
+        self.kubectl("expose deployment/db --port=8080").unwrap();
+        self.0.await_workloads("default").unwrap();
+    }
+
+    fn learn_and_protect(&self) {
+        wait("the connection is learned", || {
+            self.connect("web", "db:8080", "20s").is_ok()
+                && self.kubectl(&format!("get wnpp/{POLICY}")).is_ok()
+        });
+        run(&mut self.plugin(&format!("promote {POLICY}"))).unwrap();
+        let violations = Background::start(self.plugin("violations --watch"));
+        let protect = format!("promote {POLICY} --protect --accept=window,quiet");
+        wait("the preflight passes", || run(&mut self.plugin(&protect)).is_ok());
+        // The command has waited for the node, so the very next connection is blocked.
+        assert!(self.is_blocked("db:8080"));
+        let policy = self.0.admin().get(&format!("-n=default wnp/{POLICY}")).unwrap();
+        assert_eq!(condition(&policy, "Enforced"), "True");
+        wait("the blocked connection is shown", || {
+            violations.text().lines().any(|line| line.contains("guest") && line.contains("protect"))
+        });
+        self.connect("web", "db:8080", "20s").unwrap();
+        assert!(!violations.text().contains("do not see"), "{}", violations.text());
+    }
+
+    fn allow_one_name(&self) {
+        wait("admin policies are served", || self.0.apply(ONE_NAME).is_ok());
+        wait("the other name is blocked", || self.is_blocked("other.example.test.:6443"));
+        self.connect("guest", "api.example.test.:6443", "20s").unwrap();
+        wait("the flows name the admin policy", || {
+            run(&mut self.plugin("flows -o=wide --port=6443"))
+                .is_ok_and(|text| text.contains("one-name"))
+        });
+    }
+
+    fn is_blocked(&self, target: &str) -> bool {
+        let result = self.connect("guest", target, "3s");
+        result.is_err_and(|error| error.to_string().contains("TIMEOUT"))
+    }
+
+    fn connect(&self, from: &str, target: &str, timeout: &str) -> anyhow::Result<String> {
+        self.kubectl(&format!(
+            "exec deployment/{from} -- /agnhost connect --timeout={timeout} {target}"
+        ))
+    }
+
+    fn kubectl(&self, words: &str) -> anyhow::Result<String> {
+        self.0.admin().kubectl(&words.split(' ').collect::<Vec<_>>())
+    }
+
+    fn plugin(&self, words: &str) -> Command {
+        let mut command = self.0.command(workspace_program("kubectl-netenf"));
+        command.args(words.split(' '));
+        command
+    }
 }

@@ -12,6 +12,7 @@ mod failure;
 mod learning;
 mod live_flows;
 mod namespace;
+mod new_pods;
 mod node_agent;
 mod protection;
 mod release;

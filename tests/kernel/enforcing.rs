@@ -5,7 +5,11 @@
 mod benchmark;
 mod cluster;
 mod failure;
+mod kernel_features;
 mod names;
 mod new_pods;
 mod open_connections;
+mod pods;
 mod policies;
+mod scale_benchmark;
+mod virtual_machine;

@@ -50,10 +50,12 @@ const DEFAULT_SECTIONS: [Section; 11] = [
 ];
 
 /// The sections that need root or many minutes.
-const OTHER_SECTIONS: [Section; 5] = [
+const OTHER_SECTIONS: [Section; 7] = [
     ("review", Test("cluster", "review::benchmark::figures")),
     ("node", Test("kernel", "benchmark::figures")),
     ("enforcer", Test("kernel", "enforcing::benchmark::figures")),
+    ("enforcer-scale", Test("kernel", "enforcing::scale_benchmark::figures")),
+    ("new-pods", Test("e2e", "new_pods::figures")),
     ("cluster", ImageTest("benchmark::start_times")),
     ("soak", ImageTest("soak::the_agent_stays_flat_under_churn")),
 ];

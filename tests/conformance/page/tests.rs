@@ -1,11 +1,14 @@
 use rstest::rstest;
 
 use super::*;
-use crate::results::Outcome;
 
 fn column(enforcer: &'static str, outcomes: [Outcome; 2]) -> Column {
     let tests = ["ingress", "egress"].map(str::to_owned);
-    Column { enforcer, results: tests.into_iter().zip(outcomes).collect() }
+    Column {
+        enforcer,
+        cluster_version: "v1.2.3".into(),
+        results: tests.into_iter().zip(outcomes).collect(),
+    }
 }
 
 #[test]
@@ -16,10 +19,24 @@ fn a_table_has_a_total_and_a_sorted_row_for_each_test() {
     ];
     let expected = r"| Test | none | kube-router |
 | --- | --- | --- |
+| Version of the cluster | v1.2.3 | v1.2.3 |
 | **Total: 2** | 0 passed, 1 failed, 1 skipped | 1 passed, 0 failed, 0 skipped, 1 with an error |
 | egress | skipped: no SCTP | **error**: a \| b |
 | ingress | **failed** | passed |";
     assert_eq!(table(&columns), expected);
+}
+
+#[test]
+fn the_columns_of_a_page_are_read_again() {
+    let skipped = || Outcome::Skipped("no SCTP".into());
+    let columns =
+        |first| [column("a", [Outcome::Failed, skipped()]), column("b", [first, skipped()])];
+    let (first, second) = (columns(Outcome::Passed), columns(Outcome::Failed));
+    let page = render(&first, &second).unwrap();
+    let read = read_columns(&page, "b").unwrap();
+    assert_eq!((&read.0.results, &read.1.results), (&first[1].results, &second[1].results));
+    assert_eq!(read.1.cluster_version, "v1.2.3");
+    assert!(read_columns(&page, "c").is_err());
 }
 
 #[rstest]

@@ -10,5 +10,8 @@ use super::*;
 #[case::empty(None, &["none: e2e: no test ran"])]
 fn only_missing_results_are_errors(#[case] outcome: Option<Outcome>, #[case] expected: &[&str]) {
     let results = outcome.into_iter().map(|outcome| ("ports".to_owned(), outcome)).collect();
-    assert_eq!(errors("e2e", &[Column { enforcer: "none", results }]), expected);
+    assert_eq!(
+        errors("e2e", &[Column { enforcer: "none", cluster_version: String::new(), results }]),
+        expected
+    );
 }

@@ -1,35 +1,55 @@
-//! What enforcing costs a connection, beside a node without rules: the section `enforcer` of
-//! `xtask bench`.
+//! What enforcing costs a connection, beside a node without rules and one with kube-router: the
+//! section `enforcer` of `xtask bench`.
 
 use std::io::{ErrorKind, Read as _, Write as _};
-use std::net::TcpStream;
+use std::net::{Ipv4Addr, TcpStream};
+use std::ops::Range;
+use std::process::Command;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use netenf_testkit::background::Background;
 use netenf_testkit::benchmark::{self, at_least, at_most, grouped, median, table, targets};
+use netenf_testkit::binary::peer_program;
+use nix::sched::{CpuSet, sched_setaffinity};
+use nix::unistd::Pid;
 
 use super::cluster::{Cluster, ISOLATE_DB, open};
-use crate::TIMEOUT;
 use crate::node::Node;
+use crate::{TIMEOUT, wait};
 
 const RUNS: usize = 5;
-const PORTS: std::ops::Range<u16> = 10_000..20_000;
-const TRANSFER_TIME: Duration = Duration::from_secs(1);
+const NAMES: [&str; 3] = ["none", "netenf", "kube-router"];
 
-/// The figures of one run. Times are in microseconds.
+/// Each measurement has ports of its own, whose tuples are unknown at first.
+const PORTS: Range<u16> = 10_000..15_000;
+const ONE_CORE_PORTS: Range<u16> = 15_000..20_000;
+const PARALLEL_PORTS: Range<u16> = 20_000..30_000;
+
+/// The nodes take turns after this many connections.
+const TURN: usize = 250;
+const CLIENTS: usize = 8;
+const TRANSFER_TIME: Duration = Duration::from_millis(200);
+const TRANSFERS: usize = 5;
+
+/// The figures of one node in one run. Times of connections are in microseconds.
 #[derive(Clone, Copy)]
-struct Traffic {
-    unknown: [f64; 2],
-    unknown_per_second: f64,
+struct Figures {
     known: f64,
+    unknown: [f64; 2],
+    one_core: f64,
+    per_second: f64,
     gigabits: f64,
+    milliseconds_until_in_force: f64,
 }
 
 #[test]
 #[ignore = "a benchmark"]
 fn figures() {
     let cluster = Cluster::create().expect("run make bench-node as root");
-    let allow = "{podSelector: {matchLabels: {app: db}}, ingress: [{ports: [{port: 8080, endPort: 20000}]}]}";
+    let [plain, routed] = [(); 2].map(|()| Node::create().unwrap());
+    let _kube_router = start_kube_router(&cluster, &routed);
+    let allow = "{podSelector: {matchLabels: {app: db}}, ingress: [{ports: [{port: 8080, endPort: 30000}]}]}";
     cluster.set_policy("db", allow);
     let (mut rows, mut limits, mut created) = (Vec::new(), Vec::new(), 1);
     for count in [1, benchmark::scaled(1000)] {
@@ -39,78 +59,117 @@ fn figures() {
             cluster.set_policy(&format!("other-{number}"), &spec);
         }
         created = count;
-        let runs: Vec<_> = (0..benchmark::runs(RUNS)).map(|_| run(&cluster)).collect();
-        let [without, with] =
-            [0, 1].map(|side| medians(&runs.iter().map(|run| run.0[side]).collect::<Vec<_>>()));
-        let delay = median(runs.iter().map(|run| run.1));
+        let nodes = [&plain, &cluster.node, &routed];
+        let runs: Vec<_> = (0..benchmark::runs(RUNS)).map(|_| run(&cluster, nodes)).collect();
+        let medians =
+            [0, 1, 2].map(|node| medians(&runs.iter().map(|run| run[node]).collect::<Vec<_>>()));
         let count = grouped(count);
-        rows.extend([row("no rules", without), row(&count, with)]);
-        let name = |figure| format!("{count}: {figure}");
-        limits.extend([
-            at_most(&name("known tuple, relative to no rules"), with.known / without.known, 1.1),
-            at_most(
-                &name("unknown tuple, added µs, p50"),
-                with.unknown[0] - without.unknown[0],
-                40.0,
-            ),
-            at_most(
-                &name("unknown tuple, added µs, p99"),
-                with.unknown[1] - without.unknown[1],
-                170.0,
-            ),
-            at_least(&name("unknown tuples a second"), with.unknown_per_second, 20_000.0),
-            at_least(
-                &name("throughput, relative to no rules"),
-                with.gigabits / without.gigabits,
-                0.98,
-            ),
-            at_most(&name("ms until a policy is in force"), delay, 100.0),
-        ]);
+        rows.extend(
+            NAMES.into_iter().zip(medians).map(|(name, figures)| row(&count, name, figures)),
+        );
+        limits.extend(compare(&count, medians[0], medians[1]));
     }
-    let header = "policies | known tuple: `connect` µs | unknown: p50 | p99 | a second | Gbit/s";
+    let header = "policies | enforcer | known tuple: `connect` µs | unknown: p50 | p99 | p50 on one core | a second | Gbit/s | ms until in force";
     benchmark::publish(&(table(header, rows) + &targets(limits)));
 }
 
-/// The traffic without rules and with an agent, and the milliseconds until a policy is in force.
-fn run(cluster: &Cluster) -> ([Traffic; 2], f64) {
-    cluster.set_policy("changed", ISOLATE_DB);
-    let without = measure(&cluster.node);
+fn start_kube_router(cluster: &Cluster, node: &Node) -> Background {
+    cluster.forward_api_server(&node.host);
+    let mut command = Command::new(peer_program("addons").join("kube-router"));
+    command.args(["--hostname-override=node-1", "--service-cluster-ip-range=10.96.0.0/16"]);
+    command.arg("--kubeconfig").arg(cluster.admin.kubeconfig());
+    command.env("PATH", "/usr/sbin:/usr/bin:/sbin:/bin");
+    node.host.enter(|| Background::start(command))
+}
+
+fn run(cluster: &Cluster, nodes: [&Node; 3]) -> [Figures; 3] {
+    // A new agent starts without known tuples.
     let agent = cluster.start_agent("--log-level=info");
-    let with = measure(&cluster.node);
-
-    let (client, server) = (cluster.node.web.udp(0), cluster.node.db.udp(53));
-    server.set_read_timeout(Some(Duration::from_millis(1))).unwrap();
-    cluster.set_policy("changed", "{podSelector: {}, ingress: [{}]}");
-    let stored = Instant::now();
-    while client.send_to(b"?", "10.244.0.3:53").and_then(|_| server.recv(&mut [0])).is_err() {
-        assert!(stored.elapsed() < TIMEOUT, "the policy is not in force");
-    }
-    let delay = stored.elapsed().as_secs_f64() * 1e3;
-    drop(agent);
-    cluster.node.host.shell("nft delete table inet netenf");
-    ([without, with], delay)
-}
-
-fn measure(node: &Node) -> Traffic {
-    node.host.shell("conntrack -F");
-    let start = Instant::now();
-    let unknown = node.web.enter(connect_to_each_port);
-    let unknown_per_second = f64::from(PORTS.end - PORTS.start) / start.elapsed().as_secs_f64();
-    let [known, _] = node.web.enter(connect_to_each_port);
-    Traffic { unknown, unknown_per_second, known, gigabits: throughput(node) }
-}
-
-/// The median and the 99th percentile of the time until a closed port answers.
-fn connect_to_each_port() -> [f64; 2] {
-    let connect = |port| {
-        let start = Instant::now();
-        let error = TcpStream::connect((std::net::Ipv4Addr::new(10, 244, 0, 3), port)).unwrap_err();
-        assert_eq!(error.kind(), ErrorKind::ConnectionRefused);
-        start.elapsed()
+    let delays = measure_change(cluster, nodes);
+    let unknown = take_turns(nodes, PORTS);
+    let known = take_turns(nodes, PORTS);
+    let rates = nodes.map(measure_rate);
+    let transfers: Vec<_> = (0..TRANSFERS).map(|_| nodes.map(throughput)).collect();
+    cluster.node.host.shell(&format!("taskset --all-tasks --pid 1 {}", agent.process.id()));
+    let on_first_core = || {
+        let mut cores = CpuSet::new();
+        cores.set(0).and_then(|()| sched_setaffinity(Pid::from_raw(0), &cores)).unwrap();
+        take_turns(nodes, ONE_CORE_PORTS)
     };
-    let mut times: Vec<_> = PORTS.map(connect).collect();
-    times.sort();
-    [50, 99].map(|percent| times[times.len() * percent / 100].as_secs_f64() * 1e6)
+    let one_core = thread::scope(|scope| scope.spawn(on_first_core).join().unwrap());
+    [0, 1, 2].map(|node| Figures {
+        known: known[node][0],
+        unknown: unknown[node],
+        one_core: one_core[node][0],
+        per_second: rates[node],
+        gigabits: median(transfers.iter().map(|transfer| transfer[node])),
+        milliseconds_until_in_force: delays[node],
+    })
+}
+
+/// The milliseconds from the answer of the API server until each node lets a datagram pass. The policy
+/// is taken back afterwards, and both enforcers are idle.
+fn measure_change(cluster: &Cluster, nodes: [&Node; 3]) -> [f64; 3] {
+    let sockets = nodes.map(|node| (node.web.udp(0), node.db.udp(53)));
+    let passes = |node: usize| {
+        let (client, server) = &sockets[node];
+        server.set_read_timeout(Some(Duration::from_millis(1))).unwrap();
+        client.send_to(b"?", "10.244.0.3:53").and_then(|_| server.recv(&mut [0])).is_ok()
+    };
+    let take_back = || {
+        cluster.set_policy("changed", ISOLATE_DB);
+        wait("the policy denies", || {
+            // kube-router lets open connections go on.
+            nodes[2].host.shell("conntrack -F");
+            !passes(1)
+                && !passes(2)
+                && nodes[2].host.shell("pgrep -c 'iptables|ipset' || true").trim() == "0"
+        });
+    };
+    take_back();
+    cluster.set_policy("changed", "{podSelector: {matchLabels: {app: db}}, ingress: [{}]}");
+    let stored = Instant::now();
+    let delays = [0, 1, 2].map(|node| {
+        while !passes(node) {
+            assert!(stored.elapsed() < TIMEOUT, "the policy is not in force");
+        }
+        stored.elapsed().as_secs_f64() * 1e3
+    });
+    take_back();
+    delays
+}
+
+/// The median and the 99th percentile of the time until a closed port answers, for each node.
+fn take_turns(nodes: [&Node; 3], ports: Range<u16>) -> [[f64; 2]; 3] {
+    let mut times = [(); 3].map(|()| Vec::new());
+    for turn in ports.collect::<Vec<_>>().chunks(TURN) {
+        for (node, times) in nodes.iter().zip(&mut times) {
+            node.web.enter(|| times.extend(turn.iter().copied().map(connect)));
+        }
+    }
+    times.map(|mut times| {
+        times.sort();
+        [50, 99].map(|percent| times[times.len() * percent / 100].as_secs_f64() * 1e6)
+    })
+}
+
+fn connect(port: u16) -> Duration {
+    let start = Instant::now();
+    let error = TcpStream::connect((Ipv4Addr::new(10, 244, 0, 3), port)).unwrap_err();
+    assert_eq!(error.kind(), ErrorKind::ConnectionRefused);
+    start.elapsed()
+}
+
+/// The unknown tuples a second of several clients in one pod.
+fn measure_rate(node: &Node) -> f64 {
+    let start = Instant::now();
+    thread::scope(|scope| {
+        for client in 0..CLIENTS {
+            let ports = PARALLEL_PORTS.skip(client).step_by(CLIENTS);
+            scope.spawn(|| node.web.enter(|| ports.map(connect).count()));
+        }
+    });
+    f64::from(PARALLEL_PORTS.end - PARALLEL_PORTS.start) / start.elapsed().as_secs_f64()
 }
 
 fn throughput(node: &Node) -> f64 {
@@ -129,18 +188,39 @@ fn throughput(node: &Node) -> f64 {
     f64::from(sender.join().unwrap()) * f64::from(8 << 16) / start.elapsed().as_secs_f64() / 1e9
 }
 
-fn medians(runs: &[Traffic]) -> Traffic {
-    let of = |figure: fn(&Traffic) -> f64| median(runs.iter().map(figure));
-    Traffic {
-        unknown: [of(|run| run.unknown[0]), of(|run| run.unknown[1])],
-        unknown_per_second: of(|run| run.unknown_per_second),
+fn medians(runs: &[Figures]) -> Figures {
+    let of = |figure: fn(&Figures) -> f64| median(runs.iter().map(figure));
+    Figures {
         known: of(|run| run.known),
+        unknown: [of(|run| run.unknown[0]), of(|run| run.unknown[1])],
+        one_core: of(|run| run.one_core),
+        per_second: of(|run| run.per_second),
         gigabits: of(|run| run.gigabits),
+        milliseconds_until_in_force: of(|run| run.milliseconds_until_in_force),
     }
 }
 
-fn row(name: &str, traffic: Traffic) -> String {
-    let Traffic { unknown: [p50, p99], unknown_per_second, known, gigabits } = traffic;
-    let rate = grouped(unknown_per_second);
-    format!("{name} | {known:.1} | {p50:.1} | {p99:.1} | {rate} | {gigabits:.1}")
+fn row(count: &str, name: &str, figures: Figures) -> String {
+    let Figures { known, unknown: [p50, p99], one_core, gigabits, .. } = figures;
+    let rate = grouped(figures.per_second);
+    let delay = if name == NAMES[0] {
+        "–".to_owned()
+    } else {
+        grouped(figures.milliseconds_until_in_force)
+    };
+    format!(
+        "{count} | {name} | {known:.1} | {p50:.1} | {p99:.1} | {one_core:.1} | {rate} | {gigabits:.1} | {delay}"
+    )
+}
+
+fn compare(count: &str, without: Figures, with: Figures) -> [String; 6] {
+    let name = |figure| format!("{count}: {figure}");
+    [
+        at_most(&name("known tuple, relative to none"), with.known / without.known, 1.1),
+        at_most(&name("unknown tuple, added µs, p50"), with.unknown[0] - without.unknown[0], 40.0),
+        at_most(&name("unknown tuple, added µs, p99"), with.unknown[1] - without.unknown[1], 170.0),
+        at_least(&name("unknown tuples a second"), with.per_second, 20_000.0),
+        at_least(&name("throughput, relative to none"), with.gigabits / without.gigabits, 0.98),
+        at_most(&name("ms until a policy is in force"), with.milliseconds_until_in_force, 100.0),
+    ]
 }

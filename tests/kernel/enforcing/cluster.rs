@@ -3,10 +3,10 @@
 use std::io::{self, Read as _, Write as _};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::sync::Mutex;
-use std::{fs, thread};
+use std::{env, fs, thread};
 
 use netenf_testkit::background::Background;
-use netenf_testkit::control_plane::{ControlPlane, Loan, Options};
+use netenf_testkit::control_plane::{Client, ControlPlane, Loan, Options};
 use netenf_testkit::deadline::wait_for;
 use netenf_testkit::foreign_crds::POLICY_KINDS;
 use serde_json::{Value, json};
@@ -19,6 +19,9 @@ use crate::{TIMEOUT, agent, wait};
 
 pub(super) const POLICIES: &str = "/apis/networking.k8s.io/v1/namespaces/shop/networkpolicies";
 pub(super) const PODS: &str = "/api/v1/namespaces/shop/pods";
+
+/// Names the kubeconfig of the API server outside, in the machine of `make test-vm`.
+pub(super) const VM_KUBECONFIG: &str = "NETENF_TEST_VM_KUBECONFIG";
 
 /// Denies all connections to `db`.
 pub(super) const ISOLATE_DB: &str = "{podSelector: {matchLabels: {app: db}}}";
@@ -33,7 +36,9 @@ ingress:
 /// The pods `web`, `db` and `dns` are in the namespace `shop`, with their name as the label `app`.
 pub(super) struct Cluster {
     pub(super) node: Node,
-    pub(super) plane: Loan,
+    pub(super) admin: Client,
+    /// `None` in the virtual machine.
+    pub(super) plane: Option<Loan>,
 }
 
 pub(super) struct Agent<'a> {
@@ -52,13 +57,48 @@ pub(super) fn yaml(text: &str) -> Value {
     serde_saphyr::from_str(text).unwrap()
 }
 
+pub(super) fn borrow_plane() -> Loan {
+    let options = Options { schemaless_kinds: POLICY_KINDS.into(), ..Options::default() };
+    ControlPlane::borrow(&options).unwrap()
+}
+
+/// `ADDRESS:PORT`
+pub(super) fn api_server_address(client: &Client) -> String {
+    let kubeconfig = yaml(&fs::read_to_string(client.kubeconfig()).unwrap());
+    let server = kubeconfig["clusters"][0]["cluster"]["server"].as_str().unwrap();
+    server.trim_start_matches("https://").to_owned()
+}
+
+/// In the virtual machine: the client of the API server outside, without the objects of earlier tests.
+fn outside_client() -> Option<Client> {
+    let client = Client::from_kubeconfig(env::var_os(VM_KUBECONFIG)?.into()).unwrap();
+    let group = "/apis/policy.networking.k8s.io";
+    for collection in [
+        &format!("{PODS}?gracePeriodSeconds=0"),
+        POLICIES,
+        "/api/v1/nodes",
+        "/apis/apps/v1/namespaces/shop/daemonsets",
+        &format!("{group}/v1alpha1/adminnetworkpolicies"),
+        &format!("{group}/v1alpha1/baselineadminnetworkpolicies"),
+        &format!("{group}/v1alpha2/clusternetworkpolicies"),
+    ] {
+        client.request("DELETE", collection, &Value::Null).unwrap();
+    }
+    Some(client)
+}
+
 impl Cluster {
     /// `None` if this machine cannot run the tests.
     pub(super) fn create() -> Option<Self> {
         let node = Node::create()?;
-        let options = Options { schemaless_kinds: POLICY_KINDS.into(), ..Options::default() };
-        let cluster = Self { node, plane: ControlPlane::borrow(&options).unwrap() };
-        cluster.forward_api_server();
+        let (admin, plane) = if let Some(admin) = outside_client() {
+            (admin, None)
+        } else {
+            let plane = borrow_plane();
+            (Client::from_kubeconfig(plane.admin().kubeconfig().into()).unwrap(), Some(plane))
+        };
+        let cluster = Self { node, admin, plane };
+        cluster.forward_api_server(&cluster.node.host);
         let addresses = json!([{"type": "InternalIP", "address": "192.0.2.1"}]);
         let node = json!({
             "metadata": {"name": "node-1"}, "status": {"addresses": addresses},
@@ -66,7 +106,9 @@ impl Cluster {
         });
         cluster.request("POST", "/api/v1/nodes", &node);
         let namespace = json!({"metadata": {"name": "shop", "labels": {"zone": "inner"}}});
-        cluster.request("POST", "/api/v1/namespaces", &namespace);
+        if cluster.request("GET", "/api/v1/namespaces/shop", &Value::Null).is_null() {
+            cluster.request("POST", "/api/v1/namespaces", &namespace);
+        }
         let account = "/api/v1/namespaces/shop/serviceaccounts/default";
         wait("pods have an account", || !cluster.request("GET", account, &Value::Null).is_null());
         for (name, number) in [("web", 2), ("db", 3), ("dns", 4)] {
@@ -78,7 +120,7 @@ impl Cluster {
 
     #[track_caller]
     pub(super) fn request(&self, method: &str, path: &str, body: &Value) -> Value {
-        self.plane.admin().request(method, path, body).unwrap()
+        self.admin.request(method, path, body).unwrap()
     }
 
     /// Creates a pod without an address.
@@ -92,8 +134,7 @@ impl Cluster {
 
     pub(super) fn set_address(&self, pod: &str, number: u8) {
         let [ipv4, ipv6] = [format!("10.244.0.{number}"), format!("fd00:244::{number}")];
-        let status =
-            json!({"phase": "Running", "podIP": ipv4, "podIPs": [{"ip": ipv4}, {"ip": ipv6}]});
+        let status = json!({"phase": "Running", "hostIP": "192.0.2.1", "podIP": ipv4, "podIPs": [{"ip": ipv4}, {"ip": ipv6}]});
         self.request("PATCH", &format!("{PODS}/{pod}/status"), &json!({"status": status}));
     }
 
@@ -126,7 +167,7 @@ impl Cluster {
              {log} {flags}"
         );
         let mut command = agent::command(capabilities, &flags);
-        command.env("KUBECONFIG", self.plane.admin().kubeconfig());
+        command.env("KUBECONFIG", self.admin.kubeconfig());
         Agent {
             process: self.node.host.enter(|| Background::start(command)),
             host: &self.node.host,
@@ -155,13 +196,11 @@ impl Cluster {
         self.request(method, path, &object);
     }
 
-    /// Lets the node reach the API server at the address in the kubeconfig.
-    fn forward_api_server(&self) {
-        let kubeconfig = yaml(&fs::read_to_string(self.plane.admin().kubeconfig()).unwrap());
-        let server = kubeconfig["clusters"][0]["cluster"]["server"].as_str().unwrap();
-        let server = server.trim_start_matches("https://");
-        let listener = self.node.host.enter(|| TcpListener::bind(server).unwrap());
-        let target = Mutex::new(server.to_owned());
+    /// Lets a node reach the API server at the address in the kubeconfig.
+    pub(super) fn forward_api_server(&self, host: &Namespace) {
+        let server = api_server_address(&self.admin);
+        let listener = host.enter(|| TcpListener::bind(&server).unwrap());
+        let target = Mutex::new(server);
         thread::spawn(move || listener.incoming().for_each(|client| drop(relay(client, &target))));
     }
 }

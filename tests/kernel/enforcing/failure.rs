@@ -115,7 +115,7 @@ fn the_last_policies_stay_in_force_without_the_api_server() {
     let Node { web, dns, .. } = &cluster.node;
     cluster.set_policy("db", WEB_TO_DB);
     let agent = cluster.start_agent("--fail-open=false");
-    let _paused = cluster.plane.pause_api_server().unwrap();
+    let _paused = cluster.plane.as_ref().unwrap().pause_api_server().unwrap();
     assert_eq!([web, dns].map(|client| agent.allows(client, SERVICE)), [true, false]);
 }
 
@@ -139,6 +139,26 @@ fn a_flood_that_fills_the_queue_gets_nothing_accepted_and_is_counted() {
     assert!(agent.metric("queue_drops_total") > 0);
     target.set_nonblocking(true).unwrap();
     assert_eq!(target.recv(&mut [0]).unwrap_err().kind(), ErrorKind::WouldBlock);
+}
+
+#[rstest]
+#[case::one_port_and_the_same_source(1, true)]
+#[case::many_ports_and_another_source(10_000, false)]
+fn a_flood_costs_no_allowed_packet(#[case] ports: u16, #[case] is_same_source: bool) {
+    let Some(cluster) = Cluster::create() else { return };
+    let Node { web, db, dns, .. } = &cluster.node;
+    cluster.set_policy("db", WEB_TO_DB);
+    let agent = cluster.start_agent("--queues=1 --log-level=info");
+    let (flooder, client) = (if is_same_source { web } else { dns }.udp(0), web.udp(0));
+    let server = db.udp(8080);
+    agent.process.signal(Signal::STOP);
+    for port in (10_000..10_000 + ports).cycle().take(10_000) {
+        flooder.send_to(b"?", ("10.244.0.3", port)).unwrap();
+    }
+    client.send_to(b"?", "10.244.0.3:8080").unwrap();
+    agent.process.signal(Signal::CONT);
+    server.recv(&mut [0]).unwrap();
+    wait("the flood has filled a queue", || agent.metric("queue_drops_total") > 0);
 }
 
 #[test]

@@ -1,10 +1,15 @@
 //! Rules with domain names.
 
+use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::Ipv4Addr;
+use std::process::Command;
 
+use netenf_testkit::background::Background;
+use netenf_testkit::binary::peer_program;
 use rustix::process::Signal;
 use serde_json::json;
+use tempfile::NamedTempFile;
 
 use super::cluster::{Cluster, assert_cut, open, transfer};
 use crate::namespace::exchange;
@@ -24,13 +29,14 @@ fn allow_only(cluster: &Cluster, pattern: &str) {
     cluster.set_cluster_policy("ClusterNetworkPolicy", "names", &spec);
 }
 
+fn encode(name: &str) -> Vec<u8> {
+    let label = |label: &str| [&[label.len().try_into().unwrap()], label.as_bytes()].concat();
+    name.split('.').flat_map(label).chain([0]).collect()
+}
+
 /// An answer that `name` is an alias of `cdn.test`, which has `count` addresses. The last one is
 /// 192.0.2.2.
 fn answer(name: &str, count: u8) -> Vec<u8> {
-    let encode = |name: &str| {
-        let label = |label: &str| [&[label.len().try_into().unwrap()], label.as_bytes()].concat();
-        name.split('.').flat_map(label).chain([0]).collect::<Vec<u8>>()
-    };
     let record = |owner, kind, data: &[u8]| {
         [&encode(owner)[..], &[0, kind, 0, 1, 0, 0, 0, 1, 0, data.len().try_into().unwrap()], data]
             .concat()
@@ -76,6 +82,44 @@ fn only_a_resolvers_answer_opens_an_address_and_only_for_its_client() {
         client.read_exact(&mut part.to_vec()).unwrap();
     }
     assert_eq!(allowed(), [true, true]);
+}
+
+#[test]
+fn the_answers_of_coredns_open_all_their_addresses() {
+    let Some(cluster) = Cluster::create() else { return };
+    let Node { web, db, dns, outside, .. } = &cluster.node;
+    let addresses: Vec<_> = (101..=200).map(|last| format!("192.0.2.{last}")).collect();
+    let [hosts, interface] = ["$ big.example.test\n", "ip address add $/32 dev lo\n"]
+        .map(|line| addresses.iter().map(|address| line.replace('$', address)).collect::<String>());
+    outside.shell(&interface);
+    let file = NamedTempFile::new().unwrap();
+    let hosts = format!("hosts /dev/null {{\n192.0.2.2 api.example.test\n{hosts}}}");
+    fs::write(&file, format!(".:5353 {{\n{hosts}\n}}\n")).unwrap();
+    let mut command = Command::new(peer_program("addons").join("coredns"));
+    command.arg("-conf").arg(file.path());
+    let server = dns.enter(|| Background::start(command));
+    server.expect("CoreDNS-");
+    allow_only(&cluster, "*.example.test");
+    let agent = cluster.start_agent(FLAGS);
+    let query =
+        |name| [&[0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0][..], &encode(name), &[0, 1, 0, 1]].concat();
+
+    let (socket, mut reply) = (web.udp(0), [0; 512]);
+    socket.send_to(&query("API.example.test"), RESOLVER).unwrap();
+    socket.recv(&mut reply).unwrap();
+    assert_eq!([web, db].map(|pod| agent.allows(pod, "192.0.2.2:443")), [true, false]);
+
+    let big = query("big.example.test");
+    socket.send_to(&big, RESOLVER).unwrap();
+    socket.recv(&mut reply).unwrap();
+    assert_ne!(reply[2] & 2, 0, "the answer is not truncated");
+    let (mut stream, mut length) = (web.connect(RESOLVER).unwrap(), [0; 2]);
+    stream.write_all(&[&[0, big.len().try_into().unwrap()], &big[..]].concat()).unwrap();
+    stream.read_exact(&mut length).unwrap();
+    stream.read_exact(&mut vec![0; u16::from_be_bytes(length).into()]).unwrap();
+    let attempts = addresses.iter().map(|address| agent.attempt(web, &format!("{address}:443")));
+    assert!(attempts.collect::<Vec<_>>().iter().all(|attempt| agent.is_answered(attempt)));
+    assert!(!agent.allows(db, "192.0.2.200:443"));
 }
 
 #[test]

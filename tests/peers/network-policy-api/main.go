@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"k8s.io/client-go/kubernetes"
@@ -14,8 +15,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	api "sigs.k8s.io/network-policy-api/apis/v1beta1"
 	"sigs.k8s.io/network-policy-api/conformance/tests"
+	settings "sigs.k8s.io/network-policy-api/conformance/utils/config"
 	"sigs.k8s.io/network-policy-api/conformance/utils/suite"
 )
+
+var patient = flag.Bool("patient", false, "wait longer for each connection, on a busy machine")
 
 var skipSCTP = flag.String("skip-sctp", "", "skip the SCTP tests, with this `reason`")
 
@@ -42,7 +46,14 @@ func newSuite(t *testing.T) *suite.ConformanceTestSuite {
 	objects, err := client.New(config, client.Options{})
 	require.NoError(t, err)
 	require.NoError(t, api.Install(objects.Scheme()))
+	var timeouts settings.TimeoutConfig
+	if *patient {
+		timeouts.RequestTimeout = 8 * time.Second
+		timeouts.PokeTimeout = 2 * time.Minute
+		timeouts.GetTimeout = 2 * time.Minute
+	}
 	return suite.New(suite.Options{
+		TimeoutConfig:              timeouts,
 		Client:                     objects,
 		ClientSet:                  kubernetes.NewForConfigOrDie(config),
 		KubeConfig:                 *config,

@@ -54,6 +54,17 @@ impl Client {
         Self { kubeconfig, credential }
     }
 
+    /// The client of a control plane that another process started, with a certificate.
+    ///
+    /// # Errors
+    /// If the kubeconfig cannot be read.
+    pub fn from_kubeconfig(kubeconfig: PathBuf) -> anyhow::Result<Self> {
+        let content: Value = serde_saphyr::from_str(&fs::read_to_string(&kubeconfig)?)?;
+        let path = |field| content["users"][0]["user"][field].as_str().unwrap_or_default().into();
+        let pair = Pair { certificate: path("client-certificate"), key: path("client-key") };
+        Ok(Self::open(kubeconfig, Credential::Certificate(pair)))
+    }
+
     /// The same client for another server.
     pub(super) fn for_server(&self, server: &Server<'_>) -> anyhow::Result<Self> {
         let kubeconfig = self.kubeconfig.with_extension(format!("{}.kubeconfig", server.port));

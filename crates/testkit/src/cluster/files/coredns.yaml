@@ -6,6 +6,10 @@ data:
     .:53 {
       errors
       ready
+      # The gateway of the nodes stands for a host outside the cluster.
+      hosts /dev/null example.test {
+        172.30.0.254 api.example.test other.example.test
+      }
       kubernetes cluster.local in-addr.arpa ip6.arpa
     }
 ---

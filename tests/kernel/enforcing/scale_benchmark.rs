@@ -1,0 +1,94 @@
+//! The enforcer's memory in a large cluster, and what it costs the API server: the section
+//! `enforcer-scale` of `xtask bench`.
+#![expect(clippy::cast_precision_loss, reason = "all counts are small enough")]
+
+use std::net::Ipv4Addr;
+use std::ops::Range;
+use std::time::Instant;
+
+use futures_util::{StreamExt as _, stream};
+use k8s_openapi::api::core::v1::Pod;
+use kube::api::{Patch, PatchParams, PostParams};
+use kube::config::{KubeConfigOptions, Kubeconfig};
+use kube::{Api, Client, Config};
+use netenf_testkit::benchmark::{self, at_most, grouped, table, targets};
+use serde_json::{Value, json};
+
+use super::cluster::{Cluster, WEB_TO_DB};
+
+/// The number of pods, and the limit of memory in MB.
+const SIZES: [(usize, f64); 2] = [(10_000, 50.0), (100_000, 200.0)];
+const PODS_PER_NODE: usize = 100;
+const REPLICAS: usize = 10;
+const REQUESTS_AT_ONCE: usize = 32;
+
+#[test]
+#[ignore = "a benchmark"]
+fn figures() {
+    let cluster = Cluster::create().expect("run make bench-node as root");
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    cluster.set_policy("db", WEB_TO_DB);
+    let (mut rows, mut limits, mut created) = (Vec::new(), Vec::new(), 0);
+    for (count, limit) in SIZES.map(|(count, limit)| (benchmark::scaled(count), limit)) {
+        runtime.block_on(create_pods(&cluster, created..count));
+        created = count;
+        let (start, received, processor) =
+            (Instant::now(), received_bytes(&cluster), processor_time(&cluster));
+        let agent = cluster.start_agent("--log-level=info");
+        let (seconds, processor) =
+            (start.elapsed().as_secs_f64(), processor_time(&cluster) - processor);
+        let received = (received_bytes(&cluster) - received) / 1e6;
+        let (count, memory) = (grouped(count), agent.process.peak_memory() as f64 / 1e6);
+        rows.push(format!("{count} | {memory:.0} | {seconds:.1} | {received:.0} | {processor:.1}"));
+        limits.push(at_most(&format!("{count} pods: peak MB"), memory, limit));
+    }
+    let header =
+        "pods | peak MB | seconds until it enforces | MB received | CPU seconds of the API server";
+    benchmark::publish(&(table(header, rows) + &targets(limits)));
+}
+
+async fn create_pods(cluster: &Cluster, numbers: Range<usize>) {
+    for node in numbers.clone().step_by(PODS_PER_NODE) {
+        let spec = json!({"podCIDR": format!("{}/25", address(node, 0))});
+        let metadata = json!({"name": format!("other-{}", node / PODS_PER_NODE)});
+        cluster.request("POST", "/api/v1/nodes", &json!({"metadata": metadata, "spec": spec}));
+    }
+    let kubeconfig = Kubeconfig::read_from(cluster.admin.kubeconfig()).unwrap();
+    let config = Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await;
+    let pods = Api::<Pod>::namespaced(Client::try_from(config.unwrap()).unwrap(), "shop");
+    stream::iter(numbers)
+        .for_each_concurrent(REQUESTS_AT_ONCE, |number| create_pod(&pods, number))
+        .await;
+}
+
+async fn create_pod(pods: &Api<Pod>, number: usize) {
+    let app = format!("app-{}", number / REPLICAS);
+    let name = format!("{app}-5d8f7c9b4-{number}");
+    let container = json!({"name": "main", "image": "main", "ports": [{"name": "http", "containerPort": 8080}]});
+    let pod = json!({
+        "metadata": {"name": name, "labels": {"app": app, "pod-template-hash": "5d8f7c9b4"}},
+        "spec": {"nodeName": format!("other-{}", number / PODS_PER_NODE), "containers": [container]},
+    });
+    pods.create(&PostParams::default(), &serde_json::from_value(pod).unwrap()).await.unwrap();
+    let address = address(number, 2 + number % PODS_PER_NODE);
+    let status =
+        json!({"status": {"phase": "Running", "podIP": address, "podIPs": [{"ip": address}]}});
+    pods.patch_status(&name, &PatchParams::default(), &Patch::Merge(status)).await.unwrap();
+}
+
+/// An address in the range of the node of a pod.
+fn address(pod: usize, host: usize) -> Ipv4Addr {
+    Ipv4Addr::from_bits(0x0a10_0000 + u32::try_from(pod / PODS_PER_NODE * 128 + host).unwrap())
+}
+
+/// The node reaches the API server through its loopback interface.
+fn received_bytes(cluster: &Cluster) -> f64 {
+    let links: Value = cluster.node.host.shell("ip -json -stats link show lo").parse().unwrap();
+    links[0]["stats64"]["rx"]["bytes"].as_f64().unwrap()
+}
+
+fn processor_time(cluster: &Cluster) -> f64 {
+    let metrics = cluster.request("GET", "/metrics", &Value::Null);
+    let mut lines = metrics.as_str().unwrap().lines();
+    lines.find_map(|line| line.strip_prefix("process_cpu_seconds_total ")?.parse().ok()).unwrap()
+}
