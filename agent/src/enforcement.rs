@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::time::Instant;
 
 use netenf_analysis::preflight::find_missed_pods;
 use netenf_analysis::root_policy::{Reach, find_reach};
@@ -43,19 +44,24 @@ impl Enforcement {
 
     /// What each node agent has put in force.
     pub(crate) fn policy_versions(&self) -> BTreeMap<Arc<str>, u64> {
-        self.versions.as_ref().map(PolicyVersions::by_node).unwrap_or_default()
+        let Some(versions) = self.versions.as_ref().filter(|_| self.waits_for_nodes()) else {
+            return BTreeMap::new();
+        };
+        let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
+        versions.by_node(index.nodes().map(|node| node.name.clone()), Instant::now())
     }
 
     /// Whether the node agents enforce, and acknowledge each policy.
-    pub(crate) fn is_acknowledged(&self) -> bool {
+    pub(crate) fn waits_for_nodes(&self) -> bool {
         self.versions.is_some()
             && self.enforcer() == Enforcer::Present { name: Plugin::NODE_AGENT.title }
     }
 
     /// The nodes that must acknowledge the policy.
     pub(crate) fn node_versions(&self, policy: &WorkloadNetworkPolicy) -> NodeVersions {
+        let reported = self.policy_versions();
         let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
-        NodeVersions::for_policy(self.policy_versions(), policy, &index)
+        NodeVersions::for_policy(reported, policy, &index)
     }
 
     /// Returns what enforces policies of the agent's backend.

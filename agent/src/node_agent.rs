@@ -66,7 +66,7 @@ pub(crate) async fn run(arguments: &NodeArguments) -> anyhow::Result<()> {
         if !enforces {
             return Ok(());
         }
-        enforcing::run(arguments, (denials, outbox.clone()), &enforcer_fault, stop_enforcing).await
+        enforcing::run(arguments, denials, outbox.clone(), &enforcer_fault, stop_enforcing).await
     };
     tokio::try_join!(observing, enforcing).map(drop)
 }

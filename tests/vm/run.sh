@@ -12,7 +12,7 @@ PATH+=:/usr/sbin:/sbin
 # Emulation is slow, so these are the tests whose result can depend on the kernel.
 server=$1 program=$2
 tests=("${@:3}")
-((${#tests[@]} > 0)) || tests=(enforcing::{kernel_features::,policies::{an_,fragments},open_connections::{a_known,updates},names::only_,new_pods::first_,failure::{a_flood_costs,rules_that}})
+((${#tests[@]} > 0)) || tests=(enforcing::{kernel_features::,policies::{an_,fragments},open_connections::{a_known,updates},names::only_,new_pods::first_,failure::{a_flood_costs_no_allowed_packet::case_1,rules_that}})
 
 fail() {
   echo "error: $1" >&2

@@ -46,7 +46,7 @@ struct Enforcing {
     has_started: bool,
     /// Why the last update failed.
     failure: Option<String>,
-    /// The largest `resourceVersion` of the NetworkPolicies that the engine has.
+    /// The largest `resourceVersion` of the NetworkPolicies that the engine has; at least 1.
     policy_version: u64,
     outbox: Outbox,
 }
@@ -54,7 +54,8 @@ struct Enforcing {
 /// Runs until `signal`. `fault` receives the reason why the agent is not ready.
 pub(super) async fn run(
     arguments: &NodeArguments,
-    (denials, outbox): (Denials, Outbox),
+    denials: Denials,
+    outbox: Outbox,
     fault: &watch::Sender<Option<String>>,
     signal: impl Future<Output = ()>,
 ) -> anyhow::Result<()> {
@@ -86,7 +87,7 @@ pub(super) async fn run(
         allows_other_enforcer: flags.allow_other_enforcer,
         has_started: false,
         failure: None,
-        policy_version: 0,
+        policy_version: 1,
         outbox,
     };
     tokio::select! {
@@ -136,7 +137,9 @@ impl Enforcing {
                 Ok(()) = watches.states.changed() => {}
             }
             let found = self.fault(&watches.states.borrow()).or_else(|| obstacle.clone());
-            if found.is_none() && !has_changes {
+            if found.is_some() {
+                self.outbox.set_policy_version(0);
+            } else if !has_changes {
                 self.outbox.set_policy_version(self.policy_version);
             }
             if fault.send_replace(found.clone()) != found && self.has_started {

@@ -163,9 +163,9 @@ impl Reconciler {
     /// Reads what the index shows. The index is not locked together with the cache.
     fn cluster_state(&self, key: &ObjectKey) -> ClusterState {
         let compares_pods = |policy: &WorkloadNetworkPolicy| policy.spec.mode == Mode::Monitor;
-        let is_acknowledged = self.enforcement.is_acknowledged();
+        let waits_for_nodes = self.enforcement.waits_for_nodes();
         let is_needed = |policy: &&WorkloadNetworkPolicy| {
-            has_root_namespace(policy.spec.backend) || compares_pods(policy) || is_acknowledged
+            has_root_namespace(policy.spec.backend) || compares_pods(policy) || waits_for_nodes
         };
         let policy = self.cache.lock().policies.get(key).filter(is_needed).cloned();
         let compared = policy.as_ref().filter(|policy| compares_pods(policy));
@@ -173,7 +173,7 @@ impl Reconciler {
             enforcer: self.enforcement.enforcer(),
             dry_run: self.enforcement.dry_run_support(),
             missed_pods: compared.map_or_else(Vec::new, |it| self.enforcement.missed_pods(it)),
-            nodes: (policy.as_ref().filter(|_| is_acknowledged))
+            nodes: (policy.as_ref().filter(|_| waits_for_nodes))
                 .map(|policy| self.enforcement.node_versions(policy)),
             reach: policy.and_then(|policy| self.enforcement.reach(&policy)),
         }

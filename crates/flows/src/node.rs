@@ -62,7 +62,7 @@ pub async fn serve(
     deliveries: mpsc::Sender<Delivery>,
     versions: PolicyVersions,
 ) -> Result<(), tonic::transport::Error> {
-    versions.clear();
+    versions.restart(std::time::Instant::now());
     run(listener, tls, Service::new(deliveries, versions)).await
 }
 

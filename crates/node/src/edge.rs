@@ -51,7 +51,7 @@ pub(crate) struct Totals {
     pub(crate) active: Timestamp,
     /// The names under which the client looked up the server.
     pub(crate) names: Box<[Arc<str>]>,
-    /// The rule that last denied one of them; `None` also if a pod's isolation did.
+    /// The policy that last denied one of them; `None` also if several did together.
     pub(crate) denied_by: Option<Arc<Denier>>,
 }
 

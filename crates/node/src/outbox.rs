@@ -46,7 +46,8 @@ impl Outbox {
         Self { queue, policy_version: watch::Sender::default(), node: node.into(), run }
     }
 
-    /// Tells the controller that the NetworkPolicies up to this `resourceVersion` are in force.
+    /// Tells the controller that the NetworkPolicies up to this `resourceVersion` are in force, or
+    /// with 0 that this agent cannot say so.
     pub fn set_policy_version(&self, version: u64) {
         self.policy_version.send_if_modified(|known| known.replace(version) != Some(version));
     }
@@ -62,7 +63,7 @@ impl Outbox {
     }
 
     /// Adds the fields that name the agent.
-    fn sign(&self, report: ReportEdgesRequest) -> ReportEdgesRequest {
+    fn with_identity(&self, report: ReportEdgesRequest) -> ReportEdgesRequest {
         let (node, run) = (self.node.to_string(), format!("{:016x}", self.run));
         ReportEdgesRequest { node, run, version: env!("CARGO_PKG_VERSION").to_owned(), ..report }
     }
@@ -78,7 +79,7 @@ impl ReportQueue for Outbox {
                 false
             });
             if let Some(report) = next {
-                return self.sign(report);
+                return self.with_identity(report);
             }
             // This cannot fail, since `self` has a sender.
             let _ = changes.changed().await;
@@ -90,7 +91,7 @@ impl ReportQueue for Outbox {
         // This cannot fail, since `self` has a sender.
         let policy_version =
             versions.wait_for(|version| *version != sent).await.map_or(sent, |version| *version);
-        self.sign(ReportEdgesRequest { policy_version, ..ReportEdgesRequest::default() })
+        self.with_identity(ReportEdgesRequest { policy_version, ..ReportEdgesRequest::default() })
     }
 
     fn acknowledge(&self, sequence: u64) {

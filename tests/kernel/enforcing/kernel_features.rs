@@ -37,7 +37,7 @@ fn two_datagrams_that_wait_together_both_arrive() {
 fn the_native_queue_statement_is_preferred() {
     let cluster = Cluster::create().unwrap();
     let _agent = cluster.start_agent("");
-    let rules = cluster.node.host.shell("nft list chain inet netenf to-agent");
+    let rules = cluster.node.host.shell("nft list chain inet netenf to-workers");
     assert!(rules.contains("queue flags bypass to 100-103"), "{rules}");
 }
 

@@ -6,7 +6,7 @@ use netenf_proto::netenf::v1::{ReportEdgesRequest, ReportEdgesResponse};
 use prost::Message as _;
 use tokio::sync::{mpsc, watch};
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::Status;
+use tonic::{Code, Status};
 
 use crate::live::client::{StreamReader, keep_connected};
 use crate::live::connection::Connection;
@@ -30,6 +30,8 @@ pub trait ReportQueue: Sync {
 struct Sender<'a, Q> {
     queue: &'a Q,
     state: &'a watch::Sender<State>,
+    /// False for one stream after a refusal: an older controller takes no versions of policies.
+    sends_versions: bool,
 }
 
 /// Sends reports to the controller at `target`, and connects again after each failure. The state is
@@ -41,7 +43,7 @@ pub async fn send(
 ) -> Infallible {
     state.send_replace(State::Connecting);
     let on_failure = |failure| set_state(state, State::Failed(failure));
-    keep_connected(Sender { queue, state }, target, on_failure).await
+    keep_connected(Sender { queue, state, sends_versions: true }, target, on_failure).await
 }
 
 // === impl Sender ===
@@ -60,7 +62,7 @@ impl<Q: ReportQueue> StreamReader for Sender<'_, Q> {
             while let Ok(permit) = requests.reserve().await {
                 let report = tokio::select! {
                     biased;
-                    report = self.queue.next_version(version) => report,
+                    report = self.queue.next_version(version), if self.sends_versions => report,
                     report = self.queue.next_after(sequence) => report,
                 };
                 sequence = sequence.max(report.sequence);
@@ -79,10 +81,12 @@ impl<Q: ReportQueue> StreamReader for Sender<'_, Q> {
             }
             Err(Status::unavailable("the stream ended"))
         };
-        tokio::select! {
+        let Err(status): Result<Infallible, Status> = tokio::select! {
             result = sending => result,
             result = receiving => result,
-        }
+        };
+        self.sends_versions = status.code() != Code::InvalidArgument;
+        Err(status)
     }
 }
 

@@ -54,8 +54,8 @@ struct Stream {
     answers: mpsc::Sender<Acknowledgement>,
     /// The node that the client certificate names, if it names one.
     certified_node: Option<String>,
-    /// The problem that the node reported last.
-    problem: String,
+    /// The problem that the node reported last; `None` before its first report.
+    problem: Option<String>,
     converter: Converter,
     _permit: OwnedSemaphorePermit,
 }
@@ -115,12 +115,14 @@ impl Service {
         }
     }
 
-    /// Records that a stream of the node began, and reports the node's state.
+    /// Records that a stream of the node began, and reports the node's state if `first` has one.
     async fn connect(&self, first: &ReportEdgesRequest) -> Result<(), Status> {
         let permit = self.deliveries.reserve().await.map_err(|_| not_accepting())?;
         let mut nodes = self.lock_nodes();
         nodes.connect(&first.node);
-        permit.send(reported_status(first));
+        if first.sequence > 0 {
+            permit.send(reported_status(first));
+        }
         Ok(())
     }
 
@@ -157,7 +159,7 @@ impl NodeFlows for Service {
             reports: request.into_inner(),
             answers,
             certified_node,
-            problem: String::new(),
+            problem: None,
             converter: Converter::default(),
             _permit: permit,
         };
@@ -181,7 +183,7 @@ impl Stream {
         let agent = self.agent(&first)?;
         let mut confirmed = self.service.lock_sequences().subscribe(&agent.node, &agent.run);
         self.service.connect(&first).await?;
-        self.problem.clone_from(&first.problem);
+        self.problem = (first.sequence > 0).then(|| first.problem.clone());
         let version = first.version.clone();
         let result = self.receive(first, &agent, &mut confirmed).await;
         let reason = result.as_ref().err().map_or("the stream ended", Status::message).to_owned();
@@ -255,18 +257,16 @@ impl Stream {
         if self.agent(report)? != *agent {
             return Err(Status::invalid_argument("node and run must not change within a stream"));
         }
-        if let Some(version) = report.policy_version {
-            self.service.versions.set(&agent.node, version);
-            if report.sequence == 0 {
-                return Ok(None);
-            }
+        self.service.versions.update(&agent.node, &agent.run, report.policy_version);
+        if report.sequence == 0 && report.policy_version.is_some() {
+            return Ok(None);
         }
         if report.sequence == 0 {
             return Err(Status::invalid_argument("sequence must be at least 1"));
         }
         let records = self.converter.report(report, now()).map_err(Status::invalid_argument)?;
-        if report.problem != self.problem {
-            self.problem.clone_from(&report.problem);
+        if self.problem.as_ref() != Some(&report.problem) {
+            self.problem = Some(report.problem.clone());
             self.service
                 .deliveries
                 .send(reported_status(report))

@@ -335,5 +335,8 @@ async fn a_version_of_policies_is_kept_and_is_no_report() {
     agent.send(report(1, vec![edge()])).await;
     let ((flows, lost), _) = server.next_report().await;
     assert!(flows > 0 && lost == 0, "{flows} flows, {lost} lost");
-    assert_eq!(server.versions.by_node(), [(node, 41)].into());
+    assert_eq!(
+        server.versions.by_node(std::iter::empty(), std::time::Instant::now()),
+        [(node, 41)].into()
+    );
 }

@@ -24,8 +24,8 @@ const ESTABLISHED: u32 = 2;
 const RELATED: u32 = 4;
 const NEW: u32 = 8;
 
-/// The packets a second of one tuple, and of one source, beyond which they are a flood. An allowed
-/// tuple is queued only once, so a flood is mostly of denied packets.
+/// The packets a second of one tuple, and of one source, beyond which they are a flood. Most allowed
+/// tuples are queued only once.
 const TUPLE_RATE: u32 = 100;
 const SOURCE_RATE: u32 = 1000;
 
@@ -90,9 +90,11 @@ pub(super) fn chains(view: &View, config: &Config, statement: QueueStatement) ->
         // The old generation must not count again when its number returns.
         rule().mark_connection(GENERATION, 0),
         rule().has_bits(Field::ConnectionMark, RECORD, by_name).mark_packet(RECORD, by_name),
+        // Such a connection has no known tuple, so each change queues a burst of its packets.
+        rule().has_bits(Field::ConnectionMark, RECORD, by_name).then(Goto("to-workers")),
     ];
     to_queue.extend(floods());
-    to_queue.push(statement.rule(&config.queues, bypass));
+    to_queue.push(rule().then(Goto("to-workers")));
     let has_verdict = || vec![rule().has_any_bit(Field::PacketMark, MASK).then(Goto("record"))];
     let [dns_queue, flood_queue] =
         [config.dns_queue(), config.flood_queue()].map(|number| number..number + 1);
@@ -108,6 +110,7 @@ pub(super) fn chains(view: &View, config: &Config, statement: QueueStatement) ->
         ),
         chain("known", None, vec![rule().mark_connection(MASK, generation)]),
         chain("to-agent", None, to_queue),
+        chain("to-workers", None, vec![statement.rule(&config.queues, bypass)]),
         chain("flood-to-agent", None, vec![statement.rule(&flood_queue, bypass)]),
         chain("postrouting-verdict", Some(Hook::Postrouting(96)), has_verdict()),
         chain("input-verdict", Some(Hook::Input(102)), has_verdict()),

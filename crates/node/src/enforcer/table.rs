@@ -9,7 +9,7 @@ use netenf_policy::{Packet, Transport};
 
 use super::header::number_of;
 use super::mark::Generation;
-use super::nftables::{Batch, Family, Field, Rule, count_rules, read_set};
+use super::nftables::{Batch, Family, Field, Rule, Set, count_rules, read_set};
 use super::ruleset::{self, Chain, GENERATION_SET, QueueStatement, Sets};
 use super::view::{Diverted, View};
 use super::{Config, Error};
@@ -50,9 +50,10 @@ impl Table {
         let marking = Rule::default().mark_connection(0, 0);
         require("marks of connections (CONFIG_NFT_CT, CONFIG_NF_CONNTRACK_MARK)", marking)?;
         require("route lookups (CONFIG_NFT_FIB_INET)", Rule::default().has_local_source())?;
-        let rates = Sets::of(Family::V4).source_rates.name;
-        let metering = Rule::of(Family::V4).exceeds_rate(&[Field::Source(Family::V4)], rates, 1);
-        require("limits of rates (CONFIG_NFT_LIMIT)", metering)?;
+        let rates = Sets::of(Family::V4).source_rates;
+        let metering =
+            Rule::of(Family::V4).exceeds_rate(&[Field::Source(Family::V4)], rates.name, 1);
+        require_with_set("limits of rates (CONFIG_NFT_LIMIT)", metering, Some(&rates))?;
         let queueing = |statement: QueueStatement| {
             let feature = "queues (CONFIG_NFT_QUEUE, or CONFIG_NFT_COMPAT with the target NFQUEUE)";
             require(feature, statement.rule(&config.queues, 0)).map(|()| statement)
@@ -113,9 +114,15 @@ impl Table {
 
 /// Fails if the kernel refuses the rule.
 fn require(feature: &'static str, rule: Rule) -> Result<(), Error> {
+    require_with_set(feature, rule, None)
+}
+
+fn require_with_set(feature: &'static str, rule: Rule, set: Option<&Set>) -> Result<(), Error> {
     let mut batch = Batch::new(PROBE);
     batch.add_chain("test", None);
-    batch.add_set(&Sets::of(Family::V4).source_rates);
+    if let Some(set) = set {
+        batch.add_set(set);
+    }
     batch.replace_rules("test", &[rule]);
     batch.delete_table();
     batch.commit().map_err(|error| match error.kind() {

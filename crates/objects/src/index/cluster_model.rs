@@ -5,6 +5,7 @@ use std::sync::Arc;
 use netenf_policy::cluster::{self, Cluster};
 use netenf_policy::{DomainCache, Selector};
 
+use super::service_endpoint::EndpointState;
 use super::{Index, ObjectKey, Pod};
 use crate::object::Kind;
 
@@ -14,7 +15,8 @@ impl Index {
         self.nodes.values().map(|node| &node.model)
     }
 
-    /// The node of each pod of `namespace` that a NetworkPolicy with this selector applies to.
+    /// The node of each ready pod of `namespace` that a NetworkPolicy with this selector applies to.
+    /// The pods of a node that has failed stay terminating, and are left out.
     pub fn nodes_of_pods<'a>(
         &'a self,
         namespace: &'a Arc<str>,
@@ -24,7 +26,7 @@ impl Index {
         objects
             .filter(|(kind, _)| *kind == Kind::Pod)
             .filter_map(|(_, name)| self.pods.get(&(namespace.clone(), name.clone())))
-            .filter(|pod| !pod.own_addresses().is_empty())
+            .filter(|pod| pod.state == EndpointState::Ready && !pod.own_addresses().is_empty())
             .filter(|pod| selector.matches(&pod.labels))
             .filter_map(|pod| pod.node.as_ref())
     }

@@ -1389,7 +1389,7 @@ pub struct ReportEdgesRequest {
     pub problem: ::prost::alloc::string::String,
     /// The largest resourceVersion among the NetworkPolicies that the node enforces; all older ones are
     /// in force too. An agent that enforces sends it when a stream begins and after each change, in a
-    /// message without a window whose `sequence` is 0.
+    /// message without a window whose `sequence` is 0. The version 0 says that enforcing has a fault.
     #[prost(uint64, optional, tag = "10")]
     pub policy_version: ::core::option::Option<u64>,
 }

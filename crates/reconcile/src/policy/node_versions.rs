@@ -33,12 +33,16 @@ impl NodeVersions {
         Self(reported)
     }
 
-    /// Says which nodes lack `version`; `None` if all have it.
-    pub fn describe_missing(&self, version: u64) -> Option<String> {
-        let behind = self.0.iter().filter(|(_, acknowledged)| **acknowledged < version);
+    /// Says which nodes lack `version`; `None` if all have it. If it `was_acknowledged`, nodes that
+    /// have reported nothing are taken to have it: a new leader has heard of none.
+    pub fn describe_missing(&self, version: u64, was_acknowledged: bool) -> Option<String> {
+        let too_old = u64::from(was_acknowledged)..version;
+        let behind = self.0.iter().filter(|(_, reported)| too_old.contains(reported));
         let names: Vec<&str> = behind.map(|(node, _)| &**node).collect();
         Some(match names.len() {
-            0 if self.0.is_empty() => "no node agent has reported yet".to_owned(),
+            0 if self.0.is_empty() && !was_acknowledged => {
+                "no node agent has acknowledged it yet".to_owned()
+            }
             0 => return None,
             1..=MAX_NAMES => format!("not yet in force on {}", names.join(", ")),
             count => {

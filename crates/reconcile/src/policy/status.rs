@@ -92,8 +92,7 @@ fn enforced(
     ConditionUpdate { type_: ConditionType::Enforced, status, reason, message }
 }
 
-/// Says which nodes have not acknowledged the native policy. One that was acknowledged stays so,
-/// although a new leader has heard of no node yet.
+/// Says which nodes have not acknowledged the native policy.
 fn missing_nodes(state: &PolicyState<'_>, is_written: bool) -> Option<String> {
     let nodes = state.nodes?;
     let Some(native) = state.native.filter(|_| is_written) else {
@@ -104,8 +103,7 @@ fn missing_nodes(state: &PolicyState<'_>, is_written: bool) -> Option<String> {
         condition.reason == ConditionReason::Protecting.as_str()
             && condition.observed_generation == state.policy.metadata.generation
     });
-    let version = resource_version(&native.metadata).filter(|_| !was_acknowledged)?;
-    nodes.describe_missing(version)
+    nodes.describe_missing(resource_version(&native.metadata)?, was_acknowledged)
 }
 
 /// How violations are found while nothing is blocked.

@@ -354,7 +354,8 @@ fn without_an_enforcer_nothing_is_enforced(#[case] enforcer: Enforcer, #[case] e
 #[case::all(&[7, 9], false, "True/Protecting")]
 #[case::one_behind(&[7, 6], false, "Unknown/WaitingForNodes")]
 #[case::no_agent(&[], false, "Unknown/WaitingForNodes")]
-#[case::new_leader(&[], true, "")]
+#[case::new_leader(&[0, 7], true, "")]
+#[case::written_again(&[6, 7], true, "Unknown/WaitingForNodes")]
 fn a_policy_is_enforced_once_its_nodes_acknowledge_it(
     #[case] versions: &[u64],
     #[case] was_enforced: bool,
