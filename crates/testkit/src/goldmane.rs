@@ -7,6 +7,7 @@
 //! - The flows of a window have no order. Their ids change with a restart.
 //! - The history has 242 windows. A stream that starts before it, or at 0, gets none of them; one
 //!   that starts in an incomplete window gets all of them.
+//! - A window is streamed once. Flows that a node adds later are only listed, or sent to new streams.
 //! - A stream sends its headers with its first message, and never ends.
 //!
 //! Filters are not implemented, and requests with them fail.
@@ -66,6 +67,11 @@ impl Goldmane {
     /// Adds a complete window of any time to the history, and sends it to all open streams.
     pub fn roll_over(&self, window: &Window) {
         self.history.add(window);
+    }
+
+    /// Adds flows to a window that was already streamed, as a node does that reports late.
+    pub fn add_late(&self, window: &Window) {
+        self.history.add_late(window);
     }
 
     /// All calls so far, in the order of their arrival.

@@ -60,6 +60,20 @@ fn reads_each_window_of_the_last_hour_once(#[values(0, 7)] phase: i64) {
 }
 
 #[test]
+fn learns_flows_that_are_added_after_their_window_was_streamed() {
+    let calico = Calico::start();
+    calico.connect(window_start(-100), &[79]);
+    let _agent = calico.agent();
+    // The window is complete after 15 to 30 seconds.
+    let start = window_start(-3);
+    calico.connect(start, &[80]);
+    let late = Window::new(start, &[calico.scenario.flows.goldmane(81)]).unwrap();
+    calico.goldmane.add_late(&late);
+    calico.scenario.await_counts(&[(79, 1), (80, 1), (81, 1)]);
+    assert!(!calico.scenario.has_gap("Interrupted"), "nothing was lost");
+}
+
+#[test]
 fn without_a_lease_no_old_window_is_learned() {
     let calico = Calico::start();
     calico.connect(window_start(-20), &[78]);

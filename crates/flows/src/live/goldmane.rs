@@ -2,17 +2,22 @@
 //!
 //! `List` adds up all windows in the requested time, so it is called for each window. Its flows
 //! then equal those of the stream, and can be recognized when they arrive twice.
+//!
+//! A window is streamed once, 15 seconds after its end. Nodes report every 15 seconds plus jitter,
+//! so some flows are added to it later. Each window is therefore listed again when it is complete.
 
 use std::convert::Infallible;
+use std::pin::pin;
 use std::time::{Duration, SystemTime};
 
+use bytes::Bytes;
 use netenf_learn::Timestamp;
 use netenf_proto::goldmane::{
     Flow, FlowListRequest, FlowListResult, FlowResult, FlowStreamRequest,
 };
 use prost::Message;
-use tokio::time::timeout;
-use tonic::{Code, Status};
+use tokio::time::{MissedTickBehavior, interval, timeout};
+use tonic::{Code, Status, Streaming};
 
 use super::client::{self, StreamReader};
 use super::connection::Connection;
@@ -30,12 +35,15 @@ const WINDOW: i64 = 15;
 /// if it is asked for more.
 const HISTORY: i64 = 59 * 60;
 
-/// Nodes may still add to the windows of the last so many seconds. Only the stream waits for that.
+/// Nodes may still add to the windows of the last so many seconds.
 const INCOMPLETE: i64 = 4 * WINDOW;
 
 /// How many seconds of flows the nodes send again to a restarted Goldmane, and how long they get.
 const RESENT: i64 = 6 * 60;
 const RESEND_DELAY: Duration = Duration::from_mins(1);
+
+/// How often the reader looks for a window that has become complete.
+const LATE_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The most deliveries for one flow: an interruption, and the flow.
 const MAX_DELIVERIES: usize = 2;
@@ -92,14 +100,10 @@ impl Reader<'_> {
     async fn read_past(&mut self, connection: &Connection, since: i64) -> Result<i64, Status> {
         let now = seconds(SystemTime::now().into());
         let since = since.clamp(now - HISTORY, now - INCOMPLETE);
-        // The API does not define when windows start; any flow shows it. The answer also shows that
-        // the server works, which a stream without flows does not.
-        let any = list(connection, &FlowListRequest { page_size: 1, ..range(since, 0) }).await?;
+        // The answer also shows that the server works, which a stream without flows does not.
+        let first = first_window(connection, since).await?;
         self.output.set_state(State::Streaming);
-        let Some(any) = any.into_iter().flatten().find(|flow| flow.start_time > 0) else {
-            return Ok(since);
-        };
-        let first = since + (any.start_time - since).rem_euclid(WINDOW);
+        let Some(first) = first else { return Ok(since) };
         self.read_windows(connection, first, now - INCOMPLETE).await
     }
 
@@ -110,14 +114,49 @@ impl Reader<'_> {
     ) -> Result<Infallible, Status> {
         let request =
             FlowStreamRequest { start_time_gte: since, filter: None, aggregation_interval: WINDOW };
-        let mut stream = connection.stream("/goldmane.Flows/Stream", &request).await?;
-        while let Some(message) = stream.message().await? {
-            match FlowResult::decode(message) {
-                Ok(result) => self.deliver(&result.flow.unwrap_or_default()).await,
-                Err(error) => self.output.count_unreadable(&error),
+        // The stream opens with its first flow, and a late one may come before that.
+        let mut opening = pin!(connection.stream("/goldmane.Flows/Stream", &request));
+        let (mut stream, mut unchecked) = (None, since);
+        let mut checks = interval(LATE_CHECK_INTERVAL);
+        checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            tokio::select! {
+                // What is listed must not overtake the stream more than necessary.
+                biased;
+                opened = &mut opening, if stream.is_none() => stream = Some(opened?),
+                message = next_message(stream.as_mut()) => match FlowResult::decode(message?) {
+                    Ok(result) => self.deliver(&result.flow.unwrap_or_default()).await,
+                    Err(error) => self.output.count_unreadable(&error),
+                },
+                _ = checks.tick() => unchecked = self.read_late(connection, unchecked).await?,
             }
         }
-        Err(Status::unavailable("the server ended the stream"))
+    }
+
+    /// Delivers the flows of the complete windows after `since` that the stream did not have.
+    /// Returns the start of the next window.
+    async fn read_late(&mut self, connection: &Connection, since: i64) -> Result<i64, Status> {
+        let now = seconds(SystemTime::now().into());
+        let (since, end) = (since.max(now - HISTORY), now - INCOMPLETE);
+        if since + WINDOW > end {
+            return Ok(since);
+        }
+        let Some(mut start) = first_window(connection, since).await? else {
+            return Ok(end - WINDOW);
+        };
+        while start + WINDOW <= end {
+            let flows = list(connection, &range(start, start + WINDOW)).await?;
+            if flows.is_none() {
+                tracing::warn!(start, "cannot list a window again; its late flows are missing");
+            }
+            for flow in flows.into_iter().flatten() {
+                if !self.seen.contains(identity(&flow)) {
+                    self.deliver(&flow).await;
+                }
+            }
+            start += WINDOW;
+        }
+        Ok(start)
     }
 
     /// Delivers the windows from `start` to `end`. Returns the start of the next one.
@@ -140,8 +179,7 @@ impl Reader<'_> {
 
     async fn deliver(&mut self, flow: &Flow) {
         let mut send = self.output.reserve(MAX_DELIVERIES).await;
-        let key = flow.key.as_ref().map(Message::encode_to_vec);
-        let is_new = self.seen.insert((key, flow.start_time), self.output);
+        let is_new = self.seen.insert(identity(flow), self.output);
         let mut flow = match self.decoder.convert_flow(flow) {
             Ok(flow) => flow,
             Err(error) if is_new => return self.output.count_unreadable(&error),
@@ -160,6 +198,25 @@ impl Reader<'_> {
             send(Record::Flow(flow).into());
         }
     }
+}
+
+/// What tells a flow from all others.
+fn identity(flow: &Flow) -> (Option<Vec<u8>>, i64) {
+    (flow.key.as_ref().map(Message::encode_to_vec), flow.start_time)
+}
+
+/// The next message of a stream. Waits forever for one that is not open.
+async fn next_message(stream: Option<&mut Streaming<Bytes>>) -> Result<Bytes, Status> {
+    let Some(stream) = stream else { return std::future::pending().await };
+    stream.message().await?.ok_or_else(|| Status::unavailable("the server ended the stream"))
+}
+
+/// The start of the first window from `since` on; `None` if there is no flow since then. The API
+/// does not define when windows start, but any flow shows it.
+async fn first_window(connection: &Connection, since: i64) -> Result<Option<i64>, Status> {
+    let any = list(connection, &FlowListRequest { page_size: 1, ..range(since, 0) }).await?;
+    let any = any.into_iter().flatten().find(|flow| flow.start_time > 0);
+    Ok(any.map(|flow| since + (flow.start_time - since).rem_euclid(WINDOW)))
 }
 
 /// Lists flows; `None` if the answer is too large, too slow or has an invalid flow. The stream then

@@ -27,6 +27,12 @@ pub(super) struct SeenRecords {
 // === impl SeenRecords ===
 
 impl SeenRecords {
+    /// Whether the record arrived before.
+    pub(super) fn contains(&self, record: impl Hash) -> bool {
+        let hash = self.hasher.hash_one(record);
+        self.newer.contains(&hash) || self.older.contains(&hash)
+    }
+
     /// Remembers a record. Returns false, and counts it, if it arrived before.
     pub(super) fn insert(&mut self, record: impl Hash, output: &Output) -> bool {
         if self.newer.capacity() == 0 {

@@ -47,6 +47,16 @@ impl History {
         state.streams.retain(|stream| stream.send(window.clone()).is_ok());
     }
 
+    pub(super) fn add_late(&self, late: &Window) {
+        let mut state = self.lock();
+        let known = state.windows.get(&late.start).into_iter().chain([late]);
+        let results = known.flat_map(|window| window.results.iter());
+        let flows = results.flat_map(|result| Flow::decode(result.flow.clone())).collect();
+        state
+            .windows
+            .insert(late.start, Window { start: late.start, results: merge(flows).into() });
+    }
+
     pub(super) fn next_start(&self) -> i64 {
         let last = self.lock().windows.keys().next_back().copied().unwrap_or_default();
         window_start(-2).max(last + WINDOW_SECONDS)
