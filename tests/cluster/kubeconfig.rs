@@ -95,6 +95,25 @@ fn merges_files_and_flags() {
 }
 
 #[test]
+fn logs_in_with_a_certificate_of_version_1() {
+    let mut home = Home::new();
+    let authority = home.cluster()["certificate-authority"].as_str().unwrap().to_owned();
+    // OpenSSL 3.2 needs the flag, which earlier versions lack.
+    let script = r#"set -e
+        openssl req -new -newkey rsa:2048 -nodes -keyout old.key -subj /CN=old -out old.csr
+        sign="-in old.csr -CA $0 -CAkey ${0%.crt}.key -set_serial 7 -days 1 -out old.crt"
+        openssl req -x509v1 $sign || openssl x509 -req $sign
+        openssl x509 -in old.crt -noout -text | grep 'Version: 1'"#;
+    let mut openssl = std::process::Command::new("sh");
+    let output =
+        openssl.args(["-c", script, &authority]).current_dir(&home.folder).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    *home.user() = json!({"client-certificate": "old.crt", "client-key": "old.key"});
+    home.check("status", 0, &["user        old"]);
+    home.check("status --tls-server-name other.test", 3, &["certificate"]);
+}
+
+#[test]
 fn accepts_every_option_of_kubectl() {
     let options = admin().kubectl(&["options"]).unwrap();
     let flags = options.split_whitespace().filter(|it| it.starts_with("--") && it.ends_with(':'));

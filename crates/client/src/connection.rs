@@ -19,6 +19,7 @@ mod options;
 mod process;
 mod proxy;
 mod transport;
+mod version_1;
 
 pub use kubeconfig::read_kubeconfig;
 pub use options::{Notice, Options};

@@ -13,6 +13,7 @@ use tower::BoxError;
 use super::kubeconfig::invalid;
 use super::login::log_in;
 use super::options::{EXPIRY_MARGIN, Notice, Options};
+use super::version_1;
 use crate::error::ClientError;
 
 const PROGRAM: &str = concat!("kubectl-netenf/", env!("CARGO_PKG_VERSION"));
@@ -92,7 +93,10 @@ impl Transport {
 
 fn authenticated_client(mut config: Config, options: &Options) -> Result<Client, ClientError> {
     let expiry = log_in(&mut config.auth_info, options)?;
-    match Client::try_from(config) {
+    let client = Client::try_from(config.clone()).or_else(|error| {
+        version_1::is_cause_of(&error).then(|| version_1::client(config)).flatten().ok_or(error)
+    });
+    match client {
         Ok(client) => Ok(client.with_valid_until(expiry)),
         // The message may quote credentials.
         Err(kube::Error::Auth(_)) => Err(ClientError::login(

@@ -68,6 +68,7 @@ impl Authority {
         let issuer = CertifiedIssuer::self_signed(params, KeyPair::generate()?)?;
         let certificate = folder.join(format!("{name}.crt"));
         write(&certificate, &issuer.pem())?;
+        write(&certificate.with_extension("key"), &issuer.key().serialize_pem())?;
         Ok(Self { issuer, folder: folder.to_owned(), certificate })
     }
 
