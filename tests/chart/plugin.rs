@@ -4,6 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use netenf_testkit::background::Background;
+use netenf_testkit::control_plane::{ControlPlane, Options};
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
@@ -37,6 +38,17 @@ fn the_plugin_installs_upgrades_and_uninstalls() {
 
     uninstalls(&cluster);
     assert_eq!(deployments(), "");
+}
+
+#[test]
+fn install_reports_a_default_pod_security_level_at_once() {
+    let options = Options { pod_security: Some("baseline"), ..Options::default() };
+    let cluster = Cluster { plane: ControlPlane::start(&options).unwrap() };
+    let label = "label namespace netenf --overwrite pod-security.kubernetes.io/enforce=privileged";
+    start(&cluster, "install --provider node --image agent")
+        .ends(3, &["node-agent violates PodSecurity \"baseline", label]);
+    cluster.kubectl(label);
+    start(&cluster, "install --timeout 1s").ends(3, &["is not ready yet"]);
 }
 
 fn changes_nothing(cluster: &Cluster) {

@@ -168,6 +168,13 @@ fn await_agent(
     release: &Release,
     timeout: Duration,
 ) -> Result<(), CommandError> {
+    let namespace = &release.namespace;
+    if let Some((name, refusal)) = cluster.refused_daemon_set(namespace, &release.name) {
+        let message = format!("the release is stored, but daemonset/{name} {refusal}");
+        return Err(CommandError::failed(message).with_hint(format!(
+            "run kubectl label namespace {namespace} --overwrite pod-security.kubernetes.io/enforce=privileged, and install again"
+        )));
+    }
     report(&format!("waiting up to {}s for the agent", timeout.as_secs()));
     let start = Instant::now();
     loop {

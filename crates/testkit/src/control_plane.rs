@@ -58,6 +58,8 @@ pub struct Options {
     pub schemaless_kinds: Vec<&'static str>,
     /// Additional admission plugins.
     pub admission: Vec<&'static str>,
+    /// The Pod Security level of namespaces without a label.
+    pub pod_security: Option<&'static str>,
     /// Whether to record the requests of service accounts, for [`ControlPlane::audit_events`].
     pub audit: bool,
 }
@@ -145,6 +147,9 @@ impl ControlPlane {
         etcd.await_ready(|etcd| etcd.has_logged("ready to serve client requests"))?;
         let mut arguments = argument::api_server(&base.secrets, etcd_port, api_server_port);
         arguments.extend(options.admission.iter().map(|plugin| argument::admission(plugin)));
+        if let Some(level) = options.pod_security {
+            arguments.push(argument::pod_security(base.folder(), level)?);
+        }
         if options.audit {
             arguments.extend(argument::audit(base.folder())?);
         }

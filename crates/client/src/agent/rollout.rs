@@ -1,7 +1,8 @@
 //! Checks whether the pods of a Helm release are updated and ready.
 
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment};
-use kube::api::ListParams;
+use k8s_openapi::api::core::v1::Pod;
+use kube::api::{ListParams, PostParams};
 use kube::{Api, ResourceExt as _};
 
 use crate::connection::Connection;
@@ -10,6 +11,32 @@ use crate::error::ClientError;
 // === impl Connection ===
 
 impl Connection {
+    /// The name of a `DaemonSet` of the release whose pods Pod Security admission refuses, and the
+    /// API server's message. A dry run shows that, also for a default that no label shows.
+    pub fn refused_daemon_set(&self, namespace: &str, release: &str) -> Option<(String, String)> {
+        let selector =
+            ListParams::default().labels(&format!("app.kubernetes.io/instance={release}"));
+        let dry_run = PostParams { dry_run: true, ..PostParams::default() };
+        self.block_on(async {
+            let daemon_sets = Api::<DaemonSet>::namespaced(self.client(), namespace);
+            let pods = Api::<Pod>::namespaced(self.client(), namespace);
+            for set in self.request("list DaemonSets", daemon_sets.list(&selector)).await.ok()? {
+                let (name, template) = (set.name_any(), set.spec?.template);
+                let mut pod =
+                    Pod { metadata: template.metadata?, spec: template.spec, status: None };
+                pod.metadata.generate_name = Some(format!("{name}-"));
+                let attempt = async { Ok(pods.create(&dry_run, &pod).await) };
+                if let Ok(Err(kube::Error::Api(status))) =
+                    self.request("check a pod", attempt).await
+                    && let Some(start) = status.message.find("violates PodSecurity")
+                {
+                    return Some((name, status.message[start..].to_owned()));
+                }
+            }
+            None
+        })
+    }
+
     /// The workloads of a release whose rollout has not ended, as `KIND/NAME`.
     pub fn pending_rollouts(
         &self,

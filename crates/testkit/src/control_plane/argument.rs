@@ -71,6 +71,20 @@ pub(crate) fn api_server(secrets: &Secrets, etcd: u16, port: u16) -> Vec<String>
     arguments
 }
 
+/// Sets the Pod Security level that is enforced by default.
+pub(super) fn pod_security(folder: &Path, level: &str) -> std::io::Result<String> {
+    let plugin = serde_json::json!({"name": "PodSecurity", "configuration": {
+        "apiVersion": "pod-security.admission.config.k8s.io/v1", "kind": "PodSecurityConfiguration",
+        "defaults": {"enforce": level},
+    }});
+    let configuration = serde_json::json!({
+        "apiVersion": "apiserver.config.k8s.io/v1", "kind": "AdmissionConfiguration", "plugins": [plugin],
+    });
+    let path = folder.join("admission.json");
+    std::fs::write(&path, configuration.to_string())?;
+    Ok(format!("--admission-control-config-file={}", path.display()))
+}
+
 /// Enables an admission plugin besides those of [`api_server`]. The flag may be repeated.
 pub(super) fn admission(plugin: &str) -> String {
     format!("--enable-admission-plugins={plugin}")
