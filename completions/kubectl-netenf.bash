@@ -4724,7 +4724,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__learn)
-            opts="-w -o -n -A -s -v -h --input-file --provider --strict --cluster-state --backend --cluster-domain --compat --watch --for --exclude-namespace --exclude-workload --subjects --external --peer-scope --max-rules --max-ports --ambient-probe-prefix --fresh --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
+            opts="-w -o -n -A -s -v -h --input-file --provider --strict --cluster-state --backend --cluster-domain --compat --ignore-labels --selector-labels --watch --for --exclude-namespace --exclude-workload --subjects --external --peer-scope --max-rules --max-ports --ambient-probe-prefix --fresh --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4752,6 +4752,14 @@ _kubectl__netenf() {
                     ;;
                 --compat)
                     COMPREPLY=($(compgen -W "none aws-vpc-cni kube-router kindnet" -- "${cur}"))
+                    return 0
+                    ;;
+                --ignore-labels)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --selector-labels)
+                    COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
                 --for)
@@ -5382,7 +5390,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "window quiet traffic enforcer dns ambient selectors" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "window quiet traffic enforcer dns ambient linkerd selectors" -- "${cur}"))
                     return 0
                     ;;
                 --accept-uncovered)
@@ -6943,7 +6951,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__violations)
-            opts="-l -w -o -n -A -s -v -h --selector --direction --input-file --provider --strict --cluster-state --backend --cluster-domain --compat --since --from --to --acknowledged --exit-code --watch --watch-only --no-headers --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
+            opts="-l -w -o -n -A -s -v -h --selector --direction --input-file --provider --strict --cluster-state --backend --cluster-domain --compat --ignore-labels --selector-labels --since --from --to --acknowledged --exit-code --watch --watch-only --no-headers --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6983,6 +6991,14 @@ _kubectl__netenf() {
                     ;;
                 --compat)
                     COMPREPLY=($(compgen -W "none aws-vpc-cni kube-router kindnet" -- "${cur}"))
+                    return 0
+                    ;;
+                --ignore-labels)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --selector-labels)
+                    COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
                 --since)

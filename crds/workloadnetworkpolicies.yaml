@@ -610,6 +610,12 @@ spec:
                     minLength: 1
                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                     type: string
+                  ownerKind:
+                    description: "With the kind Pod: the kind that controls the pods, such as `Rollout`; the name is then that of this owner."
+                    maxLength: 63
+                    minLength: 1
+                    pattern: ^[A-Za-z0-9]+$
+                    type: string
                 required:
                 - kind
                 - name

@@ -102,8 +102,13 @@ learning:
   # Namespaces whose workloads get proposals. Default: all but the namespace of the release.
   includeNamespaces: []
   excludeNamespaces: [kube-system]
-  # workloads: Deployments, StatefulSets and DaemonSets. all: also Jobs and pods without an owner.
+  # workloads: Deployments, StatefulSets and DaemonSets. all: also Jobs, pods without an owner, and
+  # the pods of custom resources, such as a Rollout or a database cluster.
   subjects: workloads
+  # More labels to leave out of selectors because they change, and labels to keep although they
+  # seem to. A key may end with *.
+  ignoreLabels: []
+  selectorLabels: []
   # Peers outside the cluster. uncovered: list them for you to decide. addresses: add ipBlock rules.
   externalPeers: uncovered
   # Limits: peers per proposal, ports per peer, proposals.

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 use netenf_api::Backend;
+use netenf_learn::label::{KeyPattern, LabelRules};
 use netenf_learn::{Config, Limits, Scope};
 
 use crate::duration;
@@ -33,6 +34,14 @@ pub(crate) struct LearningArguments {
     /// Kinds of workloads that get proposals
     #[arg(long, env = "NETENF_LEARNING_SUBJECTS", default_value = "workloads")]
     learning_subjects: Subjects,
+
+    /// More labels to leave out of selectors because they change; a key may end with *
+    #[arg(long, env = "NETENF_LEARNING_IGNORE_LABELS", value_delimiter = ',')]
+    learning_ignore_labels: Vec<KeyPattern>,
+
+    /// Labels to keep in selectors although they seem to change; a key may end with *
+    #[arg(long, env = "NETENF_LEARNING_SELECTOR_LABELS", value_delimiter = ',')]
+    learning_selector_labels: Vec<KeyPattern>,
 
     /// What to do with peers outside the cluster
     #[arg(long, env = "NETENF_LEARNING_EXTERNAL_PEERS", default_value = "uncovered")]
@@ -97,6 +106,11 @@ impl LearningArguments {
             },
             ..Config::default()
         }
+    }
+
+    /// The rules for the labels in selectors.
+    pub(crate) fn label_rules(&self) -> LabelRules {
+        LabelRules::new(&self.learning_ignore_labels, &self.learning_selector_labels)
     }
 
     /// Namespaces whose workloads get no proposals. The agent's own is among them unless it is

@@ -186,7 +186,9 @@ fn kind_and_workload(peer: &Peer) -> (v1::PeerKind, Option<v1::Workload>) {
         "ApiServer" => (v1::PeerKind::KubeApiserver, None),
         "External" | "Remote" => (v1::PeerKind::External, None),
         "Network" if peer.name.as_deref() == Some("pub") => (v1::PeerKind::External, None),
-        "Network" | "NetworkSet" | "Unmanaged" | "Unknown" | "" => (v1::PeerKind::Unknown, None),
+        "Entity" | "Network" | "NetworkSet" | "Unmanaged" | "Unknown" | "" => {
+            (v1::PeerKind::Unknown, None)
+        }
         kind => {
             let (namespace, name) = (text(peer.namespace.as_ref()), text(peer.name.as_ref()));
             let workload = v1::Workload { namespace, kind: kind.to_owned(), name };

@@ -97,7 +97,9 @@ pub(crate) struct Args {
 enum SubjectsName {
     #[value(help = "Deployment, StatefulSet and DaemonSet")]
     Standard,
-    #[value(help = "Also ReplicaSet, Job, CronJob and Pod")]
+    #[value(
+        help = "Also Job, CronJob, Pod, and any other kind that controls pods, such as Rollout"
+    )]
     All,
 }
 

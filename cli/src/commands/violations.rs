@@ -191,7 +191,7 @@ impl Args {
                 && subject.namespace.as_ref() == Some(&object.key().namespace)
                 && object.target_ref().is_some_and(|target| {
                     subject.name.as_ref() == Some(&target.name)
-                        && subject.kind.as_ref() == Some(&target.kind.to_string())
+                        && subject.kind.as_deref() == Some(target.workload_kind())
                 })
         })
     }

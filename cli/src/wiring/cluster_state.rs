@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use netenf_client::{Connection, ListedResource};
 use netenf_input::Input;
+use netenf_learn::label::LabelRules;
 use netenf_objects::object::{Detail, Entry, read_objects};
 use netenf_objects::translation::UnsupportedPolicy;
 use netenf_objects::translation::{PolicyKind, Scope};
@@ -41,7 +42,17 @@ pub(crate) fn read_cluster_state(
     paths: &[PathBuf],
     namespace: Option<&str>,
 ) -> Result<Index, CommandError> {
-    let mut objects = ClusterObjects::default();
+    read_with_label_rules(paths, namespace, LabelRules::default())
+}
+
+/// Reads the objects of `--cluster-state` into an index whose selectors follow `rules`.
+pub(super) fn read_with_label_rules(
+    paths: &[PathBuf],
+    namespace: Option<&str>,
+    rules: LabelRules,
+) -> Result<Index, CommandError> {
+    let index = Index::default().with_label_rules(rules);
+    let mut objects = ClusterObjects { index, ..ClusterObjects::default() };
     objects.read(paths, "--cluster-state", namespace)?;
     Ok(objects.into_index(&Reporter::default()))
 }

@@ -7,12 +7,14 @@ use clap::ValueEnum;
 use netenf_analysis::preflight::RecordedTime;
 use netenf_api::Backend;
 use netenf_flows::{Item, Location, Record, Replay, Summary};
+use netenf_learn::label::{KeyPattern, LabelRules};
 use netenf_learn::{Compat, Config, Learner, Provider};
 use netenf_objects::{Index, Plugin};
 use netenf_proposals::backend::capabilities;
 
+use super::cluster_state::read_with_label_rules;
 use super::session::Session;
-use super::{FlowInput, GET_STATE, progress, read_cluster_state, recording_report};
+use super::{FlowInput, GET_STATE, progress, recording_report};
 use crate::error::CommandError;
 
 /// Recorded flows, and how to interpret them.
@@ -32,6 +34,12 @@ pub(crate) struct Recording {
     /// Network plugin to adapt the rules to; found in --cluster-state by default
     #[arg(long, value_enum, value_name = "PLUGIN")]
     compat: Option<CompatName>,
+    /// More labels to leave out of selectors because they change; a key may end with *
+    #[arg(long, value_name = "KEY,...", value_delimiter = ',')]
+    ignore_labels: Vec<KeyPattern>,
+    /// Labels to keep in selectors although they seem to change; a key may end with *
+    #[arg(long, value_name = "KEY,...", value_delimiter = ',')]
+    selector_labels: Vec<KeyPattern>,
 }
 
 /// What was read from a recording.
@@ -73,7 +81,7 @@ impl Recording {
     }
 
     /// The flags that interpret a recording, and whether each is set.
-    pub(crate) fn given_flags(&self) -> [(&'static str, bool); 6] {
+    pub(crate) fn given_flags(&self) -> [(&'static str, bool); 8] {
         [
             ("--provider", self.input.provider.is_some()),
             ("--strict", self.input.strict),
@@ -81,12 +89,15 @@ impl Recording {
             ("--backend", self.backend.is_some()),
             ("--cluster-domain", self.cluster_domain != "cluster.local"),
             ("--compat", self.compat.is_some()),
+            ("--ignore-labels", !self.ignore_labels.is_empty()),
+            ("--selector-labels", !self.selector_labels.is_empty()),
         ]
     }
 
     /// Reads the cluster's objects.
     pub(crate) fn index(&self) -> Result<Arc<Index>, CommandError> {
-        Ok(Arc::new(read_cluster_state(&self.cluster_state, None)?))
+        let rules = LabelRules::new(&self.ignore_labels, &self.selector_labels);
+        Ok(Arc::new(read_with_label_rules(&self.cluster_state, None, rules)?))
     }
 
     /// Feeds the recording to a learner. `customize` may change the learner's configuration. Fails

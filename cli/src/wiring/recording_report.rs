@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use netenf_flows::Summary;
 use netenf_learn::proposal::{Funnel, LearningResult, ObservedEndpoint, Peer};
+use netenf_learn::wording::list_some;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 
@@ -70,8 +71,15 @@ pub(crate) fn report_unreadable(summary: &Summary) {
     }
 }
 
-/// Warns if `--cluster-state` lacks the owners of some of its pods.
+/// Warns if `--cluster-state` lacks the owners of some of its pods, or if they own each other.
 pub(crate) fn warn_missing_owners(index: &Index) {
+    let loops = index.owner_loops();
+    if !loops.is_empty() {
+        let names = list_some(loops.into_iter().map(netenf_analysis::query::qualified_name), 3);
+        report(&escaped(&format!(
+            "warning: the ownerReferences of {names} form a loop, so each counts as a workload"
+        )));
+    }
     let missing = index.missing_owners();
     if missing.is_empty() {
         return;
@@ -98,7 +106,7 @@ pub(crate) fn warn_unknown_workloads(learned: &LearningResult, index: &Index) {
     let known = if known == 0 { "none".to_owned() } else { format!("only {known}") };
     report(&format!(
         "warning: --cluster-state has {known} of the {} of this recording; \
-         missing ones may get no rules\n\
+         the selectors of missing ones come from flows\n\
          hint: run without --cluster-state, or give the objects of the same cluster and time:\n      \
          {GET_STATE} > state.yaml",
         output::pluralize(workloads.len(), "workload")

@@ -65,8 +65,8 @@ impl Selection {
     /// Whether the flags select an object.
     pub(crate) fn matches(&self, stored: &Stored, global: &GlobalArgs) -> bool {
         let is_named = |name: &String| {
-            ObjectReference::parse(name, global.selected_namespace())
-                .is_ok_and(|it| it.matches(stored))
+            ObjectReference::find(name, global.selected_namespace(), [stored])
+                .is_ok_and(|reference| reference.matches(stored))
         };
         let has_labels =
             |selector: &Selector| selector.matches(&label_selector::labels(&stored.object));
@@ -151,7 +151,7 @@ impl Selection {
             return Ok(found);
         }
         for name in &self.names {
-            let reference = ObjectReference::parse(name, namespace)?;
+            let reference = ObjectReference::find(name, namespace, objects())?;
             let named: Vec<&Stored> =
                 objects().filter(|stored| reference.matches(stored)).collect();
             let mut matching = named.iter().filter(|stored| self.has_direction(stored)).peekable();

@@ -57,6 +57,7 @@ fn learn(flow: &Value) -> Vec<String> {
 }
 
 #[rstest]
+#[case::node_in_ipvs_mode("10.96.0.30 10.244.2.15 8080 10.96.0.30:80", "Node 8080")]
 #[case::direct("10.244.1.10 10.244.2.15 8080", "web 8080 [direct]")]
 #[case::service("10.244.1.10 10.244.2.15 8080 10.96.0.20:80", "web 8080 [svc/api:80]")]
 #[case::hairpin("10.244.2.15 10.244.2.15 8080 10.96.0.20:80", "api 8080 [svc/api:80]")]

@@ -445,7 +445,7 @@ fn requires_a_workload_or_all() {
     exit 2
     ----- stderr -----
     error: invalid value 'uncovered' for '--accept <ITEM>'
-      [possible values: window, quiet, traffic, enforcer, dns, ambient, selectors]
+      [possible values: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors]
 
     For more information, try '--help'.
     ");

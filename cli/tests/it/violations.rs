@@ -326,12 +326,12 @@ fn reports_violations_of_pods_that_the_cluster_state_lacks() {
     insta::assert_snapshot!(violations("--cluster-state other.yaml"), @"
     exit 1
     ----- stdout -----
-    NAMESPACE   ID          LAST   COUNT   FROM                           TO                               PORT       DIR      MODE      REASON
-    shop        v5038a3a1   28m    3       shop/pod/web-7d9f8b6c5-abcde   shop/pod/cache-5b8c9d7f6-q2w3e   6379/TCP   egress   monitor   no-rule
+    NAMESPACE   ID          LAST   COUNT   FROM                  TO                      PORT       DIR      MODE      REASON
+    shop        vf760ecfd   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule
     ----- stderr -----
-    18 flows received: 0 learned, 6 uncovered, 6 skipped, 6 violating, 0 errors; 0 lost by the source
+    18 flows received: 6 learned, 0 uncovered, 6 skipped, 6 violating, 0 errors; 0 lost by the source
     skipped: 6 Reply
-    warning: --cluster-state has none of the 3 workloads of this recording; missing ones may get no rules
+    warning: --cluster-state has none of the 3 workloads of this recording; the selectors of missing ones come from flows
     hint: run without --cluster-state, or give the objects of the same cluster and time:
           kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol -A -o yaml > state.yaml
     listed: 1 violation with 3 connections

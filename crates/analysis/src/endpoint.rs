@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 use netenf_api::PeerRef;
-use netenf_learn::Workload;
+use netenf_learn::{Subjects, Workload};
 use netenf_policy::Endpoint;
 
 use crate::error::{Hint, QueryError};
@@ -199,7 +199,9 @@ pub fn parse_workload(text: &str, namespace: Option<&str>) -> Result<Workload, Q
         "job" | "jobs" => "Job",
         "cronjob" | "cronjobs" | "cj" => "CronJob",
         "pod" | "pods" | "po" => "Pod",
-        _ => "",
+        "rollout" | "rollouts" => "Rollout",
+        "vmi" => "VirtualMachineInstance",
+        _ => custom_kind(kind).unwrap_or_default(),
     };
     if kind.is_empty() || name.is_empty() {
         return Err(QueryError::malformed(format!("{text:?} is not a workload")).hint_text(
@@ -211,6 +213,23 @@ pub fn parse_workload(text: &str, namespace: Option<&str>) -> Result<Workload, Q
             .hint(Hint::Namespace(Some("NAMESPACE/KIND/NAME")))
     })?;
     Ok(Workload::new(namespace, kind, name))
+}
+
+/// A well-known kind that controls pods, or any other as the API spells it.
+fn custom_kind(word: &str) -> Option<&str> {
+    const KINDS: [&str; 7] = [
+        Workload::CHILD_PODS,
+        "CloneSet",
+        "Cluster",
+        "DeploymentConfig",
+        "SparkApplication",
+        "StrimziPodSet",
+        "VirtualMachineInstance",
+    ];
+    let is_spelled = word.starts_with(|letter: char| letter.is_ascii_uppercase())
+        && word.chars().all(|letter| letter.is_ascii_alphanumeric())
+        && Subjects::All.cover(word);
+    KINDS.into_iter().find(|kind| kind.eq_ignore_ascii_case(word)).or(is_spelled.then_some(word))
 }
 
 #[cfg(test)]

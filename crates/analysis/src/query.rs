@@ -338,7 +338,7 @@ impl QueryContext<'_> {
         self.resources.iter().filter_map(|object| {
             let target = object.target_ref()?;
             let namespace = object.key().namespace;
-            Some(Workload::new(namespace, target.kind.to_string(), target.name.as_str()))
+            Some(Workload::new(namespace, target.workload_kind(), target.name.as_str()))
         })
     }
 
@@ -348,7 +348,7 @@ impl QueryContext<'_> {
         let is_own = |object: &&Resource| {
             *object.key().namespace == *workload.namespace
                 && object.target_ref().is_some_and(|target| {
-                    *target.kind.to_string() == *workload.kind && *target.name == *workload.name
+                    *target.workload_kind() == *workload.kind && *target.name == *workload.name
                 })
         };
         let mut own = self.resources.iter().filter(is_own);

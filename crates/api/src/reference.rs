@@ -21,7 +21,7 @@ words! {
         Job = "Job",
         /// `CronJob` of `batch/v1`.
         CronJob = "CronJob",
-        /// A pod without an owner.
+        /// A pod without an owner, or the pods of the owner that `ownerKind` names.
         Pod = "Pod",
     }
 }
@@ -59,9 +59,14 @@ words! {
     Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "camelCase")]
+#[schemars(transform = crate::schema::without_null)]
 pub struct TargetRef {
     /// The kind of the workload.
     pub kind: TargetKind,
+    /// With the kind Pod: the kind that controls the pods, such as `Rollout`; the name is then that of this owner.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 63), regex(pattern = r"^[A-Za-z0-9]+$"))]
+    pub owner_kind: Option<String>,
     /// The name of the workload.
     #[schemars(
         length(min = 1, max = 253),
@@ -101,4 +106,22 @@ pub struct PeerRef {
     /// The Service through which clients reached the peer, as NAMESPACE/NAME.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub service: Option<String>,
+}
+
+// === impl TargetRef ===
+
+impl TargetRef {
+    /// The reference to a workload of any kind.
+    pub fn new(kind: &str, name: &str) -> Self {
+        let (kind, owner_kind) = match kind.parse() {
+            Ok(kind) => (kind, None),
+            Err(_) => (TargetKind::Pod, Some(kind.to_owned())),
+        };
+        Self { kind, owner_kind, name: name.to_owned() }
+    }
+
+    /// The kind of the workload, which may be a custom one.
+    pub fn workload_kind(&self) -> &str {
+        self.owner_kind.as_deref().unwrap_or(self.kind.as_str())
+    }
 }

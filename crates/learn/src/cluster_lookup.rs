@@ -9,6 +9,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 use netenf_policy::{Labels, Protocol, Selector};
 
 use crate::identity::{DeletedWorkload, Workload};
+use crate::label::{Keys, LabelRules};
 use crate::observation::PodName;
 use crate::time::Timestamp;
 
@@ -27,20 +28,46 @@ pub trait ClusterLookup {
     /// The pod of this name, or one of the pods with this `generateName`.
     fn pod(&self, namespace: &str, name: &PodName) -> Option<PodEntry>;
 
-    /// Whether the workload has an object.
+    /// Whether the workload has an object, or pods or objects that it controls.
     fn has_workload(&self, workload: &Workload) -> bool;
+
+    /// Whether the workload's own object is known.
+    fn has_object(&self, workload: &Workload) -> bool {
+        self.has_workload(workload)
+    }
+
+    /// The user's rules for the labels in selectors.
+    fn label_rules(&self) -> LabelRules {
+        LabelRules::default()
+    }
+
+    /// The labels that the workload's selector leaves out because they change.
+    fn left_out_labels(&self, _workload: &Workload) -> Keys {
+        Keys::new()
+    }
+
+    /// The namespace of Linkerd's control plane, if the workload's pods have its proxy.
+    fn linkerd_namespace(&self, _workload: &Workload) -> Option<Arc<str>> {
+        None
+    }
 
     /// The workload, if it was deleted in the last minutes.
     fn deleted_workload(&self, _workload: &Workload) -> Option<Arc<DeletedWorkload>> {
         None
     }
 
-    /// The topmost owner of a workload that a source named: the `Deployment` of a `ReplicaSet`, the
-    /// `CronJob` of a `Job`.
+    /// The workload of an object that a source named: the `Deployment` of a `ReplicaSet`, the
+    /// `CronJob` of a `Job`, or else the object itself.
     fn topmost_owner(&self, workload: &Workload) -> Workload;
 
-    /// The workload whose pods have these labels, if there is exactly one. Used for deleted pods.
-    fn workload_by_labels(&self, namespace: &str, labels: &Labels) -> Option<Workload>;
+    /// The workloads whose selectors match these labels, sorted.
+    fn workloads_by_labels(&self, namespace: &str, labels: &Labels) -> Vec<Workload>;
+
+    /// The workload whose pods have these labels, if there is exactly one.
+    fn workload_by_labels(&self, namespace: &str, labels: &Labels) -> Option<Workload> {
+        let mut workloads = self.workloads_by_labels(namespace, labels);
+        workloads.pop().filter(|_| workloads.is_empty())
+    }
 
     /// The owner of an address, at `time` if it is given.
     fn address_owner(&self, address: IpAddr, time: Option<Timestamp>) -> Option<AddressOwner>;
@@ -79,11 +106,6 @@ pub trait ClusterLookup {
 
     /// The workloads of a namespace whose pods `selector` selects, sorted.
     fn selected_by(&self, _namespace: &Arc<str>, _selector: &Selector) -> Vec<Workload> {
-        Vec::new()
-    }
-
-    /// Other workloads that the workload's selector also selects, sorted.
-    fn also_selected(&self, _workload: &Workload) -> Vec<Workload> {
         Vec::new()
     }
 
@@ -129,7 +151,7 @@ pub trait ClusterLookup {
 /// The details of a pod that the learner needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PodEntry {
-    /// The pod's topmost owner, or the pod itself.
+    /// The pod's workload.
     pub workload: Workload,
     /// Whether the pod uses the host network.
     pub host_network: bool,
@@ -214,7 +236,11 @@ forward_queries! {
     has_workload(workload: &Workload) -> bool;
     deleted_workload(workload: &Workload) -> Option<Arc<DeletedWorkload>>;
     topmost_owner(workload: &Workload) -> Workload;
-    workload_by_labels(namespace: &str, labels: &Labels) -> Option<Workload>;
+    workloads_by_labels(namespace: &str, labels: &Labels) -> Vec<Workload>;
+    has_object(workload: &Workload) -> bool;
+    label_rules() -> LabelRules;
+    left_out_labels(workload: &Workload) -> Keys;
+    linkerd_namespace(workload: &Workload) -> Option<Arc<str>>;
     address_owner(address: IpAddr, time: Option<Timestamp>) -> Option<AddressOwner>;
     is_address_reused(address: IpAddr) -> bool;
     service_at(address: IpAddr, port: u16, protocol: Protocol) -> Option<ServiceTarget>;
@@ -226,7 +252,6 @@ forward_queries! {
     node_addresses(node: Option<&str>) -> Vec<IpAddr>;
     is_host_network(workload: &Workload) -> bool;
     workloads_of_account(namespace: &str, account: &str) -> Vec<Workload>;
-    also_selected(workload: &Workload) -> Vec<Workload>;
     selected_by(namespace: &Arc<str>, selector: &Selector) -> Vec<Workload>;
     port_names(workload: &Workload, port: u16, protocol: Protocol) -> Vec<Arc<str>>;
     nodes_of(workload: &Workload) -> Vec<Arc<str>>;
@@ -257,8 +282,8 @@ impl ClusterLookup for NoObjects {
     fn topmost_owner(&self, workload: &Workload) -> Workload {
         workload.clone()
     }
-    fn workload_by_labels(&self, _: &str, _: &Labels) -> Option<Workload> {
-        None
+    fn workloads_by_labels(&self, _: &str, _: &Labels) -> Vec<Workload> {
+        Vec::new()
     }
     fn address_owner(&self, _: IpAddr, _: Option<Timestamp>) -> Option<AddressOwner> {
         None

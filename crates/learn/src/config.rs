@@ -89,7 +89,7 @@ pub struct Scope {
 pub enum Subjects {
     /// Deployment, `StatefulSet`, `DaemonSet`.
     Standard,
-    /// Also `ReplicaSet`, Job, `CronJob` and Pod.
+    /// Also `ReplicaSet`, Job, `CronJob`, Pod, and any other kind that controls pods.
     All,
 }
 
@@ -218,8 +218,11 @@ impl Subjects {
     pub fn cover(self, kind: &str) -> bool {
         match kind {
             "Deployment" | "StatefulSet" | "DaemonSet" => true,
-            "ReplicaSet" | "Job" | "CronJob" | "Pod" => self == Self::All,
-            _ => false,
+            // The kinds of peers that are not workloads.
+            "" | "ApiServer" | "Dns" | "Entity" | "External" | "Network" | "NetworkSet"
+            | "Node" | "NodePort" | "Pods" | "Probe" | "Remote" | "ServiceAccount" | "Unknown"
+            | "Unmanaged" => false,
+            _ => self == Self::All,
         }
     }
 }

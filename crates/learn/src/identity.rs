@@ -1,5 +1,6 @@
 //! Identities of the endpoints of connections, after resolving them.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -7,7 +8,8 @@ use netenf_policy::{Labels, Selector};
 
 use crate::observation::Network;
 
-/// A workload: the topmost controller of a pod, or the pod itself where it has none.
+/// A workload: the nearest controller of a pod that outlives a rollout or run, or the pod itself
+/// where it has none.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Workload {
     /// Namespace.
@@ -90,6 +92,8 @@ pub struct WorkloadSelector {
     pub origin: SelectorOrigin,
     /// Other workloads that the selector also selects, sorted. A rule with it also allows them.
     pub also_selected: Vec<Workload>,
+    /// Labels of the pods that the selector leaves out because they change.
+    pub left_out: BTreeSet<Arc<str>>,
 }
 
 /// A workload as it was before its deletion.
@@ -113,6 +117,10 @@ pub enum SelectorOrigin {
 // === impl Workload ===
 
 impl Workload {
+    /// The kind of the pods that another pod controls, such as the executors of a Spark driver. The
+    /// workload has the name of that pod.
+    pub const CHILD_PODS: &str = "ChildPods";
+
     /// Creates a workload from its parts.
     pub fn new(
         namespace: impl Into<Arc<str>>,
@@ -120,6 +128,22 @@ impl Workload {
         name: impl Into<Arc<str>>,
     ) -> Self {
         Self { namespace: namespace.into(), kind: kind.into(), name: name.into() }
+    }
+
+    /// The workload of the pod `pod`, whose controller has this kind and name.
+    pub fn of_controller(namespace: Arc<str>, (kind, name): (&str, &str), pod: &str) -> Self {
+        let kind = if kind == "Pod" && name != pod { Self::CHILD_PODS } else { kind };
+        Self::new(namespace, kind, name)
+    }
+
+    /// Whether objects of this kind are one revision or run of their controller, which is of the
+    /// kind `owner`. Any other controller only manages the workload.
+    pub fn is_part_of(&self, owner: &str) -> bool {
+        match &*self.kind {
+            "ReplicaSet" | "ReplicationController" => true,
+            "Job" => matches!(owner, "CronJob" | "AdvancedCronJob" | "ScaledJob"),
+            _ => false,
+        }
     }
 }
 

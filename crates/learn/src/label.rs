@@ -1,226 +1,147 @@
 //! Volatile labels: they change while the workload stays the same, so no selector may use them.
+//!
+//! A label is volatile if the user says so, if a table lists its key, or if its value shows it.
+
+use std::collections::BTreeSet;
+use std::str::FromStr;
+use std::sync::Arc;
 
 use netenf_policy::Labels;
 
-/// Labels of single pods, rollouts and runs.
-const KEYS: [&str; 39] = [
-    "apps.kruise.io/cloneset-instance-id",
-    "apps.kruise.io/rollout-batch-id",
-    "apps.kruise.io/rollout-id",
-    "build-number",
-    "chart",
-    "cnpg.io/instanceName",
-    "controller-revision-hash",
-    "execution_date",
-    "helm.sh/chart",
-    "heritage",
-    "istio.io/rev",
-    "job-name",
-    "jobset.sigs.k8s.io/job-key",
-    "jobset.sigs.k8s.io/restart-attempt",
-    "karpenter.sh/nodepool",
-    "kubernetes.io/hostname",
-    "kubevirt.io/created-by",
-    "kubevirt.io/migrationTargetNodeName",
-    "kubevirt.io/nodeName",
-    "leaderworkerset.sigs.k8s.io/group-key",
-    "lifecycle.apps.kruise.io/state",
-    "longhorn.io/node",
-    "pod-template-generation",
-    "pod-template-hash",
-    "run_id",
-    "security.istio.io/tlsMode",
-    "serving.knative.dev/configurationGeneration",
-    "spark-app-selector",
-    "spark-exec-id",
-    "sparkoperator.k8s.io/submission-id",
-    "statefulset.kubernetes.io/pod-name",
-    "strimzi.io/pod-name",
-    "tekton.dev/pipelineRun",
-    "tekton.dev/taskRun",
-    "try_number",
-    "velero.io/backup-name",
-    "velero.io/restore-name",
-    "workflows.argoproj.io/completed",
-    "workflows.argoproj.io/workflow",
-];
+use crate::name::is_label;
 
-/// The last words of labels that change with each release or differ between pods.
-const WORDS: [&str; 13] = [
-    "version",
-    "revision",
-    "sha",
-    "commit",
-    "tag",
-    "timestamp",
-    "checksum",
-    "hash",
-    "digest",
-    "uid",
-    "uuid",
-    "index",
-    "ordinal",
-];
+mod evidence;
+mod table;
 
-const PREFIXES: [&str; 8] = [
-    "batch.kubernetes.io/",
-    "topology.kubernetes.io/",
-    "failure-domain.beta.kubernetes.io/",
-    "io.cilium.",
-    "io.kubernetes.",
-    "skaffold.dev/",
-    "topology.istio.io/",
-    "topology-location-",
-];
+/// Keys of labels.
+pub type Keys = BTreeSet<Arc<str>>;
 
-/// The roles that operators of databases and other replicated services give to pods. A failover
-/// exchanges them.
-const ROLES: [&str; 12] = [
-    "master",
-    "primary",
-    "leader",
-    "active",
-    "slave",
-    "secondary",
-    "replica",
-    "standby",
-    "follower",
-    "standby_leader",
-    "sync_standby",
-    "candidate",
-];
+/// A user's additions to the table of volatile labels. Clones share them.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct LabelRules(Option<Arc<Patterns>>);
 
-/// The keys under which operators write only such roles. Other keys with the last word `role` may
-/// also be in the templates of separate workloads.
-const ROLE_KEYS: [&str; 10] = [
-    "cnpg.io/instanceRole",
-    "k8s.mariadb.com/role",
-    "kubeblocks.io/role",
-    "kubedb.com/role",
-    "mgr_role",
-    "mysql.oracle.com/cluster-role",
-    "postgres-operator.crunchydata.com/role",
-    "redis-role",
-    "redisfailovers-role",
-    "spilo-role",
-];
+/// The key of a label, or the start of keys followed by `*`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct KeyPattern(String);
 
-/// The last words of labels with which pods show their state, as `yes` and `no`.
-const STATES: [&str; 9] = [
-    "master",
-    "primary",
-    "leader",
-    "active",
-    "standby",
-    "sealed",
-    "initialized",
-    "healthy",
-    "ready",
-];
+/// What is known about the pod that has some labels.
+#[derive(Debug, Clone, Copy)]
+pub enum PodOrigin<'a> {
+    /// Nothing, as for the labels of a template.
+    Unknown,
+    /// A controller gave it this name.
+    Controlled(&'a str),
+    /// It has this name, and no known controller.
+    Bare(&'a str),
+}
+
+/// The labels of a pod, divided by whether a selector can use them.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct StableLabels {
+    /// The labels that the next pod has too.
+    pub labels: Labels,
+    /// The keys of the others, without those that Kubernetes adds to every pod.
+    pub left_out: Keys,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+struct Patterns {
+    ignored: Vec<KeyPattern>,
+    kept: Vec<KeyPattern>,
+}
 
 /// Whether the label `key` of `labels` can differ between the pods, the rollouts or the runs of one
 /// workload.
 pub fn is_volatile(key: &str, labels: &Labels) -> bool {
     let value = labels.value(key).unwrap_or_default();
-    let is_one_of =
-        |word: &str, words: &[&str]| words.iter().any(|it| it.eq_ignore_ascii_case(word));
-    let word = last_word(key);
-    KEYS.contains(&key)
-        || PREFIXES.iter().any(|prefix| key.starts_with(prefix))
-        || is_one_of(word, &WORDS)
-        || (is_one_of(word, &STATES) && is_one_of(value, &["true", "false", "yes", "no"]))
-        || (is_one_of(word, &["role"])
-            && is_one_of(value, &ROLES)
-            && (ROLE_KEYS.contains(&key) || has_operator(labels)))
-        // OpenShift numbers the rollouts of a DeploymentConfig.
-        || (key == "deployment" && labels.value("deploymentconfig").is_some())
+    table::is_listed(key, labels)
+        || table::is_state(key, value, labels)
+        || (evidence::is_transient(key, value, labels, PodOrigin::Unknown)
+            && stable(labels).value(key).is_none())
 }
 
 /// The labels without volatile ones.
 #[must_use]
 pub fn stable(labels: &Labels) -> Labels {
-    labels.filtered(|key| !is_volatile(key, labels))
+    LabelRules::default().split(labels, PodOrigin::Unknown).labels
 }
 
-/// Whether an operator manages these pods, and so sets the labels for their roles.
-fn has_operator(labels: &Labels) -> bool {
-    // Of Patroni, CloudNativePG, the MySQL operator of Presslabs and StackGres.
-    const CLUSTERS: [&str; 4] = [
-        "cluster-name",
-        "cnpg.io/cluster",
-        "mysql.presslabs.org/cluster",
-        "stackgres.io/cluster-name",
-    ];
-    let manager = labels.value("app.kubernetes.io/managed-by").unwrap_or_default();
-    CLUSTERS.iter().any(|key| labels.value(key).is_some()) || manager.contains("operator")
+/// The keys that only one of two sets has, or that have different values in them.
+pub fn differing_keys<'a>(
+    labels: &'a Labels,
+    other: &'a Labels,
+) -> impl Iterator<Item = Arc<str>> + 'a {
+    let all = labels.iter().chain(other.iter()).map(|(key, _)| key);
+    all.filter(|key| labels.value(key) != other.value(key)).map(Arc::from)
 }
 
-/// The last word of a key such as `example.com/git-sha`, `imageTag` or `taskRunUID`.
-fn last_word(key: &str) -> &str {
-    let word = key.rsplit(['/', '-', '.', '_']).next().unwrap_or_default();
-    let mut letters = word.as_bytes().windows(2);
-    let start =
-        letters.rposition(|pair| !pair[0].is_ascii_uppercase() && pair[1].is_ascii_uppercase());
-    start.and_then(|before| word.get(before + 1..)).unwrap_or(word)
+// === impl LabelRules ===
+
+impl LabelRules {
+    /// Rules that leave the `ignored` labels out of selectors, and never the `kept` ones.
+    pub fn new(ignored: &[KeyPattern], kept: &[KeyPattern]) -> Self {
+        let patterns = Patterns { ignored: ignored.to_vec(), kept: kept.to_vec() };
+        Self((!ignored.is_empty() || !kept.is_empty()).then(|| Arc::new(patterns)))
+    }
+
+    /// Divides the labels of a pod or template. Values alone never remove the last label.
+    pub fn split(&self, labels: &Labels, pod: PodOrigin<'_>) -> StableLabels {
+        let value = |key: &str| labels.value(key).unwrap_or_default();
+        let unlisted = labels.filtered(|key| {
+            self.is_kept(key)
+                || !(self.is_ignored(key)
+                    || table::is_listed(key, labels)
+                    || table::is_state(key, value(key), labels))
+        });
+        let stable = unlisted.filtered(|key| {
+            self.is_kept(key) || !evidence::is_transient(key, value(key), labels, pod)
+        });
+        let stable = if stable.is_empty() { unlisted } else { stable };
+        let keys = labels.iter().map(|(key, _)| key);
+        let left_out = keys.filter(|key| stable.value(key).is_none() && !table::is_routine(key));
+        StableLabels { left_out: left_out.map(Arc::from).collect(), labels: stable }
+    }
+
+    /// Whether a label of an object's selector belongs to one revision. Roles do not: a pod keeps
+    /// the labels that its controller selects it by.
+    pub fn selects_one_revision(&self, selector: &Labels, template: &Labels) -> bool {
+        let stable = self.split(template, PodOrigin::Unknown).labels;
+        selector.iter().any(|(key, value)| {
+            stable.value(key).is_none() && !table::is_state(key, value, template)
+        })
+    }
+
+    /// Whether the user wants the label out of every selector.
+    pub fn is_ignored(&self, key: &str) -> bool {
+        self.0.as_ref().is_some_and(|patterns| matches_any(&patterns.ignored, key))
+            && !self.is_kept(key)
+    }
+
+    fn is_kept(&self, key: &str) -> bool {
+        self.0.as_ref().is_some_and(|patterns| matches_any(&patterns.kept, key))
+    }
+}
+
+// === impl KeyPattern ===
+
+impl FromStr for KeyPattern {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let key = text.strip_suffix('*').map_or(text.to_owned(), |start| format!("{start}x"));
+        if is_label(&key, "") {
+            Ok(Self(text.to_owned()))
+        } else {
+            Err("write the key of a label, such as build-id, or a prefix such as example.com/*")
+        }
+    }
+}
+
+fn matches_any(patterns: &[KeyPattern], key: &str) -> bool {
+    patterns.iter().any(|KeyPattern(pattern)| {
+        pattern.strip_suffix('*').map_or(pattern == key, |start| key.starts_with(start))
+    })
 }
 
 #[cfg(test)]
-mod tests {
-    use netenf_policy::Labels;
-    use rstest::rstest;
-
-    /// Labels of pods as `KEY=VALUE`; the stable ones come first, before `|`.
-    #[rstest]
-    #[case::rollouts(
-        "app=web app.kubernetes.io/instance=web | pod-template-hash=x rollouts-pod-template-hash=x apps.kubernetes.io/revision=2"
-    )]
-    #[case::releases(
-        "app=web stage=prod | version=1 app.kubernetes.io/version=1 git-sha=x imageTag=x gitSHA=x example.com/appVersion=1 helm.sh/chart=web-1"
-    )]
-    #[case::similar_words("conversion=x topology-aware=x revisions=3 readiness=yes | ")]
-    #[case::jobs(
-        "app=report | batch.kubernetes.io/job-name=x job-completion-index=0 training.kubeflow.org/replica-index=1"
-    )]
-    #[case::runs(
-        "app=web dag_id=x tekton.dev/task=x | skaffold.dev/run-id=x tekton.dev/taskRunUID=x run_id=x"
-    )]
-    #[case::zones("app=web | topology.kubernetes.io/zone=a kubernetes.io/hostname=n1")]
-    #[case::knative(
-        "serving.knative.dev/service=web | serving.knative.dev/revision=x serving.knative.dev/serviceUID=x serving.knative.dev/configurationGeneration=1"
-    )]
-    #[case::cloudnative_pg(
-        "cnpg.io/cluster=db cnpg.io/podRole=instance | role=primary cnpg.io/instanceRole=primary cnpg.io/instanceName=db-1"
-    )]
-    #[case::patroni("application=patroni cluster-name=db | role=replica")]
-    #[case::zalando("application=spilo cluster-name=db team=a | spilo-role=master")]
-    #[case::crunchy(
-        "postgres-operator.crunchydata.com/cluster=db | postgres-operator.crunchydata.com/role=master"
-    )]
-    #[case::proxy_of_crunchy("postgres-operator.crunchydata.com/role=pgbouncer | ")]
-    #[case::presslabs("mysql.presslabs.org/cluster=db | role=master healthy=yes")]
-    #[case::oracle("mysql.oracle.com/cluster=db | mysql.oracle.com/cluster-role=PRIMARY")]
-    #[case::mariadb("app.kubernetes.io/name=mariadb | k8s.mariadb.com/role=primary")]
-    #[case::kubeblocks("apps.kubeblocks.io/component-name=db | kubeblocks.io/role=leader")]
-    #[case::redis("app=redis | redis-role=slave redisfailovers-role=master isMaster=true")]
-    #[case::dragonfly("app=cache app.kubernetes.io/managed-by=dragonfly-operator | role=master")]
-    #[case::rook("app=rook-ceph-mgr | mgr_role=active topology-location-host=n1")]
-    #[case::vault(
-        "app.kubernetes.io/name=vault | vault-active=true vault-sealed=false vault-initialized=true vault-perf-standby=false vault-version=1"
-    )]
-    #[case::openshift("deploymentconfig=web | deployment=web-3")]
-    #[case::role_in_a_template("app=redis role=master deployment=redis | ")]
-    #[case::role_with_a_prefix_in_a_template(
-        "app=mysql example.com/role=primary db-role=primary | "
-    )]
-    #[case::role_of_another_operator("cluster-name=db | example.com/role=primary")]
-    #[case::component_in_a_template(
-        "app.kubernetes.io/component=primary app.kubernetes.io/managed-by=Helm role=replica | "
-    )]
-    fn recognizes_volatile_labels(#[case] text: &str) {
-        let parse = |text: &str| -> Labels {
-            text.split_whitespace().filter_map(|pair| pair.split_once('=')).collect()
-        };
-        let (stable, _) = text.split_once('|').unwrap();
-        assert_eq!(super::stable(&parse(&text.replace('|', ""))), parse(stable));
-    }
-}
+mod tests;

@@ -41,6 +41,7 @@ mod gap;
 pub mod identity;
 pub mod label;
 mod learner;
+pub mod mesh;
 pub mod name;
 pub mod observation;
 pub mod proposal;
@@ -61,11 +62,11 @@ pub use config::{
 pub use gap::{INTERRUPTED, join_outages, without_cluster};
 pub use identity::{DeletedWorkload, Identity, SelectorOrigin, Workload, WorkloadSelector};
 pub use learner::{Learner, Sizes, Snapshot};
+pub use mesh::{AMBIENT_TUNNEL_NOTE, AMBIENT_TUNNEL_PORT};
 pub use observation::{
     Direction, DnsAnswer, DropReason, Entities, Event, FlowEndpoint, Icmp, Interruption,
     LostEvents, Network, NodeState, NodeStatus, Observation, PodName, PolicyRef, Provider,
     ReportedIdentity, Reporter, ServiceRef, TcpFlags, Transport, Verdict, WorkloadName,
 };
 pub use proposal_builder::{Proposals, Traffic, TrafficState, describe_endpoint, resolve_endpoint};
-pub use resolve::{AMBIENT_TUNNEL_NOTE, AMBIENT_TUNNEL_PORT, is_ambient_tunnel_note};
 pub use time::Timestamp;

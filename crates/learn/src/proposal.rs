@@ -21,6 +21,12 @@ mod limit_kind;
 pub use count::ConnectionCounts;
 pub use limit_kind::LimitKind;
 
+/// The first port that Linux gives to a server that asks for any port.
+pub const FIRST_EPHEMERAL_PORT: u16 = 32_768;
+
+/// The last such port, unless `net.ipv4.ip_local_port_range` is changed.
+pub const LAST_EPHEMERAL_PORT: u16 = 60_999;
+
 /// Everything that was learned. It is equal for the same observations in any order.
 #[derive(Debug, Clone, PartialEq)]
 pub struct LearningResult {

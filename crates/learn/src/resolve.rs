@@ -1,25 +1,25 @@
 //! Resolves the identity of an endpoint.
 //!
 //! With cluster objects the order is: the pod's name, the owner of the address at that time, the
-//! workload that the source names. Without objects the source is trusted, and labels that
-//! Kubernetes' controllers set identify the workload. A workload's name is never guessed by cutting
-//! a pod's name.
+//! workload that the source names. The objects only add to what the source reports: for a pod that
+//! they lack the source is trusted, and labels that Kubernetes' controllers set identify the
+//! workload. A workload's name is never guessed by cutting a pod's name.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::sync::Arc;
 
-use netenf_policy::Labels;
-
 use crate::classify::SkipReason;
 use crate::cluster_lookup::{AddressOwner, ClusterLookup, PodEntry};
 use crate::identity::{Identity, Workload};
+use crate::label::StableLabels;
 use crate::name::{is_label, is_namespace_name, is_object_name};
 use crate::observation::{Entities, FlowEndpoint, Network, PodName, ReportedIdentity};
 use crate::time::Timestamp;
 
+mod owner;
 mod reported;
 
-use reported::{from_reported_labels, from_reported_pod, from_reported_workload, stable_labels};
+use reported::{from_labels, from_workload, reported_workload, stable_labels};
 
 /// A note on a peer that hides its callers.
 pub(crate) const WAYPOINT: &str = "waypoint: callers are hidden here, limit them on the waypoint";
@@ -33,8 +33,8 @@ pub(crate) const ROUTER: &str = "router address, original client unknown: came t
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ResolvedIdentity {
     pub(crate) identity: Identity,
-    /// The pod's labels, without volatile ones.
-    pub(crate) labels: Option<Labels>,
+    /// The labels that the source reports for the pod.
+    pub(crate) labels: Option<StableLabels>,
     /// A note for the reviewer.
     pub(crate) note: Option<&'static str>,
 }
@@ -55,27 +55,25 @@ pub(crate) fn resolve(
     time: Option<Timestamp>,
 ) -> Result<ResolvedIdentity, SkipReason> {
     let reported = &*endpoint.identity;
-    if let Some(namespace) = &reported.namespace {
-        if !has_valid_names(reported) {
-            return Ok(invalid_pod(namespace, reported));
-        }
-        if let Some(pod) = &reported.pod {
-            return resolve_pod(cluster, endpoint, namespace, pod, time);
-        }
-        if let Some(workload) = named_workload(cluster, namespace, reported) {
-            return Ok(resolve_workload(cluster, workload, reported));
-        }
+    let Some(namespace) = &reported.namespace else {
+        return resolve_address(cluster, endpoint, time)
+            .map_or_else(|| resolve_outside_pods(endpoint), Ok);
+    };
+    let labels = stable_labels(&cluster.label_rules(), reported);
+    if !has_valid_names(reported, &labels) {
+        return Ok(invalid_pod(namespace, reported));
     }
-    let by_address =
-        endpoint.address.and_then(|address| resolve_address(cluster, endpoint, address, time));
-    if let Some(resolved) = by_address {
-        return Ok(resolved);
+    if let Some(pod) = &reported.pod {
+        return resolve_pod(cluster, endpoint, (namespace, pod), labels, time);
     }
-    match &reported.namespace {
-        Some(namespace) if !reported.labels.is_empty() => {
-            Ok(from_reported_labels(namespace, reported))
-        }
-        _ => resolve_outside_pods(endpoint),
+    if let Some(named) = &reported.workload {
+        let named = Workload::new(namespace.clone(), named.kind.clone(), named.name.clone());
+        return Ok(resolve_workload(cluster, cluster.topmost_owner(&named), labels));
+    }
+    match resolve_address(cluster, endpoint, time) {
+        Some(resolved) => Ok(resolved),
+        None if reported.labels.is_empty() => resolve_outside_pods(endpoint),
+        None => Ok(from_labels(namespace, labels)),
     }
 }
 
@@ -117,20 +115,6 @@ pub(crate) fn has_only_dns_name(endpoint: &FlowEndpoint) -> bool {
         && reported.workload.is_none()
 }
 
-/// The port of the tunnel (HBONE) between pods in Istio's ambient mode.
-pub const AMBIENT_TUNNEL_PORT: u16 = 15008;
-
-/// The note on rules for the tunnel's port, and on uncovered connections whose rule will need it.
-/// The tunnel hides the port of the connection from the network plugin.
-pub const AMBIENT_TUNNEL_NOTE: &str = "Istio ambient: the connection arrives through a tunnel, which leads to every port of the pod; \
-     limit ports with an AuthorizationPolicy";
-
-/// Whether a stored note is [`AMBIENT_TUNNEL_NOTE`], also in the words of another version. All of
-/// them start alike, and no other note does.
-pub fn is_ambient_tunnel_note(note: &str) -> bool {
-    note.starts_with("Istio ambient:")
-}
-
 /// The addresses from which the kubelet's probes reach pods under Istio ambient.
 pub(crate) const AMBIENT_PROBES: [IpAddr; 2] = [
     IpAddr::V4(Ipv4Addr::new(169, 254, 7, 127)),
@@ -168,11 +152,11 @@ pub(crate) fn host_network_identity(
 }
 
 /// Whether Kubernetes accepts these names and labels.
-fn has_valid_names(reported: &ReportedIdentity) -> bool {
+fn has_valid_names(reported: &ReportedIdentity, stable: &StableLabels) -> bool {
     let is_kind = |kind: &str| !kind.is_empty() && kind.chars().all(|c| c.is_ascii_alphanumeric());
     reported.namespace.as_deref().is_none_or(is_namespace_name)
         && reported.workload.as_ref().is_none_or(|it| is_kind(&it.kind) && is_object_name(&it.name))
-        && stable_labels(reported).iter().all(|(key, value)| is_label(key, value))
+        && stable.labels.iter().all(|(key, value)| is_label(key, value))
 }
 
 /// A pod with a name or label that Kubernetes does not accept. It is listed but gets no rule or
@@ -190,18 +174,26 @@ fn workload_or_pod_name(reported: &ReportedIdentity) -> Option<Arc<str>> {
 fn resolve_pod(
     cluster: &dyn ClusterLookup,
     endpoint: &FlowEndpoint,
-    namespace: &Arc<str>,
-    pod: &PodName,
+    (namespace, pod): (&Arc<str>, &PodName),
+    labels: StableLabels,
     time: Option<Timestamp>,
 ) -> Result<ResolvedIdentity, SkipReason> {
     let reported = &*endpoint.identity;
-    if cluster.is_empty() {
-        return Ok(from_reported_pod(namespace, pod, reported));
-    }
+    let named = || reported_workload(namespace, pod, reported);
+    let find_workload = || {
+        // The selector of a workload's object may have labels that are volatile elsewhere.
+        let labels = reported.labels.iter().cloned().collect();
+        owner::find(cluster, (namespace, &pod_name(pod)), named(), &labels)
+    };
     if let Some(entry) = cluster.pod(namespace, pod) {
-        return Ok(from_pod_entry(&entry, reported));
+        if !owner::is_missing(cluster, &entry.workload) || entry.host_network {
+            return Ok(from_pod_entry(&entry, reported));
+        }
+        let owner = find_workload().filter(|owner| entry.workload.is_part_of(&owner.kind));
+        let resolved = from_workload(owner.unwrap_or(entry.workload.clone()), labels);
+        return Ok(ResolvedIdentity { note: from_pod_entry(&entry, reported).note, ..resolved });
     }
-    let workload = existing_workload(cluster, namespace, reported);
+    let workload = find_workload();
     let owner = endpoint.address.and_then(|address| cluster.address_owner(address, time));
     match (owner, workload) {
         // Another pod has the address, so the report contradicts itself.
@@ -210,61 +202,42 @@ fn resolve_pod(
         {
             Err(SkipReason::InconsistentEndpoint)
         }
-        (_, Some(workload)) => Ok(resolve_workload(cluster, workload, reported)),
-        (_, None) if !cluster.has_objects_in(namespace) => {
-            Ok(from_reported_pod(namespace, pod, reported))
+        (_, Some(workload)) => Ok(resolve_workload(cluster, workload, labels)),
+        (_, None) if labels.labels.is_empty() => {
+            let (namespace, name) = (namespace.clone(), pod_name(pod));
+            Ok(ResolvedIdentity::new(Identity::Pod { namespace, name }))
         }
-        // An unknown pod gets no rule. Its labels are kept to evaluate existing policies.
-        (_, None) => {
-            let identity = Identity::Pod { namespace: namespace.clone(), name: pod_name(pod) };
-            let labels = Some(stable_labels(reported)).filter(|labels| !labels.is_empty());
-            Ok(ResolvedIdentity { labels, ..ResolvedIdentity::new(identity) })
-        }
+        (_, None) => Ok(from_labels(namespace, labels)),
     }
-}
-
-/// The topmost owner of the workload that the source names.
-fn named_workload(
-    cluster: &dyn ClusterLookup,
-    namespace: &Arc<str>,
-    reported: &ReportedIdentity,
-) -> Option<Workload> {
-    let named = reported.workload.as_ref()?;
-    let named = Workload::new(namespace.clone(), named.kind.clone(), named.name.clone());
-    Some(cluster.topmost_owner(&named))
-}
-
-/// The workload that the source names or that the pod's labels identify, if it is in the cluster's
-/// objects.
-fn existing_workload(
-    cluster: &dyn ClusterLookup,
-    namespace: &Arc<str>,
-    reported: &ReportedIdentity,
-) -> Option<Workload> {
-    named_workload(cluster, namespace, reported)
-        .filter(|workload| cluster.has_workload(workload))
-        .or_else(|| cluster.workload_by_labels(namespace, &stable_labels(reported)))
 }
 
 /// Resolves a workload. The cluster's objects show whether it uses the host network.
 fn resolve_workload(
     cluster: &dyn ClusterLookup,
     workload: Workload,
-    reported: &ReportedIdentity,
+    labels: StableLabels,
 ) -> ResolvedIdentity {
     match host_network_identity(cluster, &workload) {
         Some(node) => ResolvedIdentity::new(node),
-        None => from_reported_workload(workload, reported),
+        None => from_workload(workload, labels),
     }
 }
 
+/// Resolves an endpoint by the owner of its address, unless the source reports another identity.
 fn resolve_address(
     cluster: &dyn ClusterLookup,
     endpoint: &FlowEndpoint,
-    address: IpAddr,
     time: Option<Timestamp>,
 ) -> Option<ResolvedIdentity> {
-    Some(match cluster.address_owner(address, time)? {
+    let has_entity = |entity| endpoint.identity.entities.contains(entity);
+    // These have addresses among those of pods and routers.
+    if has_entity(Entities::INGRESS) || has_entity(Entities::HEALTH) {
+        return None;
+    }
+    Some(match cluster.address_owner(endpoint.address?, time)? {
+        AddressOwner::Pod(_) if has_entity(Entities::HOST) || has_entity(Entities::REMOTE_NODE) => {
+            return None;
+        }
         AddressOwner::Pod(entry) => from_pod_entry(&entry, &endpoint.identity),
         AddressOwner::Node { name, router: false } => {
             ResolvedIdentity::new(Identity::Node { name, workload: None })
@@ -301,7 +274,7 @@ fn resolve_outside_pods(endpoint: &FlowEndpoint) -> Result<ResolvedIdentity, Ski
     }
     let is_node = has_entity(Entities::HOST) || has_entity(Entities::REMOTE_NODE);
     Ok(ResolvedIdentity::new(match (endpoint.address, endpoint.names.first()) {
-        (Some(address), _) if is_node && !is_link_local(address) => {
+        (Some(address), _) if is_node => {
             Identity::Node { name: address.to_string().into(), workload: None }
         }
         (Some(address), _) if has_entity(Entities::UNMANAGED) => Identity::Unmanaged(address),

@@ -33,6 +33,8 @@ pub(crate) struct IdentityRecord {
     pub(crate) rank: u64,
     /// The labels that all of its pods have, without volatile ones.
     pub(crate) labels: Option<Labels>,
+    /// The labels of its pods that are volatile or differ between them.
+    pub(crate) left_out: crate::label::Keys,
     /// The workload before its latest deletion.
     pub(crate) deleted: Option<Arc<DeletedWorkload>>,
     /// DNS names.

@@ -7,9 +7,10 @@
 //! controllers, are kept for five minutes, so that flows that arrive late can still be resolved.
 //! The names of the policies that changed last are kept too, for [`Index::policy_changes`].
 //!
-//! Owners are followed through `ownerReferences` to the topmost one, from a `ReplicaSet` to its
+//! Owners are followed through `ownerReferences` to the workload, from a `ReplicaSet` to its
 //! Deployment or from a Job to its `CronJob`, and never guessed from names. An owner of an unknown
-//! kind, such as a `Rollout`, is kept with that kind.
+//! kind, such as a `Rollout`, is kept with that kind. The resource of an operator that owns a
+//! Deployment or a Job is not followed.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::net::IpAddr;
@@ -17,6 +18,7 @@ use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use netenf_learn::cluster_lookup::AddressMatching;
+use netenf_learn::label::{Keys, LabelRules};
 use netenf_learn::{Timestamp, Workload};
 use netenf_policy::cluster::{self, Phase};
 use netenf_policy::{Labels, PolicyObject, Protocol, Selector};
@@ -79,7 +81,8 @@ pub struct Index {
     deleted_pods: DeletedPods,
     by_generate_name: HashMap<ObjectKey, SmallSet<ObjectKey>>,
     by_address: HashMap<IpAddr, SmallSet<ObjectKey>>,
-    /// The controller of each object that has one.
+    label_rules: LabelRules,
+    /// The controller of each object that is a revision or run of it.
     owners: HashMap<Workload, Owner>,
     /// The objects that each controller controls.
     dependents: HashMap<Workload, SmallSet<Workload>>,
@@ -145,6 +148,8 @@ struct Pod {
     uid: Option<Arc<str>>,
     created: Option<Timestamp>,
     labels: Labels,
+    /// Its name, if a label repeats it.
+    repeated_name: Option<Arc<str>>,
     /// The direct controller, or the pod itself.
     owner: Workload,
     host_network: bool,
@@ -201,6 +206,8 @@ enum Dependent {
 #[derive(Debug, Clone, Default, PartialEq)]
 struct WorkloadEntry {
     selector: Selector,
+    /// The labels that the selector leaves out because they change.
+    left_out: Keys,
     /// The labels of its pods.
     labels: Labels,
     ports: Vec<NamedPort>,
@@ -281,6 +288,12 @@ impl Index {
         index
     }
 
+    /// Sets the user's rules for the labels in selectors. Call it before objects are applied.
+    #[must_use]
+    pub fn with_label_rules(self, label_rules: LabelRules) -> Self {
+        Self { label_rules, ..self }
+    }
+
     /// Whether there is no object other than policies.
     pub fn is_empty(&self) -> bool {
         !self.objects_by_namespace.values().any(has_more_than_policies)
@@ -322,14 +335,29 @@ impl Index {
         missing.map(|owner| owner.kind).collect()
     }
 
-    /// The topmost owner of `workload`.
-    pub fn top_owner(&self, workload: &Workload) -> Workload {
-        let mut top = workload;
+    /// The workload that `part` belongs to. In a loop of owners each object is its own workload.
+    pub fn top_owner(&self, part: &Workload) -> Workload {
+        self.last_owner(part).unwrap_or(part).clone()
+    }
+
+    /// The objects whose owners form a loop, sorted.
+    pub fn owner_loops(&self) -> BTreeSet<&Workload> {
+        self.owners.keys().filter(|part| self.last_owner(part).is_none()).collect()
+    }
+
+    /// The end of the chain of owners; `None` if it has none.
+    fn last_owner<'a>(&'a self, part: &'a Workload) -> Option<&'a Workload> {
+        let mut top = part;
         for _ in 0..MAX_OWNER_DEPTH {
-            let Some(owner) = self.owners.get(top) else { break };
+            let Some(owner) = self.owners.get(top) else { return Some(top) };
             top = &owner.workload;
         }
-        top.clone()
+        None
+    }
+
+    /// Whether the object is a workload, and not a part of one.
+    fn is_top(&self, object: &Workload) -> bool {
+        self.last_owner(object).is_none_or(|top| std::ptr::eq(top, object))
     }
 
     fn workloads_in(
@@ -341,12 +369,12 @@ impl Index {
         near.take_while(move |(workload, _)| workload.namespace == *namespace)
     }
 
-    /// Workloads without a controller.
+    /// Workloads that are not part of another.
     fn top_workloads_in(
         &self,
         namespace: &Arc<str>,
     ) -> impl Iterator<Item = (&Workload, &WorkloadEntry)> {
-        self.workloads_in(namespace).filter(|(workload, _)| !self.owners.contains_key(*workload))
+        self.workloads_in(namespace).filter(|(workload, _)| self.is_top(workload))
     }
 }
 

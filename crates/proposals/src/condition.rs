@@ -2,11 +2,11 @@
 
 use jiff::Timestamp as Time;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, LabelSelector, Time as ApiTime};
-use netenf_api::{Backend, WorkloadNetworkPolicyProposalStatus};
+use netenf_api::{Backend, Suggestion, WorkloadNetworkPolicyProposalStatus};
 use netenf_learn as learn;
-use netenf_learn::label::is_volatile;
+use netenf_learn::label::{Keys, is_volatile};
 use netenf_learn::proposal::{Denial, LimitKind, Proposal};
-use netenf_learn::wording::pluralize;
+use netenf_learn::wording::{list_some, pluralize};
 use netenf_objects::time::api_time;
 use netenf_objects::translation;
 use netenf_policy::Labels;
@@ -16,6 +16,8 @@ pub(crate) const SELECTOR_INFERRED: &str = "SelectorInferred";
 
 const BLOCKED: &str = "Blocked";
 const DENIED: &str = "DeniedWhileLearning";
+const EPHEMERAL_PORTS: &str = "EphemeralPorts";
+const SELECTOR_REDUCED: &str = "SelectorReduced";
 const SELECTOR_SHARED: &str = "SelectorShared";
 const SELECTOR_VOLATILE: &str = "SelectorVolatile";
 pub(crate) const STABLE: &str = "Stable";
@@ -42,9 +44,10 @@ pub(crate) fn from_learning(
     let all = [
         blocked(&fresh.denials, last),
         is_inferred.then(|| selector_inferred(last)),
+        selector_reduced(&fresh.selector.left_out, last).filter(|_| is_learned),
         selector_shared(also, last),
         selector_volatile(selector, last),
-        stable(newest.as_ref(), new, counts),
+        stable(newest.as_ref(), new, counts).map(|stable| with_suggestions(stable, status)),
         truncated(over_limits, last),
     ];
     all.into_iter().flatten().collect()
@@ -76,6 +79,15 @@ pub(crate) fn selector_inferred(last: Option<learn::Timestamp>) -> Condition {
     holds(SELECTOR_INFERRED, "NoWorkloadObject", message, last)
 }
 
+/// The selector lacks labels of the pods that change.
+fn selector_reduced(left_out: &Keys, last: Option<learn::Timestamp>) -> Option<Condition> {
+    let message = format!(
+        "the selector leaves out labels that change between pods, runs or revisions: {}",
+        list_some(left_out, 10)
+    );
+    (!left_out.is_empty()).then(|| holds(SELECTOR_REDUCED, "LabelsLeftOut", message, last))
+}
+
 /// The selector also selects pods of other workloads.
 fn selector_shared(also: &[learn::Workload], last: Option<learn::Timestamp>) -> Option<Condition> {
     let message = format!(
@@ -105,11 +117,11 @@ fn selector_volatile(
 fn stable(
     last: Option<&ApiTime>,
     new: Option<&ApiTime>,
-    (rules, uncovered): (usize, usize),
+    counts: (usize, usize),
 ) -> Option<Condition> {
     let (last, new) = last.zip(new)?;
     let is_stable = last.0.as_nanosecond().saturating_sub(new.0.as_nanosecond()) >= STABLE_AFTER;
-    let message = format!("{}, {uncovered} uncovered", pluralize(rules, "rule"));
+    let message = describe_counts(counts);
     Some(Condition {
         type_: STABLE.to_owned(),
         status: if is_stable { "True" } else { "False" }.to_owned(),
@@ -118,6 +130,46 @@ fn stable(
         last_transition_time: last.clone(),
         observed_generation: None,
     })
+}
+
+/// A proposal with rules for random ports is not stable, however old they are.
+fn with_suggestions(stable: Condition, status: &WorkloadNetworkPolicyProposalStatus) -> Condition {
+    let range = status.suggestions.iter().find(|suggestion| is_ephemeral(suggestion));
+    let Some(range) = range.filter(|_| stable.status == "True") else { return stable };
+    Condition {
+        status: "False".to_owned(),
+        reason: EPHEMERAL_PORTS.to_owned(),
+        message: format!(
+            "the next start of the server has other ports: allow the suggested range {}",
+            range.id
+        ),
+        ..stable
+    }
+}
+
+/// Whether the suggestion is the whole range of ephemeral ports.
+pub(crate) fn is_ephemeral(suggestion: &Suggestion) -> bool {
+    suggestion.port == Some(learn::proposal::FIRST_EPHEMERAL_PORT)
+        && suggestion.end_port >= Some(learn::proposal::LAST_EPHEMERAL_PORT)
+}
+
+/// Updates the condition `Stable` after a suggestion was accepted.
+pub(crate) fn update_stable(status: &mut WorkloadNetworkPolicyProposalStatus) {
+    let Some(at) = status.conditions.iter().position(|known| known.reason == EPHEMERAL_PORTS)
+    else {
+        return;
+    };
+    let stable = Condition {
+        status: "True".to_owned(),
+        reason: "NothingNew".to_owned(),
+        message: describe_counts((status.rules.len(), status.uncovered.len())),
+        ..status.conditions[at].clone()
+    };
+    status.conditions[at] = with_suggestions(stable, status);
+}
+
+fn describe_counts((rules, uncovered): (usize, usize)) -> String {
+    format!("{}, {uncovered} uncovered", pluralize(rules, "rule"))
 }
 
 /// Rules or items over a limit were left out.
@@ -202,7 +254,7 @@ pub(crate) fn transferable(conditions: &[Condition]) -> Vec<Condition> {
 
 /// The conditions about the selector.
 pub(crate) fn of_selector(conditions: &[Condition]) -> Vec<Condition> {
-    of_types(conditions, &[SELECTOR_INFERRED, SELECTOR_SHARED, SELECTOR_VOLATILE])
+    of_types(conditions, &[SELECTOR_INFERRED, SELECTOR_REDUCED, SELECTOR_SHARED, SELECTOR_VOLATILE])
 }
 
 fn of_types(conditions: &[Condition], types: &[&str]) -> Vec<Condition> {
@@ -210,8 +262,16 @@ fn of_types(conditions: &[Condition], types: &[&str]) -> Vec<Condition> {
 }
 
 fn is_learned(condition: &Condition) -> bool {
-    [BLOCKED, SELECTOR_INFERRED, SELECTOR_SHARED, SELECTOR_VOLATILE, STABLE, TRUNCATED]
-        .contains(&&*condition.type_)
+    [
+        BLOCKED,
+        SELECTOR_INFERRED,
+        SELECTOR_REDUCED,
+        SELECTOR_SHARED,
+        SELECTOR_VOLATILE,
+        STABLE,
+        TRUNCATED,
+    ]
+    .contains(&&*condition.type_)
 }
 
 /// A true condition with the time of the newest observation.

@@ -44,6 +44,7 @@ pub fn learned(rules: &str) -> Proposal {
             selector: labels("app=web"),
             origin: SelectorOrigin::Object,
             also_selected: Vec::new(),
+            left_out: netenf_learn::label::Keys::new(),
         },
         rules: std::collections::BTreeMap::new(),
         evidence: Vec::new(),

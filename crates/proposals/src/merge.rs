@@ -55,7 +55,7 @@ pub fn merge(
         status.conditions = condition::replace_one(&known.conditions, other);
         return merged;
     }
-    merged.spec.target_ref = merged.spec.target_ref.or(render::target_ref(&fresh.subject));
+    merged.spec.target_ref.get_or_insert_with(|| render::target_ref(&fresh.subject));
     merged.spec.direction = merged.spec.direction.or(Some(render::direction(fresh.direction)));
 
     let before = body_of(&merged, fresh.direction);

@@ -8,8 +8,8 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use netenf_api::{
-    ExampleConnection, PeerRef, Protocol, Provenance, RuleEvidence, Suggestion, TargetKind,
-    TargetRef, UncoveredPeer, UncoveredReason, WorkloadNetworkPolicyProposal,
+    ExampleConnection, PeerRef, Protocol, Provenance, RuleEvidence, Suggestion, TargetRef,
+    UncoveredPeer, UncoveredReason, WorkloadNetworkPolicyProposal,
     WorkloadNetworkPolicyProposalSpec, WorkloadNetworkPolicyProposalStatus,
 };
 use netenf_learn as learn;
@@ -46,15 +46,14 @@ pub fn proposal(
 
 fn spec(proposal: &model::Proposal) -> WorkloadNetworkPolicyProposalSpec {
     let mut spec = backend::render_spec(proposal);
-    spec.target_ref = target_ref(&proposal.subject);
+    spec.target_ref = Some(target_ref(&proposal.subject));
     spec.direction = Some(direction(proposal.direction));
     spec
 }
 
-/// The reference to a workload in a spec; `None` if the API has no such target kind.
-pub(crate) fn target_ref(subject: &learn::Workload) -> Option<TargetRef> {
-    let kind = subject.kind.parse::<TargetKind>().ok()?;
-    Some(TargetRef { kind, name: subject.name.to_string() })
+/// The reference to a workload in a spec.
+pub(crate) fn target_ref(subject: &learn::Workload) -> TargetRef {
+    TargetRef::new(&subject.kind, &subject.name)
 }
 
 fn status(
@@ -181,14 +180,25 @@ fn reason(reason: model::Reason) -> UncoveredReason {
 }
 
 fn suggestion(suggestion: &model::Suggestion) -> Suggestion {
-    Suggestion {
+    let rendered = Suggestion {
         id: suggestion.id.clone(),
         peer: peer(&suggestion.peer),
         protocol: protocol(suggestion.protocol),
         port: Some(suggestion.port),
         end_port: Some(suggestion.end_port),
         port_count: i64::try_from(suggestion.ports).unwrap_or(i64::MAX),
-        reason: format!("suggested range from {} ports", suggestion.ports),
+        reason: String::new(),
+    };
+    Suggestion { reason: suggestion_reason(&rendered), ..rendered }
+}
+
+/// Why the range is suggested.
+pub(crate) fn suggestion_reason(suggestion: &Suggestion) -> String {
+    let reason = format!("suggested range from {} ports", suggestion.port_count);
+    if condition::is_ephemeral(suggestion) {
+        format!("{reason} that look random: the next start of the server has others")
+    } else {
+        reason
     }
 }
 

@@ -12,7 +12,7 @@ pub use peer_names::{PeerNames, port_text};
 
 /// A workload as `KIND/NAME`, such as `deployment/web`.
 pub fn workload(target: &TargetRef) -> String {
-    format!("{}/{}", target.kind.to_string().to_lowercase(), target.name)
+    format!("{}/{}", target.workload_kind().to_lowercase(), target.name)
 }
 
 /// A peer as one word, followed by its address if the word lacks it: `shop/pod/web(10.0.0.7)`.

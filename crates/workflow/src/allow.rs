@@ -160,7 +160,7 @@ fn peer_selector<S: StoreView>(
     let is_own = |stored: &&Stored| {
         peer.namespace.as_ref() == Some(&stored.object.key().namespace)
             && stored.object.target_ref().is_some_and(|target| {
-                Some(target.kind.to_string()) == peer.kind
+                Some(target.workload_kind()) == peer.kind.as_deref()
                     && Some(&target.name) == peer.name.as_ref()
             })
     };

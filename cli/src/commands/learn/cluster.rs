@@ -154,7 +154,7 @@ impl Learned<'_> {
         let namespace = object.key().namespace;
         let workload = object
             .target_ref()
-            .map(|it| Workload::new(&*namespace, it.kind.to_string(), &*it.name));
+            .map(|target| Workload::new(&*namespace, target.workload_kind(), &*target.name));
         self.global.selected_namespace().is_none_or(|selected| selected == namespace)
             && (self.workloads.is_empty()
                 || workload.is_some_and(|it| self.workloads.contains(&it)))

@@ -1,7 +1,7 @@
 //! Parses the names of objects and workloads on the command line.
 
 use netenf_analysis::endpoint::parse_workload;
-use netenf_api::TargetKind;
+use netenf_api::TargetRef;
 use netenf_store::{ResourceKind, Stored};
 
 use crate::error::CommandError;
@@ -19,8 +19,8 @@ pub(super) struct ObjectReference {
 /// What selects the objects in the namespace.
 #[derive(Debug, PartialEq, Eq)]
 enum Target {
-    /// The proposals and policies of a workload; `None` for a kind that has none.
-    Workload(Option<(TargetKind, String)>),
+    /// The proposals and policies of a workload.
+    Workload(TargetRef),
     /// An object by its name, and by its type if one is given.
     Object(Option<ResourceKind>, String),
 }
@@ -30,7 +30,7 @@ enum Target {
 impl ObjectReference {
     /// Parses `NAME`, `[NAMESPACE/]TYPE/NAME` or `[NAMESPACE/]KIND/NAME`. TYPE is a type of netenf,
     /// and KIND that of a workload.
-    pub(super) fn parse(text: &str, namespace: Option<&str>) -> Result<Self, CommandError> {
+    fn parse(text: &str, namespace: Option<&str>) -> Result<Self, CommandError> {
         let object = |namespace: Option<&str>, kind, name: &str| Self {
             namespace: namespace.map(str::to_owned),
             target: Target::Object(kind, name.to_owned()),
@@ -47,10 +47,37 @@ impl ObjectReference {
             _ => {}
         }
         let workload = parse_workload(text, namespace.or(Some(ANY_NAMESPACE)))?;
-        let kind = workload.kind.parse::<TargetKind>().ok();
         Ok(Self {
             namespace: Some(workload.namespace.to_string()).filter(|own| own != ANY_NAMESPACE),
-            target: Target::Workload(kind.map(|kind| (kind, workload.name.to_string()))),
+            target: Target::Workload(TargetRef::new(&workload.kind, &workload.name)),
+        })
+    }
+
+    /// Parses `text`. It may also name the workload of one of `objects` as lists print it, whatever
+    /// its kind.
+    pub(super) fn find<'a>(
+        text: &str,
+        namespace: Option<&str>,
+        objects: impl IntoIterator<Item = &'a Stored>,
+    ) -> Result<Self, CommandError> {
+        Self::parse(text, namespace)
+            .or_else(|error| Self::find_custom(text, namespace, objects).ok_or(error))
+    }
+
+    fn find_custom<'a>(
+        text: &str,
+        namespace: Option<&str>,
+        objects: impl IntoIterator<Item = &'a Stored>,
+    ) -> Option<Self> {
+        let (namespace, workload) = match text.split_once('/')? {
+            (own, workload) if workload.contains('/') => (Some(own), workload),
+            _ => (namespace, text),
+        };
+        let mut targets = objects.into_iter().filter_map(|stored| stored.object.target_ref());
+        let target = targets.find(|target| crate::output::workload(target) == workload)?;
+        Some(Self {
+            namespace: namespace.map(str::to_owned),
+            target: Target::Workload(target.clone()),
         })
     }
 
@@ -60,12 +87,7 @@ impl ObjectReference {
         let is_in_namespace = self.namespace.as_ref().is_none_or(|own| *own == key.namespace);
         is_in_namespace
             && match &self.target {
-                Target::Workload(workload) => {
-                    let target = stored.object.target_ref();
-                    workload.as_ref().zip(target).is_some_and(|((kind, name), target)| {
-                        target.kind == *kind && target.name == *name
-                    })
-                }
+                Target::Workload(workload) => stored.object.target_ref() == Some(workload),
                 Target::Object(kind, name) => {
                     kind.is_none_or(|kind| kind == key.kind) && *name == key.name
                 }

@@ -95,6 +95,7 @@ fn reason(
             Some(_) if config.external == ExternalPeers::Addresses => None,
             Some(_) | None => Some(Reason::External),
         },
+        "Entity" => Some(Reason::NoSelector),
         "Remote" => Some(Reason::External),
         "Unmanaged" => Some(Reason::Unmanaged),
         "Network" | "NetworkSet" | "Unknown" | "" => Some(Reason::NoAddress),

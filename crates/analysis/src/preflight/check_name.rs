@@ -17,6 +17,8 @@ pub enum CheckName {
     Enforcer,
     /// Selected workloads on the host's network.
     HostNetwork,
+    /// The ports that Linkerd's proxy needs are allowed.
+    Linkerd,
     /// A policy in the root namespace of Istio applies to its own pods only.
     Namespaces,
     /// Policies of other APIs that are not evaluated.
@@ -40,13 +42,14 @@ pub enum CheckName {
 impl CheckName {
     /// The checks that `--accept` accepts if they fail. The others have flags of their own, or
     /// cannot be accepted.
-    pub const ACCEPTED_BY_NAME: [Self; 7] = [
+    pub const ACCEPTED_BY_NAME: [Self; 8] = [
         Self::Window,
         Self::Quiet,
         Self::Traffic,
         Self::Enforcer,
         Self::Dns,
         Self::Ambient,
+        Self::Linkerd,
         Self::Selectors,
     ];
 
@@ -59,6 +62,7 @@ impl CheckName {
             Self::Dns => "dns",
             Self::Enforcer => "enforcer",
             Self::HostNetwork => "host-network",
+            Self::Linkerd => "linkerd",
             Self::Namespaces => "namespaces",
             Self::Policies => "policies",
             Self::Quiet => "quiet",

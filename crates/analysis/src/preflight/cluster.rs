@@ -16,6 +16,7 @@ use netenf_proposals::lifecycle::Resource;
 use super::selectors::{find_missed_pods, target};
 use super::{Check, CheckName, CheckResult, network_policy};
 
+mod linkerd;
 mod waypoint;
 mod workload;
 
@@ -51,6 +52,7 @@ impl<'a> ClusterChecks<'a> {
                 self.host_network(policy),
                 self.hidden_clients(policy),
                 self.tunnel(policy),
+                self.linkerd(policy),
             ]
         });
         let selectors = self.selectors(object);
@@ -194,21 +196,9 @@ impl<'a> ClusterChecks<'a> {
                 selected.any(|own| own.is_ambient)
             }),
         };
-        let missing = [Direction::Ingress, Direction::Egress].into_iter().filter(|side| {
-            let rules = || policy.rules(*side).into_iter().flatten();
-            let tunnels: Vec<&Rule> =
-                rules().filter(|rule| allows_tcp(rule, AMBIENT_TUNNEL_PORT)).collect();
-            let mut tunnelled = rules().filter(|rule| has_tcp(rule) && is_tunnelled(*side, rule));
-            tunnelled.any(|rule| !tunnels.iter().any(|tunnel| has_all_peers(tunnel, rule)))
-        });
-        let details = missing.map(|side| {
-            format!("{}: allow TCP {AMBIENT_TUNNEL_PORT} for the same peers", direction_name(side))
-        });
-        let check = warning(
-            CheckName::Ambient,
-            "directions without the port of Istio's tunnel",
-            details.collect(),
-        )?;
+        let details = missing_tunnels(policy, AMBIENT_TUNNEL_PORT, is_tunnelled);
+        let check =
+            warning(CheckName::Ambient, "directions without the port of Istio's tunnel", details)?;
         let hint = "add the port to the policy, or accept with --accept ambient".to_owned();
         Some(Check { result: CheckResult::Fail, hint: Some(hint), ..check })
     }
@@ -242,6 +232,22 @@ impl<'a> ClusterChecks<'a> {
             details,
         )
     }
+}
+
+/// Names the directions with a tunnelled rule whose peers may not use the port of the tunnel.
+fn missing_tunnels(
+    policy: &Policy,
+    port: u16,
+    is_tunnelled: impl Fn(Direction, &Rule) -> bool,
+) -> Vec<String> {
+    let missing = [Direction::Ingress, Direction::Egress].into_iter().filter(|side| {
+        let rules = || policy.rules(*side).into_iter().flatten();
+        let tunnels: Vec<&Rule> = rules().filter(|rule| allows_tcp(rule, port)).collect();
+        let mut tunnelled = rules().filter(|rule| has_tcp(rule) && is_tunnelled(*side, rule));
+        tunnelled.any(|rule| !tunnels.iter().any(|tunnel| has_all_peers(tunnel, rule)))
+    });
+    let describe = |side| format!("{}: allow TCP {port} for the same peers", direction_name(side));
+    missing.map(describe).collect()
 }
 
 /// The addresses of pods and nodes that the network plugin does not match.

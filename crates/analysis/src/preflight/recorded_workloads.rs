@@ -38,7 +38,7 @@ impl<'a> RecordedWorkloads<'a> {
             Direction::Egress => &self.clients,
             Direction::Ingress => &self.servers,
         };
-        if known.contains(&(namespace.as_str(), target.kind.as_str(), target.name.as_str())) {
+        if known.contains(&(namespace.as_str(), target.workload_kind(), target.name.as_str())) {
             return true;
         }
         let selector = object.selector().map(|selector| translation::selector(selector).0);
@@ -65,6 +65,6 @@ fn subject(edge: &ObservedEdge, direction: Direction) -> &ObservedEndpoint {
 /// The name of the workload; `None` if the peer is none, or if it is unknown.
 fn name(peer: &Peer) -> Option<Name<'_>> {
     let kind = peer.kind.as_deref()?;
-    let is_workload = kind != TargetKind::Pod.as_str() && kind.parse::<TargetKind>().is_ok();
+    let is_workload = kind != TargetKind::Pod.as_str() && netenf_learn::Subjects::All.cover(kind);
     is_workload.then_some((peer.namespace.as_deref()?, kind, peer.name.as_deref()?))
 }

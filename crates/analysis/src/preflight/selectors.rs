@@ -34,7 +34,7 @@ pub fn find_missed_pods(index: &Index, object: &Resource) -> Vec<String> {
 /// The workload that the object is for.
 pub(super) fn target(object: &Resource) -> Option<Workload> {
     let target = object.target_ref()?;
-    Some(Workload::new(object.key().namespace, target.kind.as_str(), target.name.as_str()))
+    Some(Workload::new(object.key().namespace, target.workload_kind(), target.name.as_str()))
 }
 
 /// The pods of the object's workload that its selector does not match.

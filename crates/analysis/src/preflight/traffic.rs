@@ -124,7 +124,7 @@ fn has_observed_rule(object: &Resource) -> bool {
 fn not_recorded(object: &Resource) -> Check {
     let target = object.target_ref();
     let workload = target.map_or_else(String::new, |target| {
-        format!(" {}/{}", target.kind.as_str().to_lowercase(), target.name)
+        format!(" {}/{}", target.workload_kind().to_lowercase(), target.name)
     });
     let namespace = object.key().namespace;
     let message = format!("nothing was recorded for{workload} in the namespace {namespace}");

@@ -189,7 +189,7 @@ fn selectors(object: &Resource) -> impl Iterator<Item = (Workload, &LabelSelecto
 fn subject(object: &Resource) -> PeerRef {
     let target = object.target_ref();
     PeerRef {
-        kind: target.map(|target| target.kind.to_string()),
+        kind: target.map(|target| target.workload_kind().to_owned()),
         namespace: Some(object.key().namespace),
         name: target.map(|target| target.name.clone()),
         ..PeerRef::default()

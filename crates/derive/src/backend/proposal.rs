@@ -27,7 +27,7 @@ pub fn target(policy: &Policy<'_>) -> Option<TargetRef> {
     let id = &policy.workload.id;
     let kind: TargetKind =
         id.kind.parse().ok().filter(|_| policy.workload.origin == Origin::Manifest)?;
-    Some(TargetRef { kind, name: id.name.to_string() })
+    Some(TargetRef { kind, owner_kind: None, name: id.name.to_string() })
 }
 
 /// A policy of [`Derivation::proposals`] as a new proposal, if it has a [`target`].

@@ -13,6 +13,7 @@ use crate::cluster_lookup::{AddressOwner, ClusterLookup};
 use crate::config::PeerKind;
 use crate::gap::MAX_NODES;
 use crate::identity::Identity;
+use crate::label::{Keys, StableLabels, differing_keys};
 use crate::observation::{Entities, FlowEndpoint, Observation, Provider, ReportedIdentity};
 use crate::resolve::{
     ResolvedIdentity, WAYPOINT, depends_on_time, has_only_dns_name, is_remote, remote_identity,
@@ -141,7 +142,8 @@ impl<D: ClusterLookup> Learner<D> {
     ) -> Result<u32, SkipReason> {
         let remote = remote_identity(observation.node.as_deref(), &endpoint.identity);
         let account = || self.mesh_account(observation, endpoint).filter(|_| is_source);
-        let resolved = match remote.or_else(account) {
+        let node = || calling_node(observation).filter(|_| is_source);
+        let resolved = match remote.or_else(account).or_else(node) {
             Some(identity) => ResolvedIdentity::new(identity),
             None => resolve(&self.cluster, endpoint, observation.address_time())?,
         };
@@ -166,10 +168,9 @@ impl<D: ClusterLookup> Learner<D> {
         let id = self.identity_id(identity)?;
         let is_waypoint = self.is_waypoint(endpoint, observation);
         let record = &mut self.identities[id as usize];
-        record.labels = match (record.labels.take(), labels) {
-            (Some(known), Some(labels)) => Some(known.intersection(&labels)),
-            (known, labels) => known.or(labels),
-        };
+        if let Some(labels) = labels {
+            record.add_labels(labels);
+        }
         record.notes.extend(note);
         record.notes.extend(is_waypoint.then_some(WAYPOINT));
         let entities = endpoint.identity.entities;
@@ -247,6 +248,7 @@ impl IdentityRecord {
             rank: rank(&identity),
             identity,
             labels: None,
+            left_out: Keys::new(),
             deleted: None,
             names: BTreeSet::new(),
             notes: BTreeSet::new(),
@@ -255,6 +257,26 @@ impl IdentityRecord {
             is_reported_by_ztunnel: false,
         }
     }
+
+    /// Keeps the labels that another of its pods has too.
+    fn add_labels(&mut self, pod: StableLabels) {
+        let known = self.labels.get_or_insert_with(|| pod.labels.clone());
+        let differing = differing_keys(known, &pod.labels);
+        for key in pod.left_out.into_iter().chain(differing) {
+            keep_smallest(&mut self.left_out, key, MAX_SET_SIZE);
+        }
+        if *known != pod.labels {
+            *known = known.intersection(&pod.labels);
+        }
+    }
+}
+
+/// The reporting node, if it called an address of its own that it translated. In IPVS mode a node
+/// has the address of every Service, and uses that as the client's until it is masqueraded.
+fn calling_node(observation: &Observation) -> Option<Identity> {
+    let is_own = observation.service_address?.ip() == observation.source.address?;
+    let name = observation.node.as_ref().filter(|_| is_own)?.clone();
+    Some(Identity::Node { name, workload: None })
 }
 
 /// Orders identities by how exact they are, then by a hash of their content.

@@ -20,6 +20,7 @@ use crate::totals::{AmbiguousKey, AmbiguousTotals, EdgeKey, ObservationTotals};
 mod ambient;
 mod dns_rule;
 mod draft_content;
+mod linkerd;
 mod observed_edge;
 mod outcome;
 mod peer_rule;
@@ -42,6 +43,8 @@ pub(super) struct Assigner<'a, D> {
     probes: draft_content::Probes,
     dns: ClusterDns,
     api_server: Option<ApiServerTarget>,
+    /// By identity: the namespace of Linkerd's control plane, if its pods have the proxy.
+    linkerd: Vec<Option<Arc<str>>>,
 }
 
 /// Traffic of one kind between two endpoints.
@@ -97,6 +100,7 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
             api_server: learner.cluster.api_server(),
             unsupported: merge_unsupported(learner, &groups),
             probes: draft_content::group_probes(learner, &groups),
+            linkerd: linkerd::find_control_planes(learner, &groups),
             groups,
             merged,
         }

@@ -89,7 +89,7 @@ fn find_node_addresses<D: ClusterLookup>(
         match &record.identity {
             Identity::External(address) => {
                 let is_cache = is_link_local(*address) && !is_provided_by_cloud(*address);
-                (is_cache && !record.is_node_address && is_queried()).then_some(*address)
+                (is_cache && is_queried()).then_some(*address)
             }
             Identity::Node { name, workload: None } if record.is_node_address => {
                 let address = name.parse::<IpAddr>().ok()?;

@@ -70,6 +70,8 @@ pub(super) struct TrafficDetails {
     pub(super) names: BTreeSet<Arc<str>>,
     /// The rule that would allow the peer of an uncovered entry.
     pub(super) rule: Option<RulePeer>,
+    /// Whether the port is an ephemeral one that the server does not declare.
+    pub(super) is_ephemeral: bool,
 }
 
 // === impl Draft ===
@@ -267,6 +269,7 @@ impl UncoveredKey {
 impl TrafficDetails {
     pub(super) fn add(&mut self, other: Self) {
         self.count += other.count;
+        self.is_ephemeral |= other.is_ephemeral;
         self.reason = [self.reason, other.reason].into_iter().flatten().min();
         self.first = [self.first, other.first].into_iter().flatten().min();
         self.last = [self.last, other.last].into_iter().flatten().max();

@@ -72,6 +72,11 @@ impl IdentityGroups {
         declared.or_else(deleted).or_else(|| self.labels[id as usize].clone())
     }
 
+    /// The labels that all flows of `id` have.
+    pub(super) fn reported_labels(&self, id: u32) -> Option<&Labels> {
+        self.labels[id as usize].as_ref()
+    }
+
     /// DNS names of `id`.
     pub(super) fn names(&self, id: u32) -> &BTreeSet<Arc<str>> {
         &self.names[id as usize]
@@ -85,7 +90,10 @@ fn find_representatives<D: ClusterLookup>(learner: &Learner<D>) -> Vec<u32> {
     for (id, record) in (0u32..).zip(&learner.identities) {
         match (&record.identity, &record.labels) {
             (Identity::Node { name, workload: None }, _) => drop(nodes.insert(name, id)),
-            (Identity::Workload(workload), Some(labels)) => {
+            // For the others, resolving has decided with more than labels.
+            (Identity::Workload(workload), Some(labels))
+                if !learner.cluster.has_workload(workload) =>
+            {
                 workloads.push((&*workload.namespace, labels, id));
             }
             _ => {}

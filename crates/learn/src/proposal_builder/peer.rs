@@ -130,7 +130,7 @@ pub(super) fn from_identity(identity: &Identity) -> Peer {
             let name = Some(format!("{cluster}/{name}").into());
             Peer { namespace: namespace.clone(), name, ..kind("Remote") }
         }
-        Identity::IngressProxy => Peer { name: Some("ingress".into()), ..kind("Node") },
+        Identity::IngressProxy => Peer { name: Some("ingress".into()), ..kind("Entity") },
         Identity::Unknown => kind("Unknown"),
     }
 }

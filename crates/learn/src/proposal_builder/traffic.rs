@@ -68,7 +68,7 @@ pub fn resolve_endpoint(
     let declared = resolved.identity.workload().and_then(|workload| cluster.labels(workload));
     let mut peer = peer::from_identity(&resolved.identity);
     peer.names.clone_from(&endpoint.names);
-    Ok(ObservedEndpoint { peer, labels: declared.or(resolved.labels) })
+    Ok(ObservedEndpoint { peer, labels: declared.or(resolved.labels.map(|stable| stable.labels)) })
 }
 
 impl<D: ClusterLookup> Proposals<'_, D> {

@@ -91,7 +91,7 @@ fn the_owner_is_not_guessed_from_the_name_of_a_pod(
 #[case::nothing(Entities::default(), "203.0.113.7", Ok(Identity::External("203.0.113.7".parse().unwrap())))]
 #[case::host(Entities::HOST, "10.0.0.4", Ok(Identity::Node { name: "10.0.0.4".into(), workload: None }))]
 #[case::remote_node(Entities::REMOTE_NODE, "10.0.0.5", Ok(Identity::Node { name: "10.0.0.5".into(), workload: None }))]
-#[case::link_local_of_the_host(Entities::HOST, "169.254.20.10", Ok(Identity::External("169.254.20.10".parse().unwrap())))]
+#[case::link_local_of_the_host(Entities::HOST, "169.254.20.10", Ok(Identity::Node { name: "169.254.20.10".into(), workload: None }))]
 #[case::api_server_on_a_node(Entities::REMOTE_NODE.with(Entities::KUBE_APISERVER), "10.0.0.2", Ok(Identity::ApiServer))]
 #[case::ingress(Entities::INGRESS, "10.244.1.3", Ok(Identity::IngressProxy))]
 #[case::health(Entities::HEALTH, "10.244.1.4", Err(SkipReason::Health))]

@@ -7,10 +7,12 @@ use std::sync::Arc;
 use netenf_learn::cluster_lookup::{
     AddressMatching, AddressOwner, ApiServerTarget, DnsTarget, PodEntry, ServiceTarget,
 };
+use netenf_learn::label::{Keys, LabelRules};
+use netenf_learn::mesh::linkerd_namespace;
 use netenf_learn::{ClusterLookup, DeletedWorkload, PodName, Timestamp, Workload};
 use netenf_policy::{Labels, Protocol, Selector};
 
-use super::{Index, MAX_OWNER_DEPTH, NodeAddress, ObjectKey, Pod, has_more_than_policies};
+use super::{Index, MAX_OWNER_DEPTH, NodeAddress, ObjectKey, Origin, Pod, has_more_than_policies};
 
 /// The letters in the generated part of a pod's name.
 const SUFFIX_LETTERS: &[u8] = b"bcdfghjklmnpqrstvwxz2456789";
@@ -47,6 +49,27 @@ impl ClusterLookup for Index {
         self.workloads.contains_key(workload)
     }
 
+    fn has_object(&self, workload: &Workload) -> bool {
+        self.workloads.get(workload).is_some_and(|entry| entry.origin == Origin::Object)
+    }
+
+    fn label_rules(&self) -> LabelRules {
+        self.label_rules.clone()
+    }
+
+    fn left_out_labels(&self, workload: &Workload) -> Keys {
+        self.workloads.get(workload).map(|entry| entry.left_out.clone()).unwrap_or_default()
+    }
+
+    fn linkerd_namespace(&self, workload: &Workload) -> Option<Arc<str>> {
+        // Linkerd labels the pods when it adds the proxy, and not their template.
+        let mut keys = Vec::new();
+        self.add_pods_of(workload, 0, &mut keys);
+        let pods = keys.iter().filter_map(|key| Some(&self.pods.get(key)?.labels));
+        let template = self.workloads.get(workload).map(|entry| &entry.labels);
+        pods.chain(template).find_map(linkerd_namespace).map(Arc::from)
+    }
+
     fn deleted_workload(&self, workload: &Workload) -> Option<Arc<DeletedWorkload>> {
         self.find_deleted(workload)
     }
@@ -55,14 +78,12 @@ impl ClusterLookup for Index {
         self.top_owner(workload)
     }
 
-    fn workload_by_labels(&self, namespace: &str, labels: &Labels) -> Option<Workload> {
+    fn workloads_by_labels(&self, namespace: &str, labels: &Labels) -> Vec<Workload> {
         let namespace = Arc::from(namespace);
         let selecting = self
             .top_workloads_in(&namespace)
             .filter(|(_, entry)| !entry.selector.is_empty() && entry.selector.matches(labels));
-        let mut selecting = selecting.map(|(workload, _)| workload);
-        let first = selecting.next()?;
-        selecting.next().is_none().then(|| first.clone())
+        selecting.map(|(workload, _)| workload.clone()).collect()
     }
 
     fn address_owner(&self, address: IpAddr, time: Option<Timestamp>) -> Option<AddressOwner> {
@@ -133,13 +154,6 @@ impl ClusterLookup for Index {
         let pods = pods.into_iter().flatten().filter_map(|key| self.pods.get(key));
         let users: BTreeSet<Workload> = pods.map(|pod| self.top_owner(&pod.owner)).collect();
         users.into_iter().collect()
-    }
-
-    fn also_selected(&self, workload: &Workload) -> Vec<Workload> {
-        let Some(own) = self.workloads.get(workload) else { return Vec::new() };
-        let mut selected = self.selected_by(&workload.namespace, &own.selector);
-        selected.retain(|other| other != workload);
-        selected
     }
 
     fn selected_by(&self, namespace: &Arc<str>, selector: &Selector) -> Vec<Workload> {

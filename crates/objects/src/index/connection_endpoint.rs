@@ -12,9 +12,9 @@ use super::{
 };
 
 impl Index {
-    /// Every workload without a controller, sorted. A pod without a controller is a workload too.
+    /// Every workload that is not part of another, sorted. A pod without a controller is a workload too.
     pub fn top_workloads(&self) -> impl Iterator<Item = &Workload> {
-        self.workloads.keys().filter(|workload| !self.owners.contains_key(*workload))
+        self.workloads.keys().filter(|workload| self.is_top(workload))
     }
 
     /// Every workload, with or without a controller, and every pod.
@@ -210,7 +210,7 @@ impl Index {
     }
 
     /// Adds the pods of the workload and of the objects that it controls.
-    fn add_pods_of(&self, workload: &Workload, depth: usize, pods: &mut Vec<ObjectKey>) {
+    pub(super) fn add_pods_of(&self, workload: &Workload, depth: usize, pods: &mut Vec<ObjectKey>) {
         pods.extend(self.pods_by_owner.get(workload).into_iter().flatten().cloned());
         for own in
             self.dependents.get(workload).into_iter().flatten().filter(|_| depth < MAX_OWNER_DEPTH)

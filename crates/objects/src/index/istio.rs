@@ -75,9 +75,10 @@ impl Index {
         namespace: &str,
         selector: &Selector,
     ) -> BTreeSet<Workload> {
-        let workloads = self.workloads.iter().filter(|(workload, entry)| {
-            !self.owners.contains_key(*workload) && selector.matches(&entry.labels)
-        });
+        let workloads = self
+            .workloads
+            .iter()
+            .filter(|(workload, entry)| self.is_top(workload) && selector.matches(&entry.labels));
         let workloads = workloads.map(|(workload, _)| workload.clone());
         let pods = self.pods.values().filter(|pod| selector.matches(&pod.labels));
         let all = workloads.chain(pods.map(|pod| self.top_owner(&pod.owner)));

@@ -126,10 +126,13 @@ impl Pod {
             // address.
             _ => Phase::Pending,
         };
+        let is_name_repeated =
+            pod.metadata.labels.iter().flatten().any(|(_, value)| **value == *key.1);
         Self {
             uid: pod.metadata.uid.as_deref().map(Arc::from),
             created: pod.metadata.creation_timestamp.as_ref().map(timestamp),
             labels: labels(pod.metadata.labels.as_ref()),
+            repeated_name: is_name_repeated.then(|| key.1.clone()),
             owner: owner(key, &pod.metadata),
             host_network: spec.host_network == Some(true),
             node: spec.node_name.as_deref().map(Arc::from),
@@ -184,10 +187,10 @@ impl Pod {
 /// The direct controller, or the pod itself.
 fn owner((namespace, name): &ObjectKey, metadata: &ObjectMeta) -> Workload {
     // The mirror of a static pod is controlled by its node, which is not a workload.
-    let (kind, name) = controller(metadata)
+    let controller = controller(metadata)
         .filter(|owner| owner.kind != "Node")
         .map_or(("Pod", &**name), |owner| (&owner.kind, &owner.name));
-    Workload::new(namespace.clone(), kind, name)
+    Workload::of_controller(namespace.clone(), controller, name)
 }
 
 fn end(status: &PodStatus) -> Option<Timestamp> {

@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 
 use k8s_openapi::api::core::v1::PodTemplateSpec;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
-use netenf_learn::{Timestamp, Workload, label};
+use netenf_learn::label::{Keys, LabelRules, PodOrigin, differing_keys};
+use netenf_learn::{Timestamp, Workload};
 use netenf_policy::{Labels, Selector};
 use serde_json::Value;
 
@@ -65,8 +66,13 @@ impl Index {
         let own_selector = selector
             .map(|selector| translation::selector(selector).0)
             .filter(|own| !own.is_empty());
-        // A Job's selector contains its UID, which the pods of the next run do not have.
-        let selector = own_selector.clone().unwrap_or_else(|| stable_selector(&pods));
+        let controller = controller(metadata);
+        let is_managed = controller.is_some_and(|owner| !workload.is_part_of(&owner.kind));
+        let (selector, left_out) = match own_selector.clone() {
+            Some(own) => self.lasting_selector(own, &pods, is_managed),
+            // A Job's selector contains its UID, which the pods of the next run do not have.
+            None => stable_selector(&self.label_rules, &pods, PodOrigin::Unknown),
+        };
         let ports = template.spec.as_ref().map(pod::ports).unwrap_or_default();
         let probe_ports = template.spec.as_ref().map(ProbePorts::of).unwrap_or_default();
         let labels = if pods.is_empty() { selector.labels.clone() } else { pods };
@@ -74,15 +80,38 @@ impl Index {
             template.spec.as_ref().is_some_and(|spec| spec.host_network == Some(true));
         let account = template.spec.as_ref().map(pod::account);
         let origin = Origin::Object;
-        let entry =
-            WorkloadEntry { selector, labels, ports, probe_ports, account, host_network, origin };
-        let owner = controller(metadata).map(|owner| Owner {
+        let entry = WorkloadEntry {
+            selector,
+            left_out,
+            labels,
+            ports,
+            probe_ports,
+            account,
+            host_network,
+            origin,
+        };
+        let owner = controller.filter(|_| !is_managed).map(|owner| Owner {
             workload: Workload::new(workload.namespace.clone(), &*owner.kind, &*owner.name),
-            dependent: Dependent::Present(entry.inferred_owner(own_selector)),
+            dependent: Dependent::Present(entry.inferred_owner(own_selector, &self.label_rules)),
         });
         self.set_owner(&workload, owner);
         self.deleted_workloads.remove(&workload);
         self.workloads.insert(workload, entry);
+    }
+
+    /// The selector of an object, and the labels that are left out of it. An operator that puts a
+    /// revision into the selector makes a new object for the next one, as Knative does.
+    fn lasting_selector(&self, own: Selector, pods: &Labels, is_managed: bool) -> (Selector, Keys) {
+        let rules = &self.label_rules;
+        let is_replaced = own.labels.iter().any(|(key, _)| rules.is_ignored(key))
+            || (is_managed && rules.selects_one_revision(&own.labels, pods));
+        let stable = is_replaced.then(|| stable_selector(rules, pods, PodOrigin::Unknown));
+        match stable.filter(|(selector, _)| !selector.is_empty()) {
+            Some((selector, left_out)) => {
+                (Selector { requirements: own.requirements, ..selector }, left_out)
+            }
+            None => (own, Keys::new()),
+        }
     }
 
     /// Adds a workload of an unknown kind, such as a Rollout, if it has a pod template. The
@@ -163,7 +192,10 @@ impl Index {
 
     /// Adds what follows from a pod for its owner.
     pub(super) fn update_owner_of(&mut self, pod: &Pod) {
-        self.workloads.entry(pod.owner.clone()).or_default().merge(pod.inferred_workload());
+        let entry = self.workloads.entry(pod.owner.clone()).or_default();
+        if entry.origin <= Origin::Pods {
+            entry.merge(pod.inferred_workload(&self.label_rules));
+        }
     }
 
     /// Updates the owner of a pod that was changed or removed; `old` is the pod before that.
@@ -188,7 +220,8 @@ impl Index {
             Dependent::Deleted(_) => None,
         });
         let pods = self.pods_by_owner.get(workload).into_iter().flatten();
-        let pods = pods.filter_map(|key| self.pods.get(key)).map(Pod::inferred_workload);
+        let pods = pods.filter_map(|key| self.pods.get(key));
+        let pods = pods.map(|pod| pod.inferred_workload(&self.label_rules));
         let mut entry = WorkloadEntry::default();
         dependents.chain(pods).for_each(|inferred| entry.merge(inferred));
         match entry.origin {
@@ -204,9 +237,16 @@ impl Index {
 
 impl Pod {
     /// What follows from this pod for its owner.
-    fn inferred_workload(&self) -> WorkloadEntry {
+    fn inferred_workload(&self, rules: &LabelRules) -> WorkloadEntry {
+        let origin = match self.repeated_name.as_deref() {
+            Some(name) if name == &*self.owner.name => PodOrigin::Bare(name),
+            Some(name) => PodOrigin::Controlled(name),
+            None => PodOrigin::Unknown,
+        };
+        let (selector, left_out) = stable_selector(rules, &self.labels, origin);
         WorkloadEntry {
-            selector: stable_selector(&self.labels),
+            selector,
+            left_out,
             labels: self.labels.clone(),
             ports: distinct(&self.ports),
             probe_ports: self.probe_ports.clone(),
@@ -219,6 +259,7 @@ impl Pod {
     /// Whether both pods have the same owner and give the same result for it.
     fn has_same_template(&self, other: &Self) -> bool {
         self.labels == other.labels
+            && self.repeated_name == other.repeated_name
             && self.ports == other.ports
             && self.probe_ports == other.probe_ports
             && self.account == other.account
@@ -233,14 +274,17 @@ impl WorkloadEntry {
     /// What follows from the object of this entry for its owner; `revision` is the object's
     /// selector. An owner of an unknown kind selects the same pods as its `ReplicaSets`, without
     /// the labels of a single revision.
-    fn inferred_owner(&self, revision: Option<Selector>) -> Self {
+    fn inferred_owner(&self, revision: Option<Selector>, rules: &LabelRules) -> Self {
         let revision = revision.unwrap_or_default();
-        let selector = Selector {
-            labels: label::stable(&revision.labels),
-            requirements: revision.requirements,
+        let (selector, left_out) = stable_selector(rules, &revision.labels, PodOrigin::Unknown);
+        let selector = Selector { requirements: revision.requirements, ..selector };
+        let (selector, left_out) = if selector.is_empty() {
+            stable_selector(rules, &self.labels, PodOrigin::Unknown)
+        } else {
+            (selector, left_out)
         };
-        let selector = if selector.is_empty() { stable_selector(&self.labels) } else { selector };
-        Self { selector, ports: distinct(&self.ports), origin: Origin::Dependents, ..self.clone() }
+        let ports = distinct(&self.ports);
+        Self { selector, left_out, ports, origin: Origin::Dependents, ..self.clone() }
     }
 
     /// Merges another entry for the same workload. The more reliable origin wins; entries of equal
@@ -254,6 +298,8 @@ impl WorkloadEntry {
             return;
         }
         self.labels = self.labels.intersection(&other.labels);
+        self.left_out.extend(differing_keys(&self.selector.labels, &other.selector.labels));
+        self.left_out.extend(other.left_out);
         self.selector.labels = self.selector.labels.intersection(&other.selector.labels);
         self.selector.requirements.retain(|one| other.selector.requirements.contains(one));
         // A rule for this selector would miss the pods on the host's network, so one such pod is
@@ -272,9 +318,10 @@ impl WorkloadEntry {
     }
 }
 
-/// A selector of the labels that stay the same from rollout to rollout.
-fn stable_selector(labels: &Labels) -> Selector {
-    Selector::of_labels(label::stable(labels))
+/// A selector of the labels that stay the same from rollout to rollout, and the keys of the others.
+fn stable_selector(rules: &LabelRules, labels: &Labels, pod: PodOrigin<'_>) -> (Selector, Keys) {
+    let stable = rules.split(labels, pod);
+    (Selector::of_labels(stable.labels), stable.left_out)
 }
 
 fn workload(kind: &Kind, (namespace, name): &ObjectKey) -> Workload {

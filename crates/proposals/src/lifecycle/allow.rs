@@ -3,7 +3,8 @@
 use ipnet::IpNet;
 use k8s_openapi::api::networking::v1::NetworkPolicyPort;
 use netenf_api::{Protocol, Provenance, RuleEvidence};
-use netenf_learn::{AMBIENT_TUNNEL_NOTE, AMBIENT_TUNNEL_PORT, PeerKind};
+use netenf_learn::PeerKind;
+use netenf_learn::mesh::Tunnel;
 
 use super::allow_scope::{self, AllowScope, NewPeer};
 use super::allowed::{Allowed, Warning};
@@ -53,44 +54,43 @@ fn add_peer(
     let peers = allow_scope::new_peers(scope, candidate)?;
     let mut object = resource.clone();
     let mut additions = Vec::new();
-    let is_tunnelled = candidate.is_tunnelled == Some(true) && candidate.protocol == Protocol::Tcp;
-    let tunnelled: Vec<&NewPeer> =
-        peers.iter().filter(|peer| is_tunnelled && peer.block.is_none()).collect();
-    let may_lack_tunnel = object.edit_network_rules(direction, |rules| {
+    let is_tcp = candidate.protocol == Protocol::Tcp;
+    let pods = || peers.iter().filter(|peer| is_tcp && peer.block.is_none());
+    let tunnelled: Vec<(&NewPeer, Tunnel)> =
+        pods().filter_map(|peer| Some((peer, candidate.tunnel?))).collect();
+    let lacking = object.edit_network_rules(direction, |rules| {
         for new in &peers {
             let port = rule::port(candidate.protocol, Some(port), None);
             additions.push(rule::add(rules, new.rule_peer.clone(), port));
         }
-        for new in &tunnelled {
-            additions.push(rule::add(rules, new.rule_peer.clone(), tunnel_port()));
+        for (new, tunnel) in &tunnelled {
+            additions.push(rule::add(rules, new.rule_peer.clone(), tunnel_port(*tunnel)));
         }
-        // Violations do not say whether Istio tunnels them. Other rules of the workload show it.
-        candidate.is_tunnelled.is_none()
-            && candidate.protocol == Protocol::Tcp
-            && rules.iter().any(has_tunnel_port)
-            && peers.iter().any(|peer| peer.block.is_none() && !has_tunnel(rules, peer))
+        // Violations do not say whether a mesh tunnels them. Other rules of the workload show it.
+        [Tunnel::Ambient, Tunnel::Linkerd].into_iter().find(|tunnel| {
+            let has_port = |rule: &&Rule| {
+                rule.ports.iter().any(|port| rule::is_equal(port, &tunnel_port(*tunnel)))
+            };
+            let tunnels: Vec<&Rule> = rules.iter().filter(has_port).collect();
+            candidate.is_violation()
+                && !tunnels.is_empty()
+                && pods()
+                    .any(|peer| tunnels.iter().all(|rule| !rule.peers.contains(&peer.rule_peer)))
+        })
     });
     let mut allowed = finish(object, candidate, &peers, &additions);
-    if may_lack_tunnel == Some(true) {
-        allowed.warnings.push(Warning::Tunnel);
-    }
-    for peer in tunnelled {
-        add_tunnel_evidence(allowed.object.evidence_mut(), candidate, peer);
+    allowed.warnings.extend(lacking.flatten().map(|tunnel| match tunnel {
+        Tunnel::Ambient => Warning::Tunnel,
+        Tunnel::Linkerd => Warning::LinkerdProxy,
+    }));
+    for (peer, tunnel) in tunnelled {
+        add_tunnel_evidence(allowed.object.evidence_mut(), candidate, peer, tunnel);
     }
     Ok(allowed)
 }
 
-/// Whether the rules allow the port of Istio's tunnel for the peer.
-fn has_tunnel(rules: &[Rule], peer: &NewPeer) -> bool {
-    rules.iter().any(|rule| rule.peers.contains(&peer.rule_peer) && has_tunnel_port(rule))
-}
-
-fn has_tunnel_port(rule: &Rule) -> bool {
-    rule.ports.iter().any(|port| rule::is_equal(port, &tunnel_port()))
-}
-
-fn tunnel_port() -> NetworkPolicyPort {
-    rule::port(Protocol::Tcp, Some(AMBIENT_TUNNEL_PORT), None)
+fn tunnel_port(tunnel: Tunnel) -> NetworkPolicyPort {
+    rule::port(Protocol::Tcp, Some(tunnel.port()), None)
 }
 
 fn add_principal(
@@ -180,9 +180,14 @@ fn add_evidence<'a>(
     evidence.insert(position, rule);
 }
 
-/// Adds the evidence that learning gives to the port of Istio's tunnel, after that of the allowed
+/// Adds the evidence that learning gives to the port of a tunnel, after that of the allowed
 /// port.
-fn add_tunnel_evidence(evidence: &mut Vec<RuleEvidence>, candidate: &Candidate, peer: &NewPeer) {
+fn add_tunnel_evidence(
+    evidence: &mut Vec<RuleEvidence>,
+    candidate: &Candidate,
+    peer: &NewPeer,
+    tunnel: Tunnel,
+) {
     let own = |port: u16| {
         evidence.iter().position(|rule| {
             is_same_peer(&rule.peer, &peer.evidence_peer)
@@ -190,11 +195,11 @@ fn add_tunnel_evidence(evidence: &mut Vec<RuleEvidence>, candidate: &Candidate, 
         })
     };
     let allowed = candidate.port.and_then(own);
-    let Some(allowed) = allowed.filter(|_| own(AMBIENT_TUNNEL_PORT).is_none()) else { return };
+    let Some(allowed) = allowed.filter(|_| own(tunnel.port()).is_none()) else { return };
     let tunnel = RuleEvidence {
-        port: Some(AMBIENT_TUNNEL_PORT),
+        port: Some(tunnel.port()),
         provenance: Provenance::Infrastructure,
-        notes: vec![AMBIENT_TUNNEL_NOTE.to_owned()],
+        notes: vec![tunnel.note().to_owned()],
         ..evidence[allowed].clone()
     };
     evidence.insert(allowed + 1, tunnel);

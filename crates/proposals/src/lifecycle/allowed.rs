@@ -53,6 +53,11 @@ pub enum Warning {
         "if Istio's ambient mode tunnels these connections, they stay denied until the policy also allows TCP {AMBIENT_TUNNEL_PORT} for the same pods"
     )]
     Tunnel,
+    /// Linkerd may send the connections to a port that the rule does not allow.
+    #[error(
+        "if both sides have Linkerd's proxy, these connections stay denied until the policy also allows TCP 4143 for the same pods"
+    )]
+    LinkerdProxy,
     /// The rule of the istio backend allows every caller.
     #[error("the rule allows port {port} from everyone, in and outside the mesh")]
     Everyone {

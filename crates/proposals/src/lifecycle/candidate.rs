@@ -5,7 +5,7 @@ use netenf_api::{
     DecidingPolicy, Direction, PeerRef, Protocol, UncoveredPeer, UncoveredReason, Violation,
     ViolationReason,
 };
-use netenf_learn::is_ambient_tunnel_note;
+use netenf_learn::mesh::Tunnel;
 
 use super::identifier;
 use super::peer::violation_peer;
@@ -22,9 +22,8 @@ pub(super) struct Candidate {
     pub(super) protocol: Protocol,
     pub(super) port: Option<u16>,
     pub(super) direction: Option<Direction>,
-    /// Whether learning found that Istio tunnels the connections. `None` for violations, which do
-    /// not show it.
-    pub(super) is_tunnelled: Option<bool>,
+    /// The tunnel of a mesh that learning found for the connections. Violations do not show it.
+    pub(super) tunnel: Option<Tunnel>,
     pub(super) count: i64,
     pub(super) first: Option<Time>,
     pub(super) last: Option<Time>,
@@ -53,7 +52,7 @@ pub(super) fn list(resource: &Resource) -> Vec<Candidate> {
         protocol: suggestion.protocol,
         port: suggestion.port,
         direction: None,
-        is_tunnelled: None,
+        tunnel: None,
         count: 0,
         first: None,
         last: None,
@@ -80,7 +79,7 @@ impl Candidate {
             protocol: entry.protocol,
             port: entry.port,
             direction: None,
-            is_tunnelled: Some(entry.notes.iter().any(|note| is_ambient_tunnel_note(note))),
+            tunnel: entry.notes.iter().find_map(|note| Tunnel::of_note(note)),
             count: entry.count,
             first: entry.first_seen.clone(),
             last: entry.last_seen.clone(),
@@ -96,12 +95,16 @@ impl Candidate {
             protocol: violation.protocol,
             port: violation.dst_port,
             direction: Some(violation.direction),
-            is_tunnelled: None,
+            tunnel: None,
             count: violation.count,
             first: Some(violation.first_seen.clone()),
             last: Some(violation.last_seen.clone()),
             origin: Origin::Violation(violation.reason, violation.decided_by.clone()),
         }
+    }
+
+    pub(super) fn is_violation(&self) -> bool {
+        matches!(self.origin, Origin::Violation(..))
     }
 
     pub(super) fn is_suggestion(&self) -> bool {
@@ -120,6 +123,9 @@ impl Candidate {
     pub(super) fn port(&self) -> Result<u16, RefusalReason> {
         let protocol = self.protocol;
         port_protocol(protocol).ok_or(RefusalReason::ProtocolWithoutRule { protocol })?;
+        if self.peer.kind.as_deref() == Some("Entity") {
+            return Err(RefusalReason::IngressProxy);
+        }
         match &self.origin {
             Origin::Uncovered(UncoveredReason::NodePort) => return Err(RefusalReason::NodePort),
             Origin::Violation(ViolationReason::DeniedByPolicy, by) => {

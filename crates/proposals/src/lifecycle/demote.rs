@@ -167,6 +167,7 @@ fn reason(peer: &PeerRef) -> UncoveredReason {
         Some("Node") => UncoveredReason::Node,
         Some("ApiServer") => UncoveredReason::ApiServer,
         Some("Dns") => UncoveredReason::Dns,
+        Some("Entity") => UncoveredReason::NoSelector,
         _ if peer.namespace.is_some() || peer.identity.is_some() => UncoveredReason::NoSelector,
         _ if peer.address.is_some() => UncoveredReason::External,
         _ => UncoveredReason::NoAddress,

@@ -94,6 +94,9 @@ pub enum RefusalReason {
     /// policy sees.
     #[error("it came through a node port, which a rule cannot name")]
     NodePort,
+    /// Cilium's proxy has an identity of its own, which neither selectors nor addresses match.
+    #[error("no NetworkPolicy matches the proxy of Cilium's Ingress and Gateway API")]
+    IngressProxy,
     /// The source did not report the port.
     #[error("the port of {id} is not known")]
     NoPort {
@@ -302,6 +305,9 @@ impl RefusalReason {
             }
             Self::NodePort => {
                 "allow the peer of the connection in the policy of the pods behind it"
+            }
+            Self::IngressProxy => {
+                "allow it with a CiliumNetworkPolicy and fromEntities: [ingress], then promote with --accept-uncovered"
             }
             Self::NoPort { .. } => "write the rule into the spec by hand, with its port",
             Self::NoAddress { .. } => "find out its address and allow it as a CIDR",

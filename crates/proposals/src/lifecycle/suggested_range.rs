@@ -36,6 +36,7 @@ pub(super) fn accept(resource: &Resource, candidate: &Candidate) -> Result<Allow
     if let Resource::Proposal(proposal) = &mut object {
         let status = Arc::make_mut(proposal).status.get_or_insert_default();
         status.suggestions.retain(|entry| entry.id != suggestion.id);
+        crate::condition::update_stable(status);
     }
     object.recount();
     object.increment_revision();

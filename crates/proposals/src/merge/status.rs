@@ -268,7 +268,7 @@ pub(super) fn merge_suggestions(
                 known.port = known.port.min(one.port);
                 known.end_port = known.end_port.max(one.end_port);
                 known.port_count = known.port_count.max(one.port_count).max(ports(known, rules));
-                known.reason = format!("suggested range from {} ports", known.port_count);
+                known.reason = render::suggestion_reason(known);
             }
             None => merged.push(one),
         }

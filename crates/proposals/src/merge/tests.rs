@@ -135,6 +135,7 @@ fn replaces_inferred_selectors_by_those_of_objects() {
         selector: labels("app=web,tier=x"),
         origin: SelectorOrigin::Inferred,
         also_selected: Vec::new(),
+        left_out: netenf_learn::label::Keys::new(),
     };
     let narrow = RulePeer::Pods { namespace: "shop".into(), selector: labels("app=db,tier=y") };
     first.evidence[0].rule = narrow.clone();
@@ -165,6 +166,7 @@ fn keeps_the_selector_of_an_object_when_it_is_inferred_later() {
         selector: labels("app=web,tier=x"),
         origin: SelectorOrigin::Inferred,
         also_selected: Vec::new(),
+        left_out: netenf_learn::label::Keys::new(),
     };
     let merged = merge(&stored("db:5432"), &fresh, None);
     assert_eq!(merged.spec, stored("db:5432").spec);

@@ -1,4 +1,4 @@
-use netenf_api::TargetKind;
+use netenf_api::TargetRef;
 use netenf_store::ResourceKind;
 
 use super::{ObjectReference, Target};
@@ -35,7 +35,7 @@ fn parses_the_names_that_the_output_format_name_prints() {
 
 #[test]
 fn a_workload_is_a_kind_and_a_name() {
-    let web = || Target::Workload(Some((TargetKind::Deployment, "web".to_owned())));
+    let web = || Target::Workload(TargetRef::new("Deployment", "web"));
     for text in ["deployment/web", "deploy/web", "Deployments/web"] {
         assert_eq!(parse(text, None), (None, web()), "{text}");
     }

@@ -1,6 +1,7 @@
 //! The workloads that selectors match, by namespace.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
@@ -19,6 +20,8 @@ pub(super) struct KnownWorkload<'a> {
     pub(super) is_on_host_network: bool,
     /// Whether Istio tunnels connections to its pods.
     pub(super) is_ambient: bool,
+    /// The namespace of Linkerd's control plane, if its pods have the proxy.
+    pub(super) linkerd: Option<Arc<str>>,
 }
 
 impl<'a> Workloads<'a> {
@@ -37,6 +40,7 @@ impl<'a> Workloads<'a> {
                 labels,
                 is_on_host_network,
                 is_ambient: is_ambient && !is_on_host_network,
+                linkerd: index.linkerd_namespace(workload),
             });
         }
         Self(namespaces)
@@ -61,6 +65,10 @@ impl<'a> Workloads<'a> {
 impl KnownWorkload<'_> {
     pub(super) fn is(&self, workload: &Workload) -> bool {
         self.workload == workload
+    }
+
+    pub(super) fn is_in(&self, namespace: &str) -> bool {
+        *self.workload.namespace == *namespace
     }
 
     /// `namespace/kind/name`.

@@ -35,6 +35,11 @@ status:
     reason: NoWorkloadObject
     status: "True"
     type: SelectorInferred
+  - lastTransitionTime: "1970-01-01T00:00:00Z"
+    message: "the selector leaves out labels that change between pods, runs or revisions: app.kubernetes.io/version, helm.sh/chart"
+    reason: LabelsLeftOut
+    status: "True"
+    type: SelectorReduced
   selector:
     matchLabels:
       app.kubernetes.io/instance: e1
@@ -114,6 +119,8 @@ status:
     count: 1
     services:
     - direct
+    notes:
+    - "its selector leaves out labels that change: app.kubernetes.io/version, helm.sh/chart"
     example:
       source: web-7d9f8b6c5-abcde
       destination: etcd-0

@@ -34,6 +34,11 @@ status:
     reason: NoWorkloadObject
     status: "True"
     type: SelectorInferred
+  - lastTransitionTime: "1970-01-01T00:00:00Z"
+    message: "the selector leaves out labels that change between pods, runs or revisions: debug"
+    reason: LabelsLeftOut
+    status: "True"
+    type: SelectorReduced
   selector:
     matchLabels:
       app: web
@@ -110,6 +115,8 @@ status:
     count: 2
     services:
     - direct
+    notes:
+    - "its selector leaves out labels that change: debug"
     example:
       source: web-7d9f8b6c5-abcde
       destination: db-0

@@ -83,14 +83,17 @@ status:
       destination: db-0
   uncoveredCount: 1
   uncovered:
-  - id: u26avr6
+  - id: u3vsjc4
     peer:
-      kind: External
+      kind: Node
+      name: "169.254.20.10"
       address: "169.254.20.10"
     port: 53
     protocol: UDP
-    reason: LinkLocal
+    reason: Node
     count: 1
+    notes:
+    - "the address belongs to the pod's own node, which Cilium does not match by address: allow it with a CiliumNetworkPolicy and toEntities: [host]"
 ---
 apiVersion: networkenforcer.kubewarden.io/v1alpha1
 kind: WorkloadNetworkPolicyProposal

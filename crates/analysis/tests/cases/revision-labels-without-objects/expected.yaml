@@ -34,6 +34,11 @@ status:
     reason: NoWorkloadObject
     status: "True"
     type: SelectorInferred
+  - lastTransitionTime: "1970-01-01T00:00:00Z"
+    message: "the selector leaves out labels that change between pods, runs or revisions: app.kubernetes.io/version, failure-domain.beta.kubernetes.io/zone, helm.sh/chart, version"
+    reason: LabelsLeftOut
+    status: "True"
+    type: SelectorReduced
   selector:
     matchLabels:
       app: x
@@ -110,6 +115,8 @@ status:
     count: 1
     services:
     - direct
+    notes:
+    - "its selector leaves out labels that change: app.kubernetes.io/version, failure-domain.beta.kubernetes.io/zone, helm.sh/chart, version"
     example:
       source: x-abc
       destination: db-0

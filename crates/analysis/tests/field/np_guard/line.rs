@@ -74,7 +74,8 @@ impl Lines {
 }
 
 pub(super) fn name(workload: &Workload) -> String {
-    format!("{}/{}[{}]", workload.namespace, workload.name, workload.kind)
+    let kind = if *workload.kind == *Workload::CHILD_PODS { "Pod" } else { &workload.kind };
+    format!("{}/{}[{kind}]", workload.namespace, workload.name)
 }
 
 /// The range of addresses that an end is.

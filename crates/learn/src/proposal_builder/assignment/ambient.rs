@@ -12,22 +12,28 @@ use netenf_policy::{Labels, Protocol};
 use super::{Assigner, Side};
 use crate::cluster_lookup::ClusterLookup;
 use crate::config::PeerKind;
+use crate::mesh::Tunnel;
 use crate::proposal::{Peer, RulePeer};
 use crate::proposal_builder::draft::{Draft, RulePort};
-use crate::resolve::{AMBIENT_PROBES, AMBIENT_TUNNEL_PORT};
+use crate::resolve::AMBIENT_PROBES;
 
 impl<D: ClusterLookup> Assigner<'_, D> {
-    /// The port of the tunnel, if the connection from pod to pod may use it.
-    pub(super) fn tunnel_port(&self, side: Side, (protocol, port): RulePort) -> Option<RulePort> {
-        let (_, destination) = side.direction.subject_and_peer(side.subject, side.peer);
+    /// The tunnel of a mesh that the connection from pod to pod may use.
+    pub(super) fn tunnel(&self, side: Side, (protocol, port): RulePort) -> Option<Tunnel> {
+        let (source, destination) = side.direction.subject_and_peer(side.subject, side.peer);
         let is_pod = |id: u32| self.learner.identities[id as usize].identity.namespace().is_some();
-        let is_tunneled = self.learner.config.backend.peers == PeerKind::Network
+        let may_be_tunneled = self.learner.config.backend.peers == PeerKind::Network
             && protocol == Protocol::Tcp
-            && port != AMBIENT_TUNNEL_PORT
-            && is_pod(side.subject)
-            && is_pod(side.peer)
-            && self.is_ambient(destination);
-        is_tunneled.then_some((Protocol::Tcp, AMBIENT_TUNNEL_PORT))
+            && is_pod(source)
+            && is_pod(destination);
+        let tunnel = if !may_be_tunneled {
+            None
+        } else if self.is_ambient(destination) {
+            Some(Tunnel::Ambient)
+        } else {
+            self.has_linkerd_proxies(source, destination).then_some(Tunnel::Linkerd)
+        };
+        tunnel.filter(|tunnel| tunnel.carries(port))
     }
 
     /// Adds the rules for kubelet probes that the subject's containers declare. ztunnel does not

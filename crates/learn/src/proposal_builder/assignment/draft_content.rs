@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use netenf_policy::Protocol;
+
 use super::ambient::probe_peer;
 use super::dns_rule::DnsRule;
 use super::outcome::Subject;
@@ -13,12 +15,14 @@ use crate::cluster_lookup::{AddressOwner, ClusterLookup};
 use crate::config::PeerKind;
 use crate::identity::{Identity, WorkloadSelector};
 use crate::learner::Learner;
+use crate::mesh::Tunnel;
 use crate::observation::{Direction, Network};
-use crate::proposal::{Peer, Provenance, Reason, RulePeer, summarize_workloads};
+use crate::proposal::{
+    FIRST_EPHEMERAL_PORT, Peer, Provenance, Reason, RulePeer, summarize_workloads,
+};
 use crate::proposal_builder::draft::{Draft, RulePort, TrafficDetails, UncoveredKey};
 use crate::proposal_builder::identity_group::IdentityGroups;
 use crate::proposal_builder::{Sorted, peer};
-use crate::resolve::AMBIENT_TUNNEL_NOTE;
 use crate::totals::ObservationTotals;
 use crate::wording::list_some;
 
@@ -27,6 +31,9 @@ const SERVICE_PORT_NOTE: &str = "compat: the network plugin checks the service's
 
 /// How many node addresses a note lists.
 const MAX_NODES_IN_NOTE: usize = 5;
+
+/// How many labels a note lists.
+const MAX_LABELS_IN_NOTE: usize = 10;
 
 /// Kubelet probes under Istio ambient, by probed workload.
 pub(super) type Probes = Sorted<u32, Vec<(RulePort, IpAddr, ObservationTotals)>>;
@@ -57,7 +64,10 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         self.complete_dns_rules(&mut draft, dns_rules);
         match subject.direction {
             Direction::Ingress => self.add_probes(&mut draft, subject.identity),
-            Direction::Egress => self.add_cluster_dns(&mut draft, subject.identity),
+            Direction::Egress => {
+                self.add_cluster_dns(&mut draft, subject.identity);
+                self.add_linkerd_control_plane(&mut draft, subject.identity);
+            }
         }
         draft
     }
@@ -82,6 +92,13 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             (PeerRules::Rules(rules, provenance), Some(port)) => {
                 details.provenance = details.provenance.max(Some(provenance));
                 details.notes.extend(self.note_also_allowed(side.peer));
+                details.notes.extend(self.note_left_out(side.peer));
+                if port == (Protocol::Tcp, Tunnel::Linkerd.port())
+                    && self.has_linkerd_proxies(traffic.source, traffic.destination)
+                {
+                    details.notes.insert(Tunnel::Linkerd.note().into());
+                }
+                details.is_ephemeral = self.is_ephemeral(traffic.destination, port);
                 let additional_ports = self.additional_ports(entry, side, port);
                 let is_dns = self.is_dns(side, port);
                 for rule in rules {
@@ -106,8 +123,8 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             (PeerRules::Uncovered(reason, note), _) => {
                 details.reason = Some(reason);
                 details.notes.extend(note.map(Arc::from));
-                let tunnel = traffic.port.and_then(|port| self.tunnel_port(side, port));
-                details.notes.extend(tunnel.map(|_| Arc::from(AMBIENT_TUNNEL_NOTE)));
+                let tunnel = traffic.port.and_then(|port| self.tunnel(side, port));
+                details.notes.extend(tunnel.map(|tunnel| Arc::from(tunnel.note())));
                 details.rule = self.pods_rule(side.peer);
                 let (key, details) = self.uncovered_entry(entry, side.peer, peer, details);
                 draft.add_uncovered(key, details);
@@ -130,6 +147,21 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             .then(|| format!("its selector selects {} too", summarize_workloads(others)).into())
     }
 
+    /// Names the labels that the selector of the peer leaves out.
+    fn note_left_out(&self, peer: u32) -> Option<Arc<str>> {
+        let keys = &self.groups.selector(peer).ok()?.left_out;
+        let listed = || list_some(keys, MAX_LABELS_IN_NOTE);
+        (!keys.is_empty())
+            .then(|| format!("its selector leaves out labels that change: {}", listed()).into())
+    }
+
+    /// Whether the kernel may have chosen the port for the server.
+    fn is_ephemeral(&self, server: u32, (protocol, port): RulePort) -> bool {
+        let workload = self.learner.identities[server as usize].identity.workload();
+        port >= FIRST_EPHEMERAL_PORT
+            && workload.is_none_or(|own| !self.learner.cluster.declares_port(own, port, protocol))
+    }
+
     /// Ports that the rule also needs because of the network plugin or the mesh, with notes.
     fn additional_ports(
         &self,
@@ -139,7 +171,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
     ) -> Vec<(RulePort, &'static str)> {
         let service_ports = self.service_ports(entry, side, port).into_iter();
         let service_ports = service_ports.map(|number| ((port.0, number), SERVICE_PORT_NOTE));
-        let tunnel = self.tunnel_port(side, port).map(|port| (port, AMBIENT_TUNNEL_NOTE));
+        let tunnel = self.tunnel(side, port).map(|tunnel| ((port.0, tunnel.port()), tunnel.note()));
         service_ports.chain(tunnel).collect()
     }
 
@@ -257,7 +289,7 @@ fn is_private_to_calico(address: IpAddr) -> bool {
 /// The details of a rule for a port that only the network plugin or the mesh needs.
 fn additional_port_details(details: &TrafficDetails, note: &str) -> TrafficDetails {
     let provenance = Some(Provenance::Infrastructure);
-    let mut details = TrafficDetails { provenance, ..details.clone() };
+    let mut details = TrafficDetails { provenance, is_ephemeral: false, ..details.clone() };
     details.notes.insert(note.into());
     details
 }

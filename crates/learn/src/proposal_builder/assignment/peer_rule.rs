@@ -23,6 +23,9 @@ const TO_API_SERVER_NOTE: &str = "Cilium matches no node by address: allow the A
 const FROM_API_SERVER_NOTE: &str = "Cilium matches no node by address: allow the API server with a CiliumNetworkPolicy and fromEntities: [kube-apiserver]";
 const TO_NODE_NOTE: &str = "Cilium matches no node by address: allow nodes with a CiliumNetworkPolicy and toEntities: [host, remote-node]";
 const FROM_NODE_NOTE: &str = "Cilium matches no node by address: allow nodes with a CiliumNetworkPolicy and fromEntities: [host, remote-node]";
+const TO_HOST_NOTE: &str = "the address belongs to the pod's own node, which Cilium does not match by address: allow it with a CiliumNetworkPolicy and toEntities: [host]";
+const FROM_INGRESS_NOTE: &str = "no NetworkPolicy selects the proxy of Cilium's Ingress and Gateway API: allow it with a CiliumNetworkPolicy and fromEntities: [ingress]";
+const TO_INGRESS_NOTE: &str = "no NetworkPolicy selects the proxy of Cilium's Ingress and Gateway API: allow it with a CiliumNetworkPolicy and toEntities: [ingress]";
 
 /// The rules that can allow a peer.
 pub(super) enum PeerRules {
@@ -62,15 +65,25 @@ impl<D: ClusterLookup> Assigner<'_, D> {
                 Some(address) if is_dns_query(direction, port, cluster_dns::PORT) => {
                     PeerRules::Dns(vec![RulePeer::Block(IpNet::from(address))])
                 }
+                _ if direction == Direction::Egress && name.parse().is_ok_and(is_link_local) => {
+                    PeerRules::Uncovered(Reason::Node, Some(TO_HOST_NOTE))
+                }
                 Some(_) | None => PeerRules::Uncovered(Reason::Node, self.node_note(direction)),
             },
-            Identity::Router { .. } | Identity::IngressProxy => {
+            Identity::Router { .. } => {
                 PeerRules::Uncovered(Reason::Node, self.node_note(direction))
+            }
+            Identity::IngressProxy => {
+                let note = match direction {
+                    Direction::Egress => TO_INGRESS_NOTE,
+                    Direction::Ingress => FROM_INGRESS_NOTE,
+                };
+                PeerRules::Uncovered(Reason::NoSelector, Some(note))
             }
             Identity::NodePort { .. } => PeerRules::Uncovered(Reason::NodePort, None),
             Identity::ApiServer => self.rules_for_api_server(peer, direction, port),
             Identity::External(address) if is_link_local(*address) || is_metadata(*address) => {
-                self.rules_for_link_local(peer, *address, direction, port)
+                rules_for_link_local(*address, direction, port)
             }
             Identity::External(address) => match self.learner.config.external {
                 ExternalPeers::Addresses => observed(RulePeer::Block(IpNet::from(*address))),
@@ -171,24 +184,18 @@ impl<D: ClusterLookup> Assigner<'_, D> {
     fn dns_address(&self, name: &str) -> Option<IpAddr> {
         name.parse().ok().filter(|address| self.dns.node_addresses.contains(address))
     }
+}
 
-    /// DNS on a link-local address gets a rule, unless the address belongs to the node: Cilium does
-    /// not match rules for addresses against nodes. The user decides about other link-local
-    /// traffic.
-    fn rules_for_link_local(
-        &self,
-        peer: u32,
-        address: IpAddr,
-        direction: Direction,
-        port: Option<RulePort>,
-    ) -> PeerRules {
-        let is_dns = is_dns_query(direction, port, cluster_dns::PORT);
-        if is_dns && !self.learner.identities[peer as usize].is_node_address {
-            return PeerRules::Dns(vec![RulePeer::Block(IpNet::from(address))]);
-        }
-        let note = (is_metadata(address) && !is_dns).then_some(METADATA_NOTE);
-        PeerRules::Uncovered(Reason::LinkLocal, note)
+/// DNS on a link-local address gets a rule. The user decides about other link-local traffic.
+fn rules_for_link_local(
+    address: IpAddr,
+    direction: Direction,
+    port: Option<RulePort>,
+) -> PeerRules {
+    if is_dns_query(direction, port, cluster_dns::PORT) {
+        return PeerRules::Dns(vec![RulePeer::Block(IpNet::from(address))]);
     }
+    PeerRules::Uncovered(Reason::LinkLocal, is_metadata(address).then_some(METADATA_NOTE))
 }
 
 fn observed(rule: RulePeer) -> PeerRules {

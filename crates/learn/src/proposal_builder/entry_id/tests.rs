@@ -13,7 +13,12 @@ use crate::{Config, Limits};
 
 fn draft() -> Draft {
     let selector = labels("app", "web");
-    Draft::new(WorkloadSelector { selector, origin: SelectorOrigin::Object, also_selected: vec![] })
+    Draft::new(WorkloadSelector {
+        selector,
+        origin: SelectorOrigin::Object,
+        left_out: crate::label::Keys::new(),
+        also_selected: vec![],
+    })
 }
 
 fn labels(key: &str, value: &str) -> Selector {

@@ -200,7 +200,7 @@ fn adds_a_port_to_the_rule_of_its_peer() {
 
 /// Istio's ambient mode sends connections between pods to a port of its own.
 #[rstest]
-#[case::this_version(AMBIENT_TUNNEL_NOTE)]
+#[case::this_version(netenf_learn::AMBIENT_TUNNEL_NOTE)]
 #[case::another_version("Istio ambient: the connection arrives on port 15008")]
 fn also_allows_the_port_of_the_tunnel(#[case] note: &str) {
     let mut own = proposal();
@@ -238,7 +238,7 @@ fn warns_that_a_violation_may_need_the_port_of_the_tunnel(
     for rule in egress {
         let pods = rule.to.iter().flatten().find_map(|peer| peer.pod_selector.clone());
         let has_tunnel = with_tunnel.is_some_and(|name| pods == Some(labels(name)));
-        rule.ports.as_mut().unwrap().extend(has_tunnel.then(tunnel_port));
+        rule.ports.as_mut().unwrap().extend(has_tunnel.then(|| tunnel_port(Tunnel::Ambient)));
     }
     let scope = AllowScope::Peer { selector: Some(labels("db")) };
     let allowed = allow(&own.into(), "k7m2q9x4", &scope).unwrap();

@@ -203,7 +203,8 @@ fn object() -> impl Strategy<Value = Resource> {
                 ..ObjectMeta::default()
             };
             let mut spec = WorkloadNetworkPolicyProposalSpec::kubernetes(body);
-            spec.target_ref = Some(TargetRef { kind: TargetKind::Job, name: "web".to_owned() });
+            spec.target_ref =
+                Some(TargetRef { kind: TargetKind::Job, owner_kind: None, name: "web".to_owned() });
             spec.direction = Some(Direction::Egress);
             // An empty status is not written.
             let status = status.filter(|(rules, uncovered, time)| {

@@ -1,0 +1,81 @@
+//! The ports that service meshes use besides those of applications.
+
+use netenf_policy::Labels;
+
+/// The port of the tunnel (HBONE) between pods in Istio's ambient mode.
+pub const AMBIENT_TUNNEL_PORT: u16 = 15008;
+
+/// The note on rules for the tunnel's port, and on uncovered connections whose rule will need it.
+/// The tunnel hides the port of the connection from the network plugin.
+pub const AMBIENT_TUNNEL_NOTE: &str = "Istio ambient: the connection arrives through a tunnel, which leads to every port of the pod; \
+     limit ports with an AuthorizationPolicy";
+
+/// The label that Linkerd adds to pods with its proxy: the namespace of the control plane.
+const LINKERD_LABEL: &str = "linkerd.io/control-plane-ns";
+
+/// The label of the pods of Linkerd's control plane.
+const LINKERD_COMPONENT_LABEL: &str = "linkerd.io/control-plane-component";
+
+/// The components and TCP ports from which Linkerd's proxy gets its certificate, endpoints and
+/// policies. It does not start without them.
+const LINKERD_CONTROL_PLANE: [(&str, u16); 3] =
+    [("identity", 8080), ("destination", 8086), ("destination", 8090)];
+
+/// How a mesh sends TCP connections between its pods to a port of its own.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Tunnel {
+    /// Istio's ambient mode.
+    Ambient,
+    /// Linkerd's proxy: for opaque ports, and for all ports in recent versions.
+    Linkerd,
+}
+
+/// The namespace of Linkerd's control plane, if a pod with these labels has the proxy.
+pub fn linkerd_namespace(labels: &Labels) -> Option<&str> {
+    labels.value(LINKERD_LABEL)
+}
+
+/// The component, the labels of the pods and the TCP port of each server that Linkerd's proxy needs.
+pub fn linkerd_control_plane() -> impl Iterator<Item = (&'static str, Labels, u16)> {
+    LINKERD_CONTROL_PLANE.into_iter().map(|(component, port)| {
+        (component, Labels::from_iter([(LINKERD_COMPONENT_LABEL, component)]), port)
+    })
+}
+
+impl Tunnel {
+    /// The port on which connections arrive.
+    pub const fn port(self) -> u16 {
+        match self {
+            Self::Ambient => AMBIENT_TUNNEL_PORT,
+            Self::Linkerd => 4143,
+        }
+    }
+
+    /// Whether connections to this port of a pod use the tunnel. Those to the proxy itself do not.
+    pub const fn carries(self, port: u16) -> bool {
+        match self {
+            Self::Ambient => port != self.port(),
+            Self::Linkerd => !matches!(port, 4143 | 4190 | 4191),
+        }
+    }
+
+    /// The note on rules for its port, and on uncovered connections whose rule will need it.
+    pub const fn note(self) -> &'static str {
+        match self {
+            Self::Ambient => AMBIENT_TUNNEL_NOTE,
+            Self::Linkerd => {
+                "Linkerd: the connection can arrive on the proxy's port 4143, which leads to every port of the pod; \
+                 limit ports with a Server"
+            }
+        }
+    }
+
+    /// The tunnel that a stored note is about, also in the words of another version.
+    pub fn of_note(note: &str) -> Option<Self> {
+        match note.split_once(':')?.0 {
+            "Istio ambient" => Some(Self::Ambient),
+            "Linkerd" => Some(Self::Linkerd),
+            _ => None,
+        }
+    }
+}
