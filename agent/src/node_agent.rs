@@ -100,7 +100,9 @@ async fn observe(
 ) -> anyhow::Result<()> {
     let delivery = async {
         match destination {
-            Destination::Controller(target) => Ok(node::send(outbox, target, connection).await),
+            Destination::Controller(target, token_file) => {
+                Ok(node::send(outbox, target, token_file.as_deref(), connection).await)
+            }
             Destination::Recording(path) => record(outbox, &path)
                 .await
                 .with_context(|| format!("cannot write the recording {}", path.display())),

@@ -15,11 +15,13 @@ use tokio::task::JoinHandle;
 pub(crate) use certificates::{CertificateObjects, CertificateOrigin};
 pub(crate) use client::{Client, Server};
 pub(crate) use listener::{Listener, Senders};
+pub(crate) use node_tokens::NodeTokens;
 pub(crate) use recording_reader::Recording;
 
 mod certificates;
 mod client;
 mod listener;
+mod node_tokens;
 mod recording_reader;
 
 /// Maximum number of records that wait for the learner. Then the source waits.
@@ -40,6 +42,9 @@ pub(crate) trait Source: fmt::Debug + Send + Sync {
 
     /// Where its certificates are; `None` without TLS.
     fn certificates(&self) -> Option<&CertificateOrigin>;
+
+    /// Gives it the client of the API server, before it runs.
+    fn connect(&self, _client: &kube::Client) {}
 
     /// Delivers flows until the receiver of `output` is closed, or there are no more.
     fn run(self: Arc<Self>, start: Start, tls: Option<CertificateStore>, output: Output) -> Task;

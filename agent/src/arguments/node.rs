@@ -43,6 +43,10 @@ pub(crate) struct NodeArguments {
     #[arg(long, env = "NETENF_PROVIDER_TLS_SERVER_NAME")]
     provider_tls_server_name: Option<String>,
 
+    /// File with a token of this pod for the audience netenf-node-reports, which proves its node
+    #[arg(long, value_name = "FILE", env = "NETENF_PROVIDER_TOKEN_FILE")]
+    provider_token_file: Option<PathBuf>,
+
     /// Name of this node in the cluster [default: the host name]
     #[arg(long, env = "NODE_NAME", visible_alias = "hostname-override")]
     node_name: Option<String>,
@@ -90,7 +94,8 @@ pub(crate) struct NodeArguments {
 
 /// Where reports go.
 pub(crate) enum Destination {
-    Controller(Target),
+    /// The controller, and the file with the token for it.
+    Controller(Target, Option<PathBuf>),
     Recording(PathBuf),
 }
 
@@ -108,7 +113,10 @@ impl NodeArguments {
             "set either --provider-tls-cert-dir, or --provider-tls-mode insecure for a trial"
         );
         let server_name = server_name(self.provider_tls_server_name.as_deref())?;
-        Ok(Some(Destination::Controller(Target { address, server_name, certificates })))
+        Ok(Some(Destination::Controller(
+            Target { address, server_name, certificates },
+            self.provider_token_file.clone(),
+        )))
     }
 
     /// Like the kubelet, it takes the host name in lower case.

@@ -13,7 +13,8 @@ use rustls::pki_types::ServerName;
 
 use crate::listen_address::ListenAddress;
 use crate::source::{
-    CertificateObjects, CertificateOrigin, Client, Listener, Recording, Senders, Server, Source,
+    CertificateObjects, CertificateOrigin, Client, Listener, NodeTokens, Recording, Senders,
+    Server, Source,
 };
 
 const NODE_ENDPOINT: &str = ":9444";
@@ -65,6 +66,11 @@ pub(crate) struct ProviderArguments {
     /// Whether log shippers and node agents need a client certificate
     #[arg(long, env = "NETENF_PROVIDER_TLS_CLIENT_AUTH", default_value = "require")]
     provider_tls_client_auth: ClientAuthMode,
+
+    /// `ServiceAccount` of the node agents, NAMESPACE/NAME; each may then report only for the node of
+    /// its token
+    #[arg(long, env = "NETENF_NODE_AGENT_ACCOUNT")]
+    node_agent_account: Option<ObjectName>,
 
     /// Namespace of ztunnel; log lines of other namespaces are refused
     #[arg(long, env = "NETENF_ZTUNNEL_NAMESPACE", default_value = "istio-system")]
@@ -183,7 +189,10 @@ impl ProviderArguments {
             ClientAuthMode::Require => ClientAuth::Required,
             ClientAuthMode::None => ClientAuth::None,
         };
-        Ok(Listener { senders, address, certificates: self.required_certificates()?, client_auth })
+        let account = self.node_agent_account.as_ref();
+        let node_tokens = account.map(|own| Arc::new(NodeTokens::new(&own.namespace, &own.name)));
+        let certificates = self.required_certificates()?;
+        Ok(Listener { senders, address, certificates, client_auth, node_tokens })
     }
 
     /// The backend of the policies that the provider enforces. Without a provider it is Kubernetes,

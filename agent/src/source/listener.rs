@@ -11,7 +11,7 @@ use netenf_tls::{CertificateStore, ClientAuth, ServerTls};
 use tokio::task::block_in_place;
 use tokio::time::timeout;
 
-use super::{CertificateOrigin, History, Source, Task};
+use super::{CertificateOrigin, History, NodeTokens, Source, Task};
 use crate::listen_address::ListenAddress;
 
 /// Pause between two attempts to listen.
@@ -24,6 +24,8 @@ pub(crate) struct Listener {
     pub(crate) address: ListenAddress,
     pub(crate) certificates: Option<CertificateOrigin>,
     pub(crate) client_auth: ClientAuth,
+    /// Set if node agents must prove their node.
+    pub(crate) node_tokens: Option<Arc<NodeTokens>>,
 }
 
 /// The clients of a [`Listener`].
@@ -56,6 +58,12 @@ impl Source for Listener {
 
     fn certificates(&self) -> Option<&CertificateOrigin> {
         self.certificates.as_ref()
+    }
+
+    fn connect(&self, client: &kube::Client) {
+        if let Some(tokens) = &self.node_tokens {
+            tokens.connect(client);
+        }
     }
 
     /// Tries again after an error: the certificates may be created later, and the process that uses
@@ -96,7 +104,11 @@ impl Listener {
         }
         output.set_state(State::Streaming);
         let served = match &self.senders {
-            Senders::NodeAgents => node::serve(listener, tls, output.deliveries.clone()).await,
+            Senders::NodeAgents => {
+                let tokens =
+                    self.node_tokens.clone().map(|tokens| tokens as Arc<dyn node::Authenticator>);
+                node::serve(listener, tls, tokens, output.deliveries.clone()).await
+            }
             Senders::LogShippers { ztunnel_namespace } => {
                 otlp::serve(listener, tls, ztunnel_namespace, output).await
             }

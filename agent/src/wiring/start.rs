@@ -72,6 +72,9 @@ pub(super) fn start(
     let writer_client = netenf_cluster::client::without_retries(config.clone())?;
     let writer = Writer::new(writer_client, metrics.writer);
     let client = Client::try_from(config)?;
+    if let Some(source) = &source {
+        source.connect(&client);
+    }
 
     let watches = Watches::start(&client, metrics.watch);
     let server_health = health::start(client.clone(), metrics.health);
@@ -176,7 +179,7 @@ impl Shared {
     ) -> Self {
         let backend = arguments.backend();
         let index = Index::with_istio_root_namespace(arguments.istio_root_namespace.clone());
-        let index = Arc::new(RwLock::new(index));
+        let index = Arc::new(RwLock::new(index.with_label_rules(arguments.learning.label_rules())));
         let enforcer = arguments.provider.enforcer();
         let enforcement = Enforcement::new(Arc::clone(&index), enforcer, backend);
         Self {

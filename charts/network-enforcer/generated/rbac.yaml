@@ -61,7 +61,7 @@ rules:
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, get, patch]
-# Checks who requests metrics (--metrics-secure).
+# Checks who requests metrics (--metrics-secure), and the tokens of node agents.
 - apiGroups: [authentication.k8s.io]
   resources: [tokenreviews]
   verbs: [create]

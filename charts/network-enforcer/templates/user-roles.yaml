@@ -75,6 +75,8 @@ spec:
     expression: request.resource.resource == 'workloadnetworkpolicies'
   - name: label
     expression: object.metadata.?labels[?'networkenforcer.kubewarden.io/promote'].orValue('')
+  - name: decisions
+    expression: object.metadata.?annotations[?'networkenforcer.kubewarden.io/decisions'].orValue('')
   validations:
   # The spec of a proposal with the label is about to become a policy, so it must stay as it is.
   - expression: >-
@@ -102,6 +104,48 @@ spec:
       .namespace(request.namespace).name(request.name).check('delete').allowed()
     reason: Forbidden
     message: {{ print "changing the owner of a policy needs the right to delete it: " $hint | quote }}
+  # The agent takes evidence only from decisions that start like this.
+  - expression: >-
+      !variables.decisions.startsWith('{"byPromoter"') || (oldObject != null && variables.decisions ==
+      oldObject.metadata.?annotations[?'networkenforcer.kubewarden.io/decisions'].orValue(''))
+    reason: Forbidden
+    message: {{ print "restoring evidence needs the right to create workloadnetworkpolicies: " $hint | quote }}
+  # A finalizer would keep a deleted policy in force.
+  - expression: >-
+      dyn(object.metadata).?finalizers.orValue([]).all(name,
+      oldObject != null && name in dyn(oldObject.metadata).?finalizers.orValue([]))
+    reason: Forbidden
+    message: {{ print "adding a finalizer needs the right to create workloadnetworkpolicies: " $hint | quote }}
+{{- $revisions := list . "revision-rights" }}
+---
+# A rollback enforces what a revision says, so those of other users than promoters are marked.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+{{ include "netenf.clusterMetadata" $revisions }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [networkenforcer.kubewarden.io]
+      apiVersions: [v1alpha1]
+      resources: [workloadnetworkpolicyrevisions]
+      operations: [CREATE]
+  matchConditions:
+  - name: may-not-create-policies
+    expression: >-
+      !authorizer.group('networkenforcer.kubewarden.io').resource('workloadnetworkpolicies')
+      .namespace(request.namespace).check('create').allowed()
+  validations:
+  - expression: object.metadata.?labels[?'networkenforcer.kubewarden.io/by-reviewer'].orValue('') == 'true'
+    reason: Forbidden
+    message: a reviewer's revision needs the label networkenforcer.kubewarden.io/by-reviewer=true; upgrade kubectl netenf
+  - expression: object.spec.?author.orValue(request.userInfo.username) == request.userInfo.username
+    reason: Forbidden
+    message: the author of a reviewer's revision must be that reviewer
+  - expression: object.spec.revision <= 1000000000 && !has(dyn(object.metadata).finalizers)
+    reason: Forbidden
+    message: a reviewer's revision must have a number up to 1000000000, and no finalizer
+{{- range $policy := list $policy $revisions }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -109,4 +153,5 @@ kind: ValidatingAdmissionPolicyBinding
 spec:
   policyName: {{ include "netenf.name" $policy | quote }}
   validationActions: [Deny]
+{{- end }}
 {{- end }}

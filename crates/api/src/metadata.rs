@@ -27,6 +27,9 @@ pub const IGNORED_ANNOTATION: &str = "networkenforcer.kubewarden.io/ignored";
 /// Label on a revision: a hash of the name of its proposal or policy.
 pub const HISTORY_LABEL: &str = "networkenforcer.kubewarden.io/history";
 
+/// Label on a revision: with `true`, its author may not change what is enforced.
+pub const BY_REVIEWER_LABEL: &str = "networkenforcer.kubewarden.io/by-reviewer";
+
 /// Label on a `NetworkPolicy` or `AuthorizationPolicy` that `kubectl netenf export` wrote.
 pub const EXPORTED_LABEL: &str = "networkenforcer.kubewarden.io/exported";
 

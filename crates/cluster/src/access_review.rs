@@ -112,12 +112,33 @@ impl AccessReviewer {
         Ok(access)
     }
 
+    /// The user of a token for `audience`, and the node of the pod that the token is bound to.
+    /// `None` if the token is not valid, or not that of a pod on a node.
+    ///
+    /// # Errors
+    /// If the API server does not review the token.
+    pub async fn review_pod_token(
+        &self,
+        token: &str,
+        audience: &str,
+    ) -> Result<Option<(String, String)>, ReviewError> {
+        let review = async {
+            let _permit = self.reviews.acquire().await;
+            self.authenticate(token, Some(audience)).await
+        };
+        let user = timeout(TIMEOUT, review).await.map_err(|_| ReviewError::Timeout)??;
+        Ok(user.and_then(|user| {
+            let node = user.extra?.remove("authentication.kubernetes.io/node-name")?.pop()?;
+            Some((user.username?, node))
+        }))
+    }
+
     fn cached(&self, key: &Key) -> Option<Access> {
         lock(&self.allowed).get(key).or_else(|| lock(&self.refused).get(key))
     }
 
     async fn request(&self, token: &str, verb: &str, path: &str) -> Result<Access, ReviewError> {
-        let Some(user) = self.authenticate(token).await? else {
+        let Some(user) = self.authenticate(token, None).await? else {
             return Ok(Access::Unauthenticated);
         };
         let name = user.username.clone().unwrap_or_default();
@@ -126,8 +147,13 @@ impl AccessReviewer {
     }
 
     /// The user of the token; `None` if the token is not valid.
-    async fn authenticate(&self, token: &str) -> Result<Option<UserInfo>, ReviewError> {
-        let spec = TokenReviewSpec { token: Some(token.to_owned()), audiences: None };
+    async fn authenticate(
+        &self,
+        token: &str,
+        audience: Option<&str>,
+    ) -> Result<Option<UserInfo>, ReviewError> {
+        let audiences = audience.map(|audience| vec![audience.to_owned()]);
+        let spec = TokenReviewSpec { token: Some(token.to_owned()), audiences };
         let review = TokenReview { spec, ..TokenReview::default() };
         let reviews = Api::all(self.client.clone());
         let reviewed = reviews.create(&PostParams::default(), &review).await;

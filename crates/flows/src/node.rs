@@ -15,6 +15,8 @@
 //! not at all, and only once ([`crate::Receipt`]). The next call starts without that history, and accepts
 //! again what was not acknowledged.
 
+use std::sync::Arc;
+
 use netenf_proto::netenf::v1::node_flows_server::NodeFlowsServer;
 use netenf_tls::ServerTls;
 use tokio::net::TcpListener;
@@ -23,6 +25,7 @@ use tokio::sync::mpsc;
 use crate::{Delivery, grpc_server};
 use service::Service;
 
+mod authenticator;
 mod connected_nodes;
 mod convert;
 mod recording;
@@ -32,6 +35,7 @@ mod sample;
 mod sender;
 mod service;
 
+pub use authenticator::{Authenticator, TOKEN_AUDIENCE};
 pub use convert::{MAX_LOSSES, MAX_REPORT_EDGES};
 pub use recording::recording_lines;
 pub use sender::{ReportQueue, send};
@@ -50,16 +54,18 @@ pub const MAX_REPORT_BYTES: usize = 2 << 20;
 const MAX_STREAMS: u32 = 4;
 
 /// Accepts reports until the receiver of `deliveries` is dropped. Without `tls` every client that
-/// reaches the address may report, for any node.
+/// reaches the address may report. Without an `authenticator` it may do so for any node that its
+/// certificate allows.
 ///
 /// # Errors
 /// If the server fails.
 pub async fn serve(
     listener: TcpListener,
     tls: Option<ServerTls>,
+    authenticator: Option<Arc<dyn Authenticator>>,
     deliveries: mpsc::Sender<Delivery>,
 ) -> Result<(), tonic::transport::Error> {
-    run(listener, tls, Service::new(deliveries)).await
+    run(listener, tls, Service::new(deliveries).with_authenticator(authenticator)).await
 }
 
 async fn run(

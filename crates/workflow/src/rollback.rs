@@ -11,14 +11,31 @@ use crate::plan::Plan;
 use crate::store_view::StoreView;
 
 /// Restores the revision with this number, or the previous one. A policy in monitor mode stays
-/// there, since only a promotion runs the preflight.
+/// there, since only a promotion runs the preflight. One in protect mode gets nothing from the
+/// revisions of reviewers.
 pub fn rollback<S: StoreView>(
     store: &S,
     stored: &Stored,
     number: Option<u64>,
 ) -> Result<Plan, S::Error> {
     let current = &stored.object;
-    let revisions = store.revisions(&current.key())?;
+    let mut revisions = store.revisions(&current.key())?;
+    if current.mode() == Some(Mode::Protect) {
+        let of_reviewers = revisions.extract_if(.., |revision| revision.is_by_reviewer);
+        let numbers: Vec<u64> = of_reviewers.map(|revision| revision.number).collect();
+        let is_missing = |number: &u64| revisions.iter().all(|kept| kept.number != *number);
+        if let Some(number) = number.filter(|number| numbers.contains(number) && is_missing(number))
+        {
+            return Err(RequestError::new(
+                format!(
+                    "a reviewer recorded revision {number}, and {} is in protect mode",
+                    current.key()
+                ),
+                "demote the policy, roll it back, and check it with promote --protect",
+            )
+            .into());
+        }
+    }
     let revision = match number {
         Some(number) => revisions.iter().find(|revision| revision.number == number),
         // The agent and kubectl record no revisions, so the last one may not be the current one.
@@ -31,7 +48,7 @@ pub fn rollback<S: StoreView>(
     let mut restored = lifecycle::rollback(current, revision)?;
     for steps in revisions.windows(2) {
         let [before, after] = steps else { continue };
-        if before.number >= revision.number && after.verb == Verb::Allow {
+        if before.number >= revision.number && after.verb == Verb::Allow && !before.is_by_reviewer {
             lifecycle::reopen(&mut restored, &before.object, &after.object);
         }
     }

@@ -79,6 +79,7 @@ impl StoreView for MemoryStore {
             author: None,
             summary: String::new(),
             object: object.clone(),
+            is_by_reviewer: false,
         };
         Ok((1..).zip(&self.revisions).map(revision).collect())
     }

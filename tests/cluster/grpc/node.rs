@@ -19,6 +19,7 @@ use tonic::{Status, Streaming};
 use super::{Agent, TIMEOUT, client, demo_cluster, wait_for};
 
 mod tls;
+mod token;
 
 /// The node agent of `n1`.
 struct Node {
@@ -35,8 +36,17 @@ impl Node {
     }
 
     async fn connect_with(channel: Channel) -> Result<Self, Status> {
+        Self::connect_with_token(channel, None).await
+    }
+
+    async fn connect_with_token(channel: Channel, token: Option<&str>) -> Result<Self, Status> {
         let (reports, receiver) = mpsc::channel(8);
-        let stream = ReceiverStream::new(receiver);
+        let mut stream = tonic::Request::new(ReceiverStream::new(receiver));
+        if let Some(token) = token {
+            stream
+                .metadata_mut()
+                .insert("authorization", format!("Bearer {token}").parse().unwrap());
+        }
         let responses = NodeFlowsClient::new(channel).report_edges(stream).await?;
         Ok(Self { reports, responses: responses.into_inner(), sequence: 0 })
     }

@@ -18,6 +18,12 @@ learning-include-namespaces: {{ join "," . | quote }}
 {{- end }}
 learning-exclude-namespaces: {{ join "," .excludeNamespaces | quote }}
 learning-subjects: {{ quote .subjects }}
+{{- with .ignoreLabels }}
+learning-ignore-labels: {{ join "," . | quote }}
+{{- end }}
+{{- with .selectorLabels }}
+learning-selector-labels: {{ join "," . | quote }}
+{{- end }}
 learning-external-peers: {{ quote .externalPeers }}
 learning-max-rules: {{ int64 .maxRules | quote }}
 learning-max-ports: {{ int64 .maxPorts | quote }}
@@ -31,6 +37,9 @@ provider-name: {{ quote $settings.provider }}
 provider-tls-mode: {{ $settings.tlsMode | replace "generated" "existingSecret" | quote }}
 {{- if $settings.isIstio }}
 ztunnel-namespace: {{ quote .Values.istio.ztunnelNamespace }}
+{{- end }}
+{{- if and $settings.isNode (ne $settings.tlsMode "insecure") }}
+node-agent-account: {{ print .Release.Namespace "/" (include "netenf.name" (list . "node-agent")) | quote }}
 {{- end }}
 {{- if $settings.receiver }}
 provider-endpoint: ":{{ $settings.receiver.port }}"

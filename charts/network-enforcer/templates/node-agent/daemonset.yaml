@@ -55,6 +55,9 @@ spec:
         - --daemon-set={{ .Release.Namespace }}/{{ include "netenf.name" $agent }}
         - {{ print "--metrics-bind-address=" ($values.metricsAddress | default "0") | quote }}
         {{- end }}
+        {{- if ne $settings.tlsMode "insecure" }}
+        - --provider-token-file=/var/run/network-enforcer/token
+        {{- end }}
         - --max-edges={{ int64 $values.maxEdges }}
         - --health-probe-bind-address=127.0.0.1:{{ int $values.healthPort }}
         {{- range $values.args }}
@@ -75,6 +78,7 @@ spec:
       {{- if ne $settings.tlsMode "insecure" }}
         volumeMounts:
         - {name: tls, mountPath: {{ quote $settings.tlsFolder }}, readOnly: true}
+        - {name: token, mountPath: /var/run/network-enforcer, readOnly: true}
       volumes:
       - name: tls
         {{- if eq $settings.tlsMode "issuer" }}
@@ -82,5 +86,10 @@ spec:
         {{- else }}
         secret: {secretName: {{ $values.certificateSecret | default (include "netenf.name" $agent) | quote }}}
         {{- end }}
+      # It proves the node to the controller. The API server does not accept its audience.
+      - name: token
+        projected:
+          sources:
+          - serviceAccountToken: {audience: netenf-node-reports, expirationSeconds: 3600, path: token}
       {{- end }}
 {{- end }}

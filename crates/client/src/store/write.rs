@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use kube::api::{DeleteParams, Patch, PatchParams, PostParams, Preconditions};
 use kube::core::Request;
+use netenf_api::GROUP;
+use netenf_api::metadata::DECISIONS_ANNOTATION;
 use netenf_proposals::lifecycle::Decisions;
 use netenf_store::{Resource, ResourceKey, StoreError, Version};
 use serde::Deserialize as _;
@@ -48,6 +50,7 @@ impl Writer<'_> {
         for _ in 0..ATTEMPTS {
             let (current, mut document) = self.read_again(before, after)?;
             rebase(before, after, &current, &mut document);
+            self.mark_decisions(&current, &mut document);
             let body = document.to_string().into_bytes();
             let request = requests(&key).replace(&key.name, &self.parameters(), body);
             match send(self.connection, &format!("change the {key}"), request) {
@@ -58,12 +61,35 @@ impl Writer<'_> {
         Err(changed(&key))
     }
 
+    /// Marks the decisions in `document` as those of a promoter, if they need it and the user is one.
+    fn mark_decisions(self, current: &Resource, document: &mut Value) {
+        let annotations = &mut document["metadata"]["annotations"];
+        let text = annotations.get(DECISIONS_ANNOTATION).and_then(Value::as_str);
+        let Some(marked) = text.and_then(|text| Decisions::mark_as_promoter(text, current)) else {
+            return;
+        };
+        let policies = format!("workloadnetworkpolicies.{GROUP}");
+        if self.connection.can("create", &policies, Some(&current.key().namespace)).unwrap_or(false)
+        {
+            annotations[DECISIONS_ANNOTATION] = json!(marked);
+        }
+    }
+
     /// Creates the policy with exactly the rules that the user saw. The agent moves the evidence to
     /// it, lists rules that it learned since as uncovered, and deletes the proposal.
     fn promote(self, proposal: &Resource, policy: &Resource) -> Result<Value, StoreError> {
         self.read_again(proposal, policy)?;
         let mut annotated = policy.clone();
         Decisions::between(proposal, policy).annotate(&mut annotated);
+        // The agent may read the decisions before it has moved the evidence.
+        let mut new = json!(policy);
+        new["status"] = Value::Null;
+        let marked = Resource::deserialize(&new).ok().and_then(|new| {
+            Decisions::mark_as_promoter(annotated.annotation(DECISIONS_ANNOTATION)?, &new)
+        });
+        if marked.is_some() {
+            annotated.set_annotation(DECISIONS_ANNOTATION, marked);
+        }
         Ok(self.create(&annotated)?)
     }
 

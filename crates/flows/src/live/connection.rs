@@ -147,20 +147,28 @@ impl Connection {
         method: &'static str,
         request: &impl Message,
     ) -> Result<Streaming<Bytes>, Status> {
-        self.exchange(method, tokio_stream::once(request.encode_to_vec())).await
+        self.exchange(method, None, tokio_stream::once(request.encode_to_vec())).await
     }
 
     /// Calls a method that streams in both directions. The messages are encoded.
     pub(crate) async fn exchange(
         &self,
         method: &'static str,
+        token: Option<&str>,
         requests: impl Stream<Item = Vec<u8>> + Send + 'static,
     ) -> Result<Streaming<Bytes>, Status> {
+        let mut request = Request::new(requests);
+        if let Some(token) = token {
+            let header = format!("Bearer {}", token.trim()).parse();
+            let header =
+                header.map_err(|_| Status::unauthenticated("the token is not one line"))?;
+            request.metadata_mut().insert("authorization", header);
+        }
         let mut sender = self.sender.clone();
         let service = tower::service_fn(move |request| sender.send_request(request));
         Grpc::with_origin(service, self.origin.clone())
             .max_decoding_message_size(MAX_MESSAGE)
-            .streaming(Request::new(requests), PathAndQuery::from_static(method), RawCodec)
+            .streaming(request, PathAndQuery::from_static(method), RawCodec)
             .await
             .map(Response::into_inner)
     }

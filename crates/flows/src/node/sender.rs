@@ -1,6 +1,7 @@
 //! The client of a node agent: sends reports until they are acknowledged.
 
 use std::convert::Infallible;
+use std::path::Path;
 
 use netenf_proto::netenf::v1::{ReportEdgesRequest, ReportEdgesResponse};
 use prost::Message as _;
@@ -25,6 +26,7 @@ pub trait ReportQueue: Sync {
 
 struct Sender<'a, Q> {
     queue: &'a Q,
+    token_file: Option<&'a Path>,
     state: &'a watch::Sender<State>,
 }
 
@@ -33,11 +35,12 @@ struct Sender<'a, Q> {
 pub async fn send(
     queue: &impl ReportQueue,
     target: Target,
+    token_file: Option<&Path>,
     state: &watch::Sender<State>,
 ) -> Infallible {
     state.send_replace(State::Connecting);
     let on_failure = |failure| set_state(state, State::Failed(failure));
-    keep_connected(Sender { queue, state }, target, on_failure).await
+    keep_connected(Sender { queue, token_file, state }, target, on_failure).await
 }
 
 // === impl Sender ===
@@ -45,10 +48,13 @@ pub async fn send(
 impl<Q: ReportQueue> StreamReader for Sender<'_, Q> {
     const ACTION: &'static str = "report to";
     const SERVER: &'static str = "the controller";
-    const WRONG_SERVER: &'static str =
-        "check that it has the provider node, and that the certificate is that of this node";
+    const WRONG_SERVER: &'static str = "check that it has the provider node, and that the certificate and the token are those of this node";
 
     async fn read(&mut self, connection: &Connection) -> Result<Infallible, Status> {
+        // The kubelet replaces the token before it expires.
+        let token = self.token_file.map(std::fs::read_to_string).transpose().map_err(|error| {
+            Status::unauthenticated(format!("cannot read --provider-token-file: {error}"))
+        })?;
         let (requests, stream) = mpsc::channel(1);
         let sending = async {
             let mut sequence = 0;
@@ -61,7 +67,8 @@ impl<Q: ReportQueue> StreamReader for Sender<'_, Q> {
             std::future::pending().await
         };
         let receiving = async {
-            let mut answers = connection.exchange(METHOD, ReceiverStream::new(stream)).await?;
+            let mut answers =
+                connection.exchange(METHOD, token.as_deref(), ReceiverStream::new(stream)).await?;
             while let Some(answer) = answers.message().await? {
                 let answer = ReportEdgesResponse::decode(answer);
                 let answer = answer.map_err(|error| Status::data_loss(error.to_string()))?;

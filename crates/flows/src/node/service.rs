@@ -16,6 +16,7 @@ use tokio::time::interval;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::authenticator::{Authenticator, token};
 use super::connected_nodes::{ConnectedNodes, Disconnection};
 use super::convert::{Converter, window};
 use super::report_sequence::{Acceptance, ReportSequences};
@@ -43,6 +44,7 @@ pub(super) struct Service {
     sequences: Arc<Mutex<ReportSequences>>,
     nodes: Arc<Mutex<ConnectedNodes>>,
     streams: Arc<Semaphore>,
+    authenticator: Option<Arc<dyn Authenticator>>,
 }
 
 /// The stream of one agent.
@@ -52,6 +54,8 @@ struct Stream {
     answers: mpsc::Sender<Acknowledgement>,
     /// The node that the client certificate names, if it names one.
     certified_node: Option<String>,
+    /// The node of the pod whose token the agent sent, if tokens are required.
+    token_node: Option<String>,
     /// The problem that the node reported last.
     problem: String,
     converter: Converter,
@@ -70,7 +74,17 @@ struct Agent {
 impl Service {
     pub(super) fn new(deliveries: mpsc::Sender<Delivery>) -> Self {
         let streams = Arc::new(Semaphore::new(MAX_STREAMS));
-        Self { deliveries, sequences: Arc::default(), nodes: Arc::default(), streams }
+        Self {
+            deliveries,
+            sequences: Arc::default(),
+            nodes: Arc::default(),
+            streams,
+            authenticator: None,
+        }
+    }
+
+    pub(super) fn with_authenticator(self, authenticator: Option<Arc<dyn Authenticator>>) -> Self {
+        Self { authenticator, ..self }
     }
 
     /// The number of open streams.
@@ -148,12 +162,20 @@ impl NodeFlows for Service {
         })?;
         let certificates = request.peer_certs();
         let certified_node = certificates.and_then(|all| all.first().and_then(certified_node));
+        let token_node = match &self.authenticator {
+            Some(authenticator) => {
+                let token = token(request.metadata())?.to_owned();
+                Some(authenticator.node_of(&token).await?)
+            }
+            None => None,
+        };
         let (answers, acknowledgements) = mpsc::channel(1);
         let stream = Stream {
             service: self.clone(),
             reports: request.into_inner(),
             answers,
             certified_node,
+            token_node,
             problem: String::new(),
             converter: Converter::default(),
             _permit: permit,
@@ -333,7 +355,7 @@ impl Stream {
         self.answers.send(Ok(answer)).await.map_err(|_| disconnected())
     }
 
-    /// The agent that the report names, if its certificate allows that.
+    /// The agent that the report names, if its certificate and its token allow that.
     fn agent(&self, report: &ReportEdgesRequest) -> Result<Agent, Status> {
         let is_valid = |letter: char| letter.is_ascii_alphanumeric() || ".-".contains(letter);
         let node = &report.node;
@@ -342,6 +364,11 @@ impl Stream {
         }
         if report.run.is_empty() || report.run.len() > MAX_NAME {
             return Err(Status::invalid_argument(format!("run must have 1 to {MAX_NAME} bytes")));
+        }
+        if let Some(own) = self.token_node.as_ref().filter(|own| *own != node) {
+            return Err(Status::permission_denied(format!(
+                "the agent of the node {own} cannot report for the node {node}"
+            )));
         }
         match &self.certified_node {
             Some(own) if own != node => Err(Status::permission_denied(format!(

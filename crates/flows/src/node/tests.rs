@@ -40,7 +40,7 @@ impl Server {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let (sender, deliveries) = mpsc::channel(CHANNEL_CAPACITY);
-        Self { address, deliveries, task: tokio::spawn(serve(listener, tls, sender)) }
+        Self { address, deliveries, task: tokio::spawn(serve(listener, tls, None, sender)) }
     }
 
     async fn delivery(&mut self) -> Delivery {

@@ -18,6 +18,12 @@ use super::candidate;
 use super::refuse::RuleKey;
 use super::resource::Resource;
 
+mod verify;
+
+/// The start of an annotation whose evidence needs no check. The chart's admission policy lets only
+/// promoters write it.
+const BY_PROMOTER: &str = r#"{"byPromoter":true,"#;
+
 /// The entries of a status that a person added, changed or removed.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
@@ -59,9 +65,14 @@ impl Decisions {
         }
     }
 
-    /// Removes the annotation from `object` and parses it; `None` if there is none.
+    /// Removes the annotation from `object` and parses it; `None` if there is none. Unless a
+    /// promoter marked it, evidence that the status of `object` does not have is left out.
     pub fn take(object: &mut Resource) -> Option<serde_json::Result<Self>> {
-        let decisions = serde_json::from_str(object.annotation(DECISIONS_ANNOTATION)?);
+        let text = object.annotation(DECISIONS_ANNOTATION)?;
+        let mut decisions = serde_json::from_str::<Self>(text);
+        if !text.starts_with(BY_PROMOTER) {
+            decisions = decisions.map(|decisions| decisions.verified(object));
+        }
         object.set_annotation(DECISIONS_ANNOTATION, None);
         Some(decisions)
     }
@@ -70,6 +81,14 @@ impl Decisions {
     pub fn annotate(&self, object: &mut Resource) {
         let text = serde_json::to_string(self).ok().filter(|_| *self != Self::default());
         object.set_annotation(DECISIONS_ANNOTATION, text);
+    }
+
+    /// The annotation with the mark of a promoter; `None` if `object` has all of its evidence. A
+    /// rollback restores entries that the status no longer has.
+    pub fn mark_as_promoter(annotation: &str, object: &Resource) -> Option<String> {
+        let decisions: Self = serde_json::from_str(annotation).ok()?;
+        let fields = annotation.strip_prefix('{')?;
+        (decisions.clone().verified(object) != decisions).then(|| format!("{BY_PROMOTER}{fields}"))
     }
 
     /// The IDs of the uncovered items, violations and suggestions that are removed.
@@ -111,6 +130,7 @@ impl Decisions {
             Resource::Proposal(proposal) => {
                 let status = Arc::make_mut(proposal).status.get_or_insert_default();
                 status.suggestions.retain(|suggestion| !self.removed.contains(&suggestion.id));
+                crate::condition::update_stable(status);
                 status.update_counts();
             }
             Resource::Policy(policy) => {

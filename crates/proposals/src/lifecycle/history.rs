@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use netenf_api::RuleEvidence;
+use netenf_api::{Provenance, RuleEvidence};
 use serde::{Deserialize, Serialize};
 
 use super::body;
@@ -79,6 +79,9 @@ pub struct Revision {
     pub summary: String,
     /// The object after the step.
     pub object: Resource,
+    /// Whether a user recorded it who may not change what is enforced. Its content can be anything.
+    #[serde(skip)]
+    pub is_by_reviewer: bool,
 }
 
 /// Returns `current` with the spec and mode of `revision`, to be written as a new revision.
@@ -101,10 +104,11 @@ pub fn rollback(current: &Resource, revision: &Revision) -> Result<Resource, Ref
         (Resource::Proposal(_), Resource::Policy(_))
         | (Resource::Policy(_), Resource::Proposal(_)) => {}
     }
-    if !current.evidence().is_empty() || !revision.object.evidence().is_empty() {
-        *restored.evidence_mut() = evidence(current.evidence(), revision.object.evidence());
+    let old = trusted_object(revision);
+    if !current.evidence().is_empty() || !old.evidence().is_empty() {
+        *restored.evidence_mut() = evidence(current.evidence(), old.evidence());
     }
-    restore_uncovered(&mut restored, &revision.object);
+    restore_uncovered(&mut restored, &old);
     restored.recount();
     if current.body() != revision.object.body() {
         restored.increment_revision();
@@ -143,7 +147,7 @@ impl NewRevision {
     /// Gives the revision its number.
     pub fn numbered(self, number: u64) -> Revision {
         let Self { time, verb, author, summary, object } = self;
-        Revision { number, time, verb, author, summary, object }
+        Revision { number, time, verb, author, summary, object, is_by_reviewer: false }
     }
 }
 
@@ -159,6 +163,26 @@ fn check(current: &Resource, revision: &Revision) -> Result<(), RefusalReason> {
         return Err(RefusalReason::OtherBackend { number, backend: old.backend() });
     }
     body::check_fields(old)
+}
+
+/// The object of a revision, without observations if a reviewer could have invented them.
+fn trusted_object(revision: &Revision) -> Resource {
+    let mut object = revision.object.clone();
+    if !revision.is_by_reviewer {
+        return object;
+    }
+    for rule in object.evidence_mut() {
+        *rule = RuleEvidence {
+            end_port: rule.end_port,
+            selector: rule.selector.take(),
+            refused: rule.refused,
+            ..RuleEvidence::new(rule.peer.clone(), rule.port, rule.protocol, Provenance::Manual)
+        };
+    }
+    for item in object.uncovered_mut() {
+        (item.count, item.first_seen, item.last_seen) = (0, None, None);
+    }
+    object
 }
 
 /// The old evidence with the current counts. Rules that were added later are refused.

@@ -13,7 +13,15 @@ const ACKNOWLEDGED: &str = r#"{"acknowledgedViolations": [{
 }]}"#;
 
 fn annotated(annotation: Option<&str>) -> Resource {
-    let mut policy = Resource::from(sample::policy(Backend::Kubernetes, Mode::Monitor));
+    let mut policy = sample::policy(Backend::Kubernetes, Mode::Monitor);
+    let decisions: serde_json::Value = ACKNOWLEDGED.parse().unwrap();
+    let violation = decisions["acknowledgedViolations"][0]["violation"].clone();
+    policy
+        .status
+        .get_or_insert_default()
+        .violations
+        .push(serde_json::from_value(violation).unwrap());
+    let mut policy = Resource::from(policy);
     policy.set_annotation(DECISIONS_ANNOTATION, annotation.map(str::to_owned));
     policy
 }

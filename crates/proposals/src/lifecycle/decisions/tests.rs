@@ -73,3 +73,25 @@ fn newer_counts_are_kept(#[values("accept", "refuse", "ack", "undo")] step: &str
     Decisions::between(&policy(1), &decide(&policy(1), step)).apply(&mut newer);
     assert_eq!(status(&newer), status(&decide(&policy(9), step)));
 }
+
+#[test]
+fn the_annotation_cannot_invent_evidence() {
+    let mut stored = policy(1);
+    let mut invented = status(&policy(500));
+    invented["rules"][0]["lastSeen"] = json!(TIME);
+    let mut new_rule = invented["rules"][0].clone();
+    new_rule["port"] = json!(22);
+    invented["rules"].as_array_mut().unwrap().push(new_rule);
+    invented["uncovered"][0]["id"] = json!("new");
+    invented["violations"][0]["id"] = json!("new");
+    invented["removed"] = json!(["known"]);
+    stored.set_annotation(DECISIONS_ANNOTATION, Some(invented.to_string()));
+    Decisions::take(&mut stored).unwrap().unwrap().apply(&mut stored);
+
+    let rules = stored.evidence().iter();
+    let rules: Vec<_> = rules.map(|rule| (rule.count, rule.provenance, &rule.last_seen)).collect();
+    let (observed, manual) = (netenf_api::Provenance::Observed, netenf_api::Provenance::Manual);
+    assert_eq!(rules, [(1, observed, &None), (0, manual, &None)]);
+    assert_eq!(stored.uncovered().iter().map(|item| item.count).collect::<Vec<_>>(), [1, 0]);
+    assert_eq!((stored.violations(), stored.acknowledged()), (policy(1).violations(), &[][..]));
+}
