@@ -42,7 +42,7 @@ impl Server {
         let address = listener.local_addr().unwrap();
         let (sender, deliveries) = mpsc::channel(CHANNEL_CAPACITY);
         let versions = PolicyVersions::default();
-        let task = tokio::spawn(serve(listener, tls, sender, versions.clone()));
+        let task = tokio::spawn(serve(listener, tls, None, sender, versions.clone()));
         Self { address, deliveries, task, versions }
     }
 
