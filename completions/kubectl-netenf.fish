@@ -159,6 +159,12 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s f -l filename -d 'File or folder with manifests; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l chart-version -d 'Version of the chart; by default the latest' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l values -d 'File with values of the chart (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l set -d 'Value of the chart, as for helm (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
 aws-vpc-cni\t''
 azure-npm\t''
@@ -177,7 +183,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l
 ingress\t'Ingress; no egress policies are written'
 egress\t'Egress; no ingress policies are written'
 none\t'Neither; each workload still gets both of its policies'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l unknown-clients -d 'Who may connect to a Service for which no client is declared' -r -f -a "closed\t'Nobody'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l unknown-clients -d 'Who may connect to a port of a Service for which no client is declared' -r -f -a "closed\t'Nobody'
 namespace\t'The pods of its namespace'
 cluster\t'All pods'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l namespaces -d 'Namespaces that get policies; by default those of the workloads, without kube-system' -r
@@ -197,7 +203,8 @@ blocked\t'Only declared connections that are blocked'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l form -d 'Kind of objects to print' -r -f -a "native\t'NetworkPolicy or CiliumNetworkPolicy, which the cluster enforces'
 monitor\t'WorkloadNetworkPolicy in monitor mode, which the agent evaluates'
 protect\t'WorkloadNetworkPolicy in protect mode, which the agent enforces'
-proposal\t'WorkloadNetworkPolicyProposal, with evidence'"
+proposal\t'WorkloadNetworkPolicyProposal, with evidence'
+intent\t'NetworkIntent to complete, with the unknown peers and the hints'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l order-for -d 'Annotate the objects so that this tool applies them before workloads and hooks' -r -f -a "argo-cd\t'Sync waves, and copies for PreSync hooks'
 helm\t'Copies for pre-install and pre-upgrade hooks, also in Flux'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
@@ -238,6 +245,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l accept-hints -d 'Also write rules for connections that are guessed from names'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l running -d 'Derive from the workloads that run in the cluster too; this is the default without manifests'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l read-secrets -d 'Also read the Secrets of those workloads\' namespaces, for the hosts in them'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l from-cluster -d 'Read those objects from the cluster; this is the default if nothing else shows the enforcer'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l save -d 'Store proposals in the cluster'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l explain -d 'Print each connection with its evidence, and all findings, instead of objects'
@@ -245,6 +254,12 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -s f -l filename -d 'File or folder with manifests; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l chart-version -d 'Version of the chart; by default the latest' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l values -d 'File with values of the chart (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l set -d 'Value of the chart, as for helm (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
 aws-vpc-cni\t''
 azure-npm\t''
@@ -263,7 +278,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l 
 ingress\t'Ingress; no egress policies are written'
 egress\t'Egress; no ingress policies are written'
 none\t'Neither; each workload still gets both of its policies'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l unknown-clients -d 'Who may connect to a Service for which no client is declared' -r -f -a "closed\t'Nobody'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l unknown-clients -d 'Who may connect to a port of a Service for which no client is declared' -r -f -a "closed\t'Nobody'
 namespace\t'The pods of its namespace'
 cluster\t'All pods'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l namespaces -d 'Namespaces that get policies; by default those of the workloads, without kube-system' -r
@@ -281,7 +296,8 @@ protect\t'WorkloadNetworkPolicy in protect mode, which the agent enforces and ac
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l accept -d 'Apply although these checks fail' -r -f -a "running\t'Workloads that run already get their first policies, which deny all that is not declared'
 replaced\t'A policy of the same name has rules that the derived one lacks'
 isolated\t'Default-deny blocks pods that get no rules'
-uncovered\t'Declared or guessed connections have no rule'"
+uncovered\t'Declared or guessed connections have no rule, a port has no client, or a peer is unknown'
+unrendered\t'A controller installs workloads that are not rendered; their namespace gets no default-deny'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l settle -d 'Time that nodes get to program the policies, which no API reports' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"

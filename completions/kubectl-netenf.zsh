@@ -141,12 +141,19 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '*-f+[File or folder with manifests; - is standard input (repeatable)]:PLACE:_files' \
 '*--filename=[File or folder with manifests; - is standard input (repeatable)]:PLACE:_files' \
+'*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
+'--release=[Name of the chart'\''s release, which names and labels depend on]:NAME:_default' \
+'--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
+'*--values=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--default-deny=[Directions that are denied for all pods of the managed namespaces]:DIRECTIONS:((both\:"Ingress and egress"
 ingress\:"Ingress; no egress policies are written"
 egress\:"Egress; no ingress policies are written"
 none\:"Neither; each workload still gets both of its policies"))' \
-'--unknown-clients=[Who may connect to a Service for which no client is declared]:WHO:((closed\:"Nobody"
+'--unknown-clients=[Who may connect to a port of a Service for which no client is declared]:WHO:((closed\:"Nobody"
 namespace\:"The pods of its namespace"
 cluster\:"All pods"))' \
 '*--namespaces=[Namespaces that get policies; by default those of the workloads, without kube-system]:NAMES:_default' \
@@ -166,7 +173,8 @@ blocked\:"Only declared connections that are blocked"))' \
 '--form=[Kind of objects to print]:FORM:((native\:"NetworkPolicy or CiliumNetworkPolicy, which the cluster enforces"
 monitor\:"WorkloadNetworkPolicy in monitor mode, which the agent evaluates"
 protect\:"WorkloadNetworkPolicy in protect mode, which the agent enforces"
-proposal\:"WorkloadNetworkPolicyProposal, with evidence"))' \
+proposal\:"WorkloadNetworkPolicyProposal, with evidence"
+intent\:"NetworkIntent to complete, with the unknown peers and the hints"))' \
 '(--against --explain --save)--order-for=[Annotate the objects so that this tool applies them before workloads and hooks]:TOOL:((argo-cd\:"Sync waves, and copies for PreSync hooks"
 helm\:"Copies for pre-install and pre-upgrade hooks, also in Flux"))' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
@@ -207,6 +215,8 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--accept-hints[Also write rules for connections that are guessed from names]' \
+'(--cluster-state)--running[Derive from the workloads that run in the cluster too; this is the default without manifests]' \
+'--read-secrets[Also read the Secrets of those workloads'\'' namespaces, for the hosts in them]' \
 '(--cluster-state)--from-cluster[Read those objects from the cluster; this is the default if nothing else shows the enforcer]' \
 '(--against --cluster-state)--save[Store proposals in the cluster]' \
 '(--against)--explain[Print each connection with its evidence, and all findings, instead of objects]' \
@@ -221,12 +231,19 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '*-f+[File or folder with manifests; - is standard input (repeatable)]:PLACE:_files' \
 '*--filename=[File or folder with manifests; - is standard input (repeatable)]:PLACE:_files' \
+'*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
+'--release=[Name of the chart'\''s release, which names and labels depend on]:NAME:_default' \
+'--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
+'*--values=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--default-deny=[Directions that are denied for all pods of the managed namespaces]:DIRECTIONS:((both\:"Ingress and egress"
 ingress\:"Ingress; no egress policies are written"
 egress\:"Egress; no ingress policies are written"
 none\:"Neither; each workload still gets both of its policies"))' \
-'--unknown-clients=[Who may connect to a Service for which no client is declared]:WHO:((closed\:"Nobody"
+'--unknown-clients=[Who may connect to a port of a Service for which no client is declared]:WHO:((closed\:"Nobody"
 namespace\:"The pods of its namespace"
 cluster\:"All pods"))' \
 '*--namespaces=[Namespaces that get policies; by default those of the workloads, without kube-system]:NAMES:_default' \
@@ -244,7 +261,8 @@ protect\:"WorkloadNetworkPolicy in protect mode, which the agent enforces and ac
 '*--accept=[Apply although these checks fail]:CHECKS:((running\:"Workloads that run already get their first policies, which deny all that is not declared"
 replaced\:"A policy of the same name has rules that the derived one lacks"
 isolated\:"Default-deny blocks pods that get no rules"
-uncovered\:"Declared or guessed connections have no rule"))' \
+uncovered\:"Declared or guessed connections have no rule, a port has no client, or a peer is unknown"
+unrendered\:"A controller installs workloads that are not rendered; their namespace gets no default-deny"))' \
 '--settle=[Time that nodes get to program the policies, which no API reports]:TIME:_default' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \

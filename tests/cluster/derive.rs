@@ -11,6 +11,7 @@ use crate::kubectl::Kubectl;
 
 mod apply;
 mod output;
+mod sources;
 mod with_agent;
 
 /// A namespace and the manifests of a shop for it.

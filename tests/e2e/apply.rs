@@ -1,7 +1,8 @@
 //! From manifests to pods that start behind their policies.
 
 use netenf_testkit::background::Background;
-use netenf_testkit::cluster::Cluster;
+use netenf_testkit::binary::peer_program;
+use netenf_testkit::cluster::{Cluster, image};
 
 use crate::namespace::Namespace;
 use crate::release::Release;
@@ -21,4 +22,28 @@ fn gated_pods_start_and_only_declared_connections_work() {
     wait("web reaches db", || shop.connects("web", "db:5432"));
     wait("guest is blocked", || !shop.connects("guest", "db:5432"));
     assert!(!shop.connects("web", "kubernetes.default:443"));
+}
+
+#[test]
+fn real_servers_from_a_kustomization_answer_behind_default_deny() {
+    let Some(_release) = Release::shared() else { return };
+    let (cluster, store) = (Cluster::shared(), Namespace::create("store"));
+    cluster.load(&image::servers().unwrap()).unwrap();
+    let words = format!("apply -k {REPOSITORY}/tests/e2e/store/prod --wait --timeout 3m");
+    let mut command = cluster.admin().plugin(&words);
+    command.env("PATH", peer_program("kubectl").with_file_name(""));
+    let command = Background::start(command);
+    wait("the workloads are applied", || command.text().contains("deployment/visitor applied"));
+    store.await_workloads();
+    command
+        .ends(0, &["nothing is known to be missing", "store/networkpolicy/default-deny applied"]);
+    let answers = |script: &str, expected: &str| {
+        let exec = ["-n=store", "exec", "deployment/visitor", "--", "sh", "-c", script];
+        cluster.admin().kubectl(&exec).is_ok_and(|answer| answer.contains(expected))
+    };
+    let cache = r"printf 'set a 0 0 5\r\nhello\r\nget a\r\nquit\r\n' | nc -w 10 $PROXY_HOST 11211";
+    wait("the cache answers", || answers(cache, "VALUE a 0 5\r\nhello"));
+    let query = "mariadb --no-defaults --connect-timeout=10 -h $PROXY_HOST -e 'SELECT 6 * 7'";
+    wait("the database answers", || answers(query, "42"));
+    wait("only the proxy reaches it", || !store.connects("visitor", "db:3306"));
 }

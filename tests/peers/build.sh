@@ -37,6 +37,21 @@ install_package() {
   rm -rf "$part/prefix"
 }
 
+# Unpacks the programs in debian.txt and the libraries that this machine lacks. Installing them would start servers.
+unpack_debian() {
+  "$peers/../require.sh" apt-get
+  local wanted missing archive program
+  mapfile -t wanted < <(cut -d' ' -f2 "$peers/$name/debian.txt")
+  mapfile -t missing < <(apt-get install --simulate --no-install-recommends "${wanted[@]}" | awk '$1 == "Inst" {print $2}')
+  mkdir "$part/root" "$part/lib"
+  (cd "$part/root" && apt-get download -qq "${wanted[@]}" "${missing[@]}" >&2) ||
+    fail 3 "cannot download ${wanted[*]}; run apt-get update"
+  for archive in "$part"/root/*.deb; do dpkg-deb --extract "$archive" "$part/root"; done
+  while read -r program _; do cp "$part"/root/usr/*bin/"$program" "$part"; done <"$peers/$name/debian.txt"
+  find "$part/root" -name 'lib*.so.*' -exec cp --dereference {} "$part/lib" \;
+  rm -rf "$part/root"
+}
+
 # Sets the versions that programs report, as their own builds do.
 version_flags() {
   local minor cilium library
@@ -98,6 +113,8 @@ name=$1
 package=$(choose_package)
 if [[ -n $package ]]; then
   result=$cache/${package/=/-}
+elif [[ -f $peers/$name/debian.txt ]]; then
+  result=$cache/$(cat "$peers/$name/debian.txt" /etc/os-release | sha256sum | cut -d' ' -f1)
 else
   [[ -f $peers/$name/go.mod ]] || fail 2 "there is no test peer $peers/$name"
   cd "$peers/$name"
@@ -119,7 +136,13 @@ part=$result.part
 rm -rf "$part"
 mkdir "$part"
 trap clean_up EXIT
-if [[ -n $package ]]; then install_package; else build_module; fi
+if [[ -n $package ]]; then
+  install_package
+elif [[ -f $peers/$name/debian.txt ]]; then
+  unpack_debian
+else
+  build_module
+fi
 [[ -n $(find "$part" -maxdepth 1 -type f -print -quit) ]] || fail 3 "the test peer $name has no program"
 mv -T "$part" "$result"
 echo "the test peer $name took $SECONDS s" >&2

@@ -29,15 +29,15 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_mins(2);
 /// namespaces. No workload is applied before all policies are in force.
 ///
 /// Nothing is applied if that would block traffic whose effect was not shown: of workloads that run
-/// already, of rules that would be removed, of pods that are not in the manifests, or of declared
-/// connections without a rule.
+/// already, of rules that would be removed, of pods that are not in the manifests, of declared
+/// connections without a rule, or of ports and peers that the manifests leave open.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Print the order
   kubectl netenf apply -f manifests --dry-run
 
   # Install an application behind default-deny
-  kubectl netenf apply -f manifests
+  kubectl netenf apply -k overlays/prod
 
   # Also wait until servers are available before their clients are applied
   kubectl netenf apply -f manifests --wait --timeout 10m")]
@@ -78,6 +78,11 @@ enum Form {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    if !args.input.has_source() {
+        return Err(
+            CommandError::usage("no manifests are given").with_hint("add -f, -k or --chart")
+        );
+    }
     let global = &GlobalArgs { dir: None, ..global.clone() }.with_store()?;
     let (Some(cluster), Some(namespace)) = (&global.cluster, &global.namespace) else {
         return Err(netenf_client::ClientError::NoCluster.into());
@@ -94,10 +99,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let language =
         if form == Form::Native { derivation.enforcer.language } else { Language::NetworkPolicy };
     let policies = derivation.policies(language);
-    summary::report_findings(&derivation);
-    summary::report_uncovered(&policies);
+    summary::report_warnings(&derivation, &policies);
     summary::report_assumed_dns(&derivation);
     summary::report_counts(&derivation, &inputs);
+    summary::report_missing(&derivation, &policies);
     for document in inputs.manifests.objects.iter().filter(|it| order::is_other_hook(it)) {
         report(&escaped(&format!("note: {document} is left out, since it is not an install hook")));
     }

@@ -11,8 +11,10 @@ use serde_json::{Value, json};
 
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
-use crate::output::{self, print};
-use crate::wiring::derivation::{DeriveArgs, Inputs, is_incomplete, summary};
+use crate::output::{self, escaped, print, report};
+use crate::wiring::derivation::{
+    DeriveArgs, Inputs, Secrets, is_incomplete, lacks_objects, summary,
+};
 
 mod audit;
 mod explain;
@@ -29,11 +31,19 @@ const CLUSTER: &str = "cluster";
 ///
 /// Prints NetworkPolicies, or CiliumNetworkPolicies for Cilium, with a default-deny policy for each
 /// namespace. With --dir or --save it stores proposals instead, together with what was learned.
-/// Exits with 1 if a document cannot be read; the others are still used.
+/// Without manifests it reads the workloads that run in the namespace.
+///
+/// Exits with 1 if a document cannot be read or workloads are not rendered; the rest is still used.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
-  # Print the policies; -f - reads the output of helm template or kubectl kustomize
+  # Print the policies for files, a kustomization, a chart, or what runs in a namespace
   kubectl netenf derive -f manifests --enforcer calico
+  kubectl netenf derive -k overlays/prod --enforcer calico
+  kubectl netenf derive --chart ./shop --release shop --values prod.yaml --enforcer calico
+  kubectl netenf derive -n shop
+
+  # Print intents to complete with what the manifests do not show
+  kubectl netenf derive -f manifests --enforcer calico --form intent > intents.yaml
 
   # Show why each rule exists, and what the manifests leave open
   kubectl netenf derive -f manifests --enforcer calico --explain
@@ -43,9 +53,16 @@ const CLUSTER: &str = "cluster";
 
   # In CI: do the policies in a folder block a declared connection?
   kubectl netenf derive -f manifests --against ../main/policies --fail-on blocked")]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent flags")]
 pub(crate) struct Args {
     #[command(flatten)]
     input: DeriveArgs,
+    /// Derive from the workloads that run in the cluster too; this is the default without manifests
+    #[arg(long, conflicts_with = "cluster_state")]
+    running: bool,
+    /// Also read the Secrets of those workloads' namespaces, for the hosts in them
+    #[arg(long)]
+    read_secrets: bool,
     /// File or folder with the cluster's objects, which show its DNS, API server and other Services (repeatable)
     #[arg(long, value_name = "PLACE")]
     cluster_state: Vec<PathBuf>,
@@ -90,6 +107,8 @@ enum Form {
     Protect,
     #[value(help = "WorkloadNetworkPolicyProposal, with evidence")]
     Proposal,
+    #[value(help = "NetworkIntent to complete, with the unknown peers and the hints")]
+    Intent,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -114,14 +133,23 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         )
         .with_hint("use one of them, and check NETENF_DIR"));
     }
-    let needs_cluster =
-        args.save || args.from_cluster || args.against.as_deref() == Some(CLUSTER.as_ref());
-    let mut live = needs_cluster.then(|| connect(global)).transpose()?;
+    let is_running = args.running || !args.input.has_source();
+    args.check_flags(is_running)?;
+    let needs_cluster = is_running
+        || args.save
+        || args.from_cluster
+        || args.against.as_deref() == Some(CLUSTER.as_ref());
+    let mut live = needs_cluster.then(|| connect(global, &args.input)).transpose()?;
     let namespace =
         live.as_ref().unwrap_or(global).namespace.clone().unwrap_or_else(|| "default".to_owned());
     let mut inputs = args.input.read(&namespace, Detail::Declared)?;
     inputs.read_state(&args.cluster_state, &namespace)?;
     if let Some(cluster) = live.as_ref().and_then(|live| live.cluster.as_ref()) {
+        if is_running {
+            let secrets = if args.read_secrets { Secrets::Read } else { Secrets::Skip };
+            let selected = (!global.all_namespaces).then_some(&*namespace);
+            args.input.add_running(&mut inputs, cluster, selected, secrets)?;
+        }
         inputs.fetch(cluster, &namespace)?;
     }
     match args.input.derive(&inputs, args.against.as_ref().map(|_| audit::ANY_ENFORCER)) {
@@ -141,13 +169,50 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 }
 
 /// The flags with the cluster of the kubeconfig instead of a folder.
-fn connect(global: &GlobalArgs) -> Result<GlobalArgs, CommandError> {
-    GlobalArgs { dir: None, ..global.clone() }.with_store()
+fn connect(global: &GlobalArgs, input: &DeriveArgs) -> Result<GlobalArgs, CommandError> {
+    let cluster = match netenf_client::Connection::open(&global.kube.options()) {
+        Err(ClientError::NoCluster) if !input.has_source() => {
+            return Err(CommandError::usage(
+                "no manifests are given, and no cluster is configured",
+            )
+            .with_hint("add -f, -k or --chart, or set KUBECONFIG"));
+        }
+        other => other?,
+    };
+    let namespace = global.namespace.as_deref().unwrap_or(cluster.namespace()).to_owned();
+    Ok(GlobalArgs {
+        dir: None,
+        namespace: Some(namespace),
+        cluster: Some(cluster),
+        ..global.clone()
+    })
 }
 
 // === impl Args ===
 
 impl Args {
+    fn check_flags(&self, is_running: bool) -> Result<(), CommandError> {
+        let is_not_printed =
+            self.save || self.explain || self.against.is_some() || self.order_for.is_some();
+        let (message, hint) = if is_running && !self.cluster_state.is_empty() {
+            ("--cluster-state needs manifests", "give them with -f, -k or --chart")
+        } else if self.read_secrets && !is_running {
+            (
+                "--read-secrets is for workloads that run",
+                "add --running, or give the Secrets with -f",
+            )
+        } else if self.form == Form::Intent && (is_not_printed || self.output == Some(Format::Json))
+        {
+            (
+                "--form intent only prints YAML",
+                "leave out --save, --explain, --against, --order-for and -o",
+            )
+        } else {
+            return Ok(());
+        };
+        Err(CommandError::usage(message).with_hint(hint))
+    }
+
     /// Prints, stores or compares the result. `live` has the cluster, if it was read.
     fn finish(
         &self,
@@ -174,14 +239,17 @@ impl Args {
             );
         }
         let store = live.filter(|_| self.save).or(global.folder().map(|_| global));
+        let store = store.filter(|_| self.form != Form::Intent);
         let policies = match (store, self.form) {
-            (None, Form::Native) => derivation.policies(derivation.enforcer.language),
+            (None, Form::Native | Form::Intent) => {
+                derivation.policies(derivation.enforcer.language)
+            }
             (None, Form::Monitor | Form::Protect) => {
                 derivation.policies(netenf_derive::Language::NetworkPolicy)
             }
             (Some(_), _) | (None, Form::Proposal) => derivation.proposals(),
         };
-        let mut exit = if is_incomplete(derivation) { Exit::Negative } else { Exit::Done };
+        let mut exit = if lacks_objects(derivation) { Exit::Negative } else { Exit::Done };
         if let Some(store) = store {
             exit = store::write(store, derivation, &policies, self.dry_run, self.explain, exit)?;
         } else if !self.explain {
@@ -194,14 +262,33 @@ impl Args {
                 explain::text(derivation, &policies)
             })?;
         } else {
-            summary::report_findings(derivation);
-            summary::report_uncovered(&policies);
+            summary::report_warnings(derivation, &policies);
         }
         if store.is_none() && self.form != Form::Proposal {
             summary::report_assumed_dns(derivation);
         }
         summary::report_counts(derivation, inputs);
+        summary::report_missing(derivation, &policies);
+        self.report_next_step(derivation, store.is_some());
         Ok(exit)
+    }
+
+    fn report_next_step(&self, derivation: &Derivation<'_>, is_stored: bool) {
+        let has_intents = !derivation.gaps.is_empty()
+            || derivation.edges.iter().any(|edge| !derivation.is_accepted(edge));
+        let declare = match self.form {
+            _ if !has_intents => "",
+            Form::Intent => "complete these intents and add them with -f, ",
+            Form::Native | Form::Monitor | Form::Protect | Form::Proposal => {
+                "complete the intents that --form intent prints, "
+            }
+        };
+        let monitor = match self.form {
+            _ if is_stored => "monitor with promote --all",
+            Form::Monitor | Form::Proposal => "monitor",
+            Form::Native | Form::Protect | Form::Intent => "monitor with --save and promote",
+        };
+        report(&format!("next: {declare}{monitor}, and protect when no violations appear"));
     }
 
     fn print_objects(
@@ -211,6 +298,7 @@ impl Args {
     ) -> Result<(), CommandError> {
         let language = derivation.enforcer.language;
         let mut objects: Vec<Value> = match self.form {
+            Form::Intent => return print(&escaped(&backend::intent::templates(derivation))),
             Form::Native => {
                 policies.iter().map(|policy| backend::native(policy, language)).collect()
             }
@@ -228,16 +316,21 @@ impl Args {
                 derivation,
                 netenf_derive::Language::NetworkPolicy,
             )),
-            Form::Monitor | Form::Proposal => store::report_left_out(derivation, policies),
+            Form::Monitor | Form::Proposal | Form::Intent => {
+                store::report_left_out(derivation, policies)
+            }
         }
-        match self.order_for {
-            Some(Tool::ArgoCd) => {
-                delivery::annotate(derivation, policies, &mut objects, delivery::Tool::ArgoCd);
+        if let Some(tool) = self.order_for {
+            let tool = match tool {
+                Tool::ArgoCd => delivery::Tool::ArgoCd,
+                Tool::Helm => delivery::Tool::Helm,
+            };
+            for server in delivery::annotate(derivation, policies, &mut objects, tool) {
+                report(&escaped(&format!(
+                    "warning: {server}: if it runs without a policy, only the hooks reach it until they end; \
+                     release the policies once without --order-for first"
+                )));
             }
-            Some(Tool::Helm) => {
-                delivery::annotate(derivation, policies, &mut objects, delivery::Tool::Helm);
-            }
-            None => {}
         }
         print(&match self.output {
             Some(Format::Json) => {

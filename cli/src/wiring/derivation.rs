@@ -1,7 +1,7 @@
 //! Reads manifests and the cluster's objects, and derives policies from them.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::ValueEnum;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
@@ -15,7 +15,11 @@ use netenf_objects::object::Detail;
 use super::cluster_state::{GET_STATE, read_files};
 use crate::error::CommandError;
 
+mod running;
+mod source;
 pub(crate) mod summary;
+
+pub(crate) use running::Secrets;
 
 /// Heading of the flags that say who a symbol is.
 const PEERS: &str = "Peers that manifests do not describe (NAMESPACE/KEY=VALUE, namespace/NAME, CIDR, world; repeatable)";
@@ -23,9 +27,8 @@ const PEERS: &str = "Peers that manifests do not describe (NAMESPACE/KEY=VALUE, 
 /// The flags that `derive` and `apply` share.
 #[derive(Debug, clap::Args)]
 pub(crate) struct DeriveArgs {
-    /// File or folder with manifests; - is standard input (repeatable)
-    #[arg(short = 'f', long = "filename", value_name = "PLACE", required = true)]
-    filename: Vec<PathBuf>,
+    #[command(flatten)]
+    source: source::SourceArgs,
     /// The network plugin that enforces the policies; by default it is found among the objects
     #[arg(long, value_name = "NAME", ignore_case = true)]
     #[arg(value_parser = PossibleValuesParser::new(Plugin::names()).try_map(|name| Plugin::named(&name).ok_or("unknown")))]
@@ -33,7 +36,7 @@ pub(crate) struct DeriveArgs {
     /// Directions that are denied for all pods of the managed namespaces
     #[arg(long, value_enum, default_value_t = DefaultDeny::Both, value_name = "DIRECTIONS")]
     default_deny: DefaultDeny,
-    /// Who may connect to a Service for which no client is declared
+    /// Who may connect to a port of a Service for which no client is declared
     #[arg(long, alias = "permissiveness", value_enum, default_value_t = UnknownClients::Closed, value_name = "WHO")]
     unknown_clients: UnknownClients,
     /// Also write rules for connections that are guessed from names
@@ -106,25 +109,14 @@ pub(crate) struct Inputs {
 // === impl DeriveArgs ===
 
 impl DeriveArgs {
+    /// Whether files, a kustomization or a chart are named.
+    pub(crate) fn has_source(&self) -> bool {
+        !self.source.is_empty()
+    }
+
     /// Reads the manifests. Objects without a namespace belong to `namespace`.
     pub(crate) fn read(&self, namespace: &str, detail: Detail) -> Result<Inputs, CommandError> {
-        let mut inputs = Inputs::default();
-        for path in &self.filename {
-            require_rendered(path)?;
-            read_files(path, "--filename", &mut |name, text| {
-                inputs.manifests.read(name, text, detail, namespace)
-            })?;
-        }
-        if !inputs.manifests.objects.is_empty() {
-            return Ok(inputs);
-        }
-        let cause =
-            inputs.manifests.findings.first().map(|it| format!(": {}: {}", it.subject, it.message));
-        Err(CommandError::failed(format!(
-            "--filename has no Kubernetes objects{}",
-            cause.unwrap_or_default()
-        ))
-        .with_hint("give YAML or JSON files, or the output of helm template or kubectl kustomize"))
+        Ok(Inputs { manifests: self.source.read(namespace, detail)?, ..Inputs::default() })
     }
 
     /// Derives the connections. Without `--enforcer`, `enforcer` replaces the search for one.
@@ -226,16 +218,12 @@ impl Inputs {
 
 /// Whether a document could not be read, so that the result is incomplete.
 pub(crate) fn is_incomplete(derivation: &Derivation<'_>) -> bool {
-    derivation.findings.iter().any(|finding| finding.kind == FindingKind::Invalid)
+    derivation.has_finding(FindingKind::Invalid)
 }
 
-/// The templates of a chart are no YAML.
-fn require_rendered(path: &Path) -> Result<(), CommandError> {
-    if !path.join("Chart.yaml").exists() {
-        return Ok(());
-    }
-    Err(CommandError::usage(format!("{} is a Helm chart", path.display()))
-        .with_hint(format!("pass the output of helm template {} to -f -", path.display())))
+/// Whether the result lacks workloads or other objects, so that the exit code is not 0.
+pub(crate) fn lacks_objects(derivation: &Derivation<'_>) -> bool {
+    is_incomplete(derivation) || derivation.has_finding(FindingKind::Unrendered)
 }
 
 fn parse_namespace(text: &str) -> Result<String, &'static str> {

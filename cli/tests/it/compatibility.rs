@@ -21,6 +21,15 @@ const INTENDED: [&str; 3] = [
     "diff --against-traffic --cluster-state state.yaml --dir policies -o json: [0].items[0].accepted: false is now true",
 ];
 
+/// The intended difference from `42a0bf9a`, whose policy for Cilium denied the requests to a load balancer that enter by
+/// another node.
+const CORRECTED: [&str; 1] = [concat!(
+    "derive -f manifests --enforcer cilium: [2].spec.ingress: ",
+    r#"[{"fromEntities":["world"],"toPorts":[{"ports":[{"port":"8080","protocol":"TCP"}]}]}] is now "#,
+    r#"[{"fromEntities":["remote-node"],"toPorts":[{"ports":[{"port":"8080","protocol":"TCP"}]}]},"#,
+    r#"{"fromEntities":["world"],"toPorts":[{"ports":[{"port":"8080","protocol":"TCP"}]}]}]"#,
+)];
+
 fn copy(from: &Path, to: &Path) {
     if from.is_dir() {
         std::fs::create_dir_all(to).unwrap();
@@ -51,7 +60,7 @@ fn with_files_of(release: &str) -> Environment {
 
 #[rstest]
 #[case("8909e62", &INTENDED)]
-#[case("42a0bf9a", &[])]
+#[case("42a0bf9a", &CORRECTED)]
 fn a_released_folder_and_its_commands_still_work(#[case] release: &str, #[case] intended: &[&str]) {
     let environment = with_files_of(release);
     let commands = environment.read("commands.txt");

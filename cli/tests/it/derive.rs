@@ -193,7 +193,13 @@ fn refuses_what_it_cannot_derive() {
     let environment = Environment::new();
     environment.write("chart/Chart.yaml", "name: shop");
     environment.write("values.yaml", "replicas: 2");
+    environment.write("repo/base/kustomization.yaml", "namespace: store");
+    environment.write("overlay/kustomization.yml", "resources: [../manifests/shop.yaml]");
     let commands = [
+        "",
+        "-f repo",
+        "-f overlay/kustomization.yml",
+        "-f manifests --read-secrets",
         "-f manifests",
         "-f chart --enforcer calico",
         "-f values.yaml --enforcer calico",
@@ -202,6 +208,59 @@ fn refuses_what_it_cannot_derive() {
     assert_snapshot!(
         commands.map(|flags| environment.run(&format!("derive {flags}")).to_string()).concat()
     );
+}
+
+#[rstest]
+#[case("-k manifests", "kubectl")]
+#[case("--chart manifests --release shop", "helm")]
+fn a_missing_renderer_is_named_and_nothing_is_written(#[case] flags: &str, #[case] program: &str) {
+    let environment = Environment::new();
+    let words = format!("{STORE} {flags}");
+    let mut command = environment.command(&words.split(' ').collect::<Vec<_>>());
+    let run = environment.run_command(command.env("PATH", environment.path(".")), b"");
+    assert!(run.stderr.starts_with(&format!("error: cannot run {program}: ")), "{run}");
+    assert_eq!((run.code, environment.path("policies").exists()), (3, false));
+}
+
+#[test]
+fn a_kustomization_that_only_lists_its_files_is_a_folder() {
+    let environment = Environment::new();
+    let expected = environment.run_ok(DERIVE);
+    environment.write("manifests/kustomization.yaml", "resources: [./shop.yaml]");
+    assert_eq!(environment.run_ok(DERIVE), expected);
+}
+
+#[rstest]
+#[case::unrendered("gitops")]
+#[case::closed_port_before_unknown_hosts("warning-order")]
+fn the_gravest_finding_is_first_and_repeats_are_merged(#[case] case: &str) {
+    let Some(shared) = netenf_testkit::shared() else { return };
+    let manifests = std::fs::read(shared.join(format!("reports/derive/{case}.yaml"))).unwrap();
+    let command = "derive -f - --enforcer calico --form";
+    let environment = Environment::new();
+    let native = environment.run_with_input(&format!("{command} native"), &manifests);
+    assert_eq!(native.stdout.contains("default-deny"), native.code == 0);
+    assert_snapshot!(case, environment.run_with_input(&format!("{command} intent"), &manifests));
+}
+
+#[test]
+fn a_port_without_a_client_is_not_protected_until_an_intent_decides() {
+    let environment = Environment::new();
+    let manifests = environment.read("manifests/shop.yaml");
+    environment.write(
+        "manifests/shop.yaml",
+        manifests.replace("[{port: 5432}]", "[{port: 5432}, {port: 8008}]"),
+    );
+    environment.run_ok(STORE);
+    environment.run_ok("promote --all --dir policies");
+    let protect =
+        "promote statefulset/db -n shop --protect --accept window,enforcer --dir policies";
+    let is_stopped = || environment.run(protect).to_string().contains("uncovered: 1 (UnknownOwner");
+    assert!(is_stopped(), "{}", environment.run(protect));
+    let intents = environment.run_ok(&format!("{DERIVE} --form intent"));
+    environment.write("manifests/intents.yaml", intents.replace("# - \"8008", "- \"8008"));
+    environment.run_ok(STORE);
+    assert!(!is_stopped());
 }
 
 #[test]

@@ -70,6 +70,28 @@ impl Connection {
         self.list_resources(listed(ROUTE_CLASSES, false), None, &mut add).map(drop)
     }
 
+    /// Passes the objects of `resources` in a namespace, or without one those of the whole cluster.
+    ///
+    /// Returns the resources that the user may not list.
+    pub fn list_in(
+        &self,
+        namespace: Option<&str>,
+        resources: Resources,
+        mut add: impl FnMut(&str),
+    ) -> Result<Vec<&'static str>, ClientError> {
+        let served = self.served_versions()?;
+        let mut forbidden = Vec::new();
+        for (plural, versions) in resources {
+            let version = versions.iter().find(|version| served.iter().any(|own| own == *version));
+            if let Some(version) = version
+                && !self.list_if_allowed(&Collection::new(version, plural, namespace), &mut add)?
+            {
+                forbidden.push(*plural);
+            }
+        }
+        Ok(forbidden)
+    }
+
     /// The names of all namespaces.
     pub fn namespaces(&self) -> Result<Vec<String>, ClientError> {
         let (api, all) = (kube::Api::<Namespace>::all(self.client()), ListParams::default());

@@ -4,7 +4,7 @@
 address: [addr, addrs, address, addresses, broker, brokers, dsn, endpoint, endpoints, host, hosts, hostname, server, servers, upstream, uri, uris, url, urls]
 
 # These often do. They are not enough for a Service with a common name.
-weakAddress: [backend, connect, connection, curl, h, ip, master, nodes, peers, proxy, seeds, service, services, source, svc, target, targets, wget]
+weakAddress: [backend, connect, connection, curl, h, ip, join, master, members, nodes, peers, proxy, seeds, service, services, source, svc, target, targets, voters, wget]
 
 commonNames: [admin, api, app, backend, cache, client, controller, data, database, default, main, manager, master, metrics, proxy, server, service, test, ui, web, webhook, worker]
 
@@ -54,3 +54,12 @@ notDialedLast: [image, images, pass, passwd, password, pw, pwd]
 
 # The value of a key with one of these is connected to in some programs, so it is a hint.
 doubtful: [bind, callback, server name, servername]
+
+# A key or a port with one of these is for the members of a cluster, so a workload may connect to itself there.
+members: [bus, cluster, controller, dist, election, epmd, follower, gossip, internode, join, member, memberlist, members, membership, peer, peers, quorum, raft, ring, seed, seeds, transport, voters]
+
+# A key or a port with one of these is for scrapers.
+metrics: [exporter, metric, metrics, monitoring, prom, prometheus, stats, telemetry]
+
+# A key that ends with one of these names a place to download from.
+repositories: [mirror, registry, repo, repositories, repository]

@@ -20,6 +20,8 @@ pub(crate) struct Address {
     pub(crate) key: String,
     /// Whether it is the whole value of its key, or a whole item of a list.
     pub(crate) is_value: bool,
+    /// Whether it is alone on a line of a list.
+    pub(crate) is_item: bool,
 }
 
 /// Commands and directives in which a port follows its host after a space.
@@ -63,6 +65,8 @@ struct Scanner<'a> {
     key: &'a str,
     /// Whether the next word is the value of `key`.
     expects_value: bool,
+    /// Whether the line is an item of a list without a key of its own.
+    is_item: bool,
     /// The scheme of the URL whose list of hosts is being read.
     scheme: Option<&'a str>,
     /// The current command, if it is one of [`PORT_COMMANDS`] or [`URL_COMMANDS`].
@@ -85,7 +89,7 @@ pub(crate) fn scan(key: &str, text: &str) -> Vec<Address> {
             (scanner.key, scanner.expects_value) =
                 if is_item { (list_key, true) } else { ("", false) };
         }
-        scanner.line = number;
+        (scanner.line, scanner.is_item) = (number, is_item && number > 0);
         scanner.scan_line(line);
         if line.trim_end().ends_with([':', '[']) {
             list_key = scanner.key;
@@ -183,7 +187,7 @@ impl<'a> Scanner<'a> {
         if port.is_none() && is_key(before, word, after) {
             // A dash begins an item of a list, and .NET writes `Server=tcp:HOST`.
             if word != "-" && word != "tcp" {
-                (self.key, self.expects_value) = (word, true);
+                (self.key, self.expects_value, self.is_item) = (word, true, false);
             }
             return word.len();
         }
@@ -196,8 +200,8 @@ impl<'a> Scanner<'a> {
             self.add_sibling_port(before, number);
         } else if is_known_command(word) && port.is_none() && !self.expects_value_of_address() {
             self.command = word;
-        } else if is_host(before, word, after_port) {
-            self.add_word(before, word, port, after_port);
+        } else if is_host(before, without_record_labels(word), after_port) {
+            self.add_word(before, without_record_labels(word), port, after_port);
         }
         self.expects_value &=
             after_port.trim_start_matches(['"', '\'']).starts_with([',', ';', '|']);
@@ -212,6 +216,7 @@ impl<'a> Scanner<'a> {
         let is_argument = port.is_none() && before.ends_with([' ', '"', '\'']);
         if is_argument
             && URL_COMMANDS.contains(&self.command)
+            && !is_option_value(before)
             && (after.starts_with('/') || word.contains('.'))
         {
             let (host, key) = (word.to_ascii_lowercase(), self.command.to_owned());
@@ -284,6 +289,9 @@ impl<'a> Scanner<'a> {
             sibling_port: None,
             key: self.key.to_owned(),
             is_value,
+            is_item: self.is_item
+                && is_value
+                && after.trim_matches(['"', '\'', ',', ' ']).is_empty(),
         });
     }
 
@@ -341,6 +349,23 @@ fn is_key(before: &str, word: &str, after: &str) -> bool {
             && names_address())
 }
 
+/// Whether the next word of a [URL command](URL_COMMANDS) is a header's value, data or a file.
+fn is_option_value(before: &str) -> bool {
+    const OPTIONS: [&str; 11] = [
+        "--cacert", "--cert", "--data", "--key", "--output", "--user", "-P", "-T", "-d", "-o", "-u",
+    ];
+    let previous = before.trim_end_matches([' ', '"', '\'']).rsplit(' ').next().unwrap_or_default();
+    previous.ends_with([':', ',', '>']) || OPTIONS.contains(&previous)
+}
+
+/// The host in the name of an SRV record, which is `_PORT._PROTOCOL.HOST`.
+fn without_record_labels(word: &str) -> &str {
+    let record = word
+        .strip_prefix('_')
+        .and_then(|rest| rest.split_once("._tcp.").or(rest.split_once("._udp.")));
+    record.map_or(word, |(_, host)| host)
+}
+
 fn begins_statement(before: &str) -> bool {
     before.trim_end().is_empty() || before.trim_end().ends_with(['{', ';'])
 }
@@ -348,7 +373,10 @@ fn begins_statement(before: &str) -> bool {
 fn is_host(before: &str, word: &str, after: &str) -> bool {
     // A name that continues a variable, as in `kafka-${i}.kafka.prod.svc`.
     let is_continued = before.ends_with([')', '}']) && word.starts_with('.');
+    // A function of a template, a command or a variable.
+    let is_code = ["{{", "{{-", "$(", "${"].iter().any(|mark| before.trim_end().ends_with(mark));
     (word.starts_with(|c: char| c.is_ascii_alphanumeric()) || is_continued)
+        && !is_code
         // Oracle writes `jdbc:oracle:thin:@//HOST`.
         && (!before.ends_with(['/', '$', '*', '%', '\\']) || before.ends_with("@//"))
         && !after.starts_with(['@', '$', '('])

@@ -55,6 +55,8 @@ pub fn audit<'a>(derivation: &'a Derivation<'a>, policies: &Policies<'_>) -> Aud
             Some(directions) => audit.blocked.push((edge, directions)),
         }
     }
+    let has_client = |gap: &&Edge| matches!(gap.source, EdgeEnd::Workload(_));
+    audit.unchecked.extend(derivation.gaps.iter().filter(has_client));
     let declared = declared_ports(derivation);
     let workloads =
         derivation.workloads.values().filter(|it| it.is_managed && it.origin != Origin::Service);
@@ -151,7 +153,7 @@ pub fn endpoints(derivation: &Derivation<'_>, peer: &EdgeEnd) -> Option<Vec<Endp
             EdgeEnd::Symbol(Symbol::Dns) => {
                 pod_with(cluster_dns::NAMESPACE, &cluster_dns::most_usual_selector().labels)
             }
-            EdgeEnd::Symbol(_) => return None,
+            EdgeEnd::Symbol(_) | EdgeEnd::Unknown(_) => return None,
         }])
     };
     Some(derivation.bind(peer).into_iter().map(endpoints).collect::<Option<Vec<_>>>()?.concat())

@@ -12,6 +12,7 @@ use crate::derivation::Derivation;
 use crate::policy::Policy;
 
 pub mod delivery;
+pub mod intent;
 pub mod proposal;
 
 /// The name of the policy that denies everything in a namespace.

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use netenf_objects::{Language, Plugin};
 use netenf_policy::Protocol;
 
 use crate::document::Document;
@@ -10,24 +11,35 @@ use crate::edge::Evidence;
 use crate::finding::{Finding, FindingKind};
 use crate::inventory::Inventory;
 use crate::options::Options;
-use crate::peer::{Binding, EdgeEnd, Symbol, describe, describe_labels};
+use crate::peer::{Binding, EdgeEnd, Symbol, Unknown, WorkloadId, describe, describe_labels};
 use crate::port::Port;
 use crate::service::{PortChoice, Service, ServicePort};
 use crate::workload::{Origin, Workload};
 
+mod gap;
 mod host;
 mod symbol;
 
+use gap::Gap;
 pub(crate) use host::Host;
 
 /// How many Services of type `ExternalName` are followed; more are a loop.
 const MAX_ALIASES: usize = 8;
 
+/// The evidence for each client, server and port.
+pub(crate) type Edges = BTreeMap<(EdgeEnd, EdgeEnd, Option<Port>), BTreeSet<Evidence>>;
+
 pub(crate) struct Compiler<'a, 'b> {
     pub(crate) inventory: &'b Inventory<'a>,
     pub(crate) options: &'b Options,
     pub(crate) bindings: BTreeMap<Symbol, Vec<Binding>>,
-    pub(crate) edges: BTreeMap<(EdgeEnd, EdgeEnd, Option<Port>), BTreeSet<Evidence>>,
+    pub(crate) enforcer: Plugin,
+    pub(crate) edges: Edges,
+    gaps: Vec<Gap>,
+    /// The ports and unknown peers for which an intent says that nothing is missing.
+    pub(crate) ignored: BTreeSet<(WorkloadId, String)>,
+    /// The hosts under which routes publish Services.
+    pub(crate) public_hosts: BTreeSet<&'a str>,
     pub(crate) findings: BTreeSet<Finding>,
     /// The objects whose values a workload reads.
     pub(crate) read: BTreeSet<*const Document>,
@@ -36,13 +48,21 @@ pub(crate) struct Compiler<'a, 'b> {
 // === impl Compiler ===
 
 impl<'a, 'b> Compiler<'a, 'b> {
-    pub(crate) fn new(inventory: &'b Inventory<'a>, options: &'b Options) -> Self {
+    pub(crate) fn new(
+        inventory: &'b Inventory<'a>,
+        options: &'b Options,
+        enforcer: Plugin,
+    ) -> Self {
         let bindings = symbol::bind(inventory, options);
         Self {
             inventory,
             options,
             bindings,
+            enforcer,
             edges: BTreeMap::new(),
+            gaps: Vec::new(),
+            ignored: BTreeSet::new(),
+            public_hosts: BTreeSet::new(),
             findings: BTreeSet::new(),
             read: BTreeSet::new(),
         }
@@ -85,11 +105,7 @@ impl<'a, 'b> Compiler<'a, 'b> {
         subject: impl fmt::Display,
         message: impl Into<String>,
     ) {
-        self.findings.insert(Finding {
-            kind,
-            subject: subject.to_string(),
-            message: message.into(),
-        });
+        self.findings.insert(Finding::new(kind, subject, message));
     }
 
     /// Adds the edges from `source` to what stands behind a Service.
@@ -116,17 +132,8 @@ impl<'a, 'b> Compiler<'a, 'b> {
         let evidence = evidence.clone().matching(format!("{namespace}/service/{name}"));
         match self.inventory.service(namespace, name) {
             Some(service) => self.connect(source, service, choice, &evidence),
-            None => self.report_unknown_service(source, &evidence),
+            None => self.add_unknown_host(source, &evidence.matched, None, &evidence),
         }
-    }
-
-    pub(crate) fn report_unknown_service(&mut self, source: &EdgeEnd, evidence: &Evidence) {
-        let message = format!(
-            "{} names a Service that is unknown ({}); add its manifest or the cluster's objects",
-            evidence.matched,
-            evidence.place()
-        );
-        self.report(FindingKind::Dangling, source, message);
     }
 
     /// The peers and pod ports behind a Service.
@@ -137,7 +144,7 @@ impl<'a, 'b> Compiler<'a, 'b> {
         choice: PortChoice<'_>,
         evidence: &Evidence,
     ) -> Vec<(EdgeEnd, Option<Port>)> {
-        let mut service = service;
+        let (asked, mut service) = (service, service);
         for _ in 0..MAX_ALIASES {
             let Some(alias) = service.external_name else {
                 return self.endpoints(source, service, choice, evidence);
@@ -152,7 +159,10 @@ impl<'a, 'b> Compiler<'a, 'b> {
                     } else {
                         ports.into_iter().map(Some).collect()
                     };
-                    return ports.into_iter().map(|port| (peer.clone(), port)).collect();
+                    let peers = self.outside_names(asked, peer).into_iter();
+                    return peers
+                        .flat_map(|peer| ports.iter().map(move |port| (peer.clone(), *port)))
+                        .collect();
                 }
                 Host::ApiServer => return vec![(EdgeEnd::Symbol(Symbol::ApiServer), None)],
                 Host::UnknownService | Host::Other => break,
@@ -162,6 +172,16 @@ impl<'a, 'b> Compiler<'a, 'b> {
             format!("the externalName of {} leads to no Service; correct it", service.describe());
         self.report(FindingKind::Dangling, source, message);
         Vec::new()
+    }
+
+    /// Cilium matches the name that a pod asks for, which for an alias is that of the Service.
+    fn outside_names(&self, alias: &Service<'_>, peer: EdgeEnd) -> Vec<EdgeEnd> {
+        if self.enforcer.language != Language::Cilium || !matches!(peer, EdgeEnd::DomainName(_)) {
+            return vec![peer];
+        }
+        let name =
+            format!("{}.{}.svc.{}", alias.name, alias.namespace, self.options.cluster_domain);
+        vec![peer, EdgeEnd::DomainName(name)]
     }
 
     fn endpoints(
@@ -199,7 +219,14 @@ impl<'a, 'b> Compiler<'a, 'b> {
                 service.describe(),
                 evidence.place()
             );
-            self.report(FindingKind::Dangling, source, message.trim_start_matches(": "));
+            let finding =
+                Finding::new(FindingKind::Dangling, source, message.trim_start_matches(": "));
+            if service.backends.is_empty() {
+                // Another controller may add the endpoints.
+                self.add_gap(source, Unknown::Host(service.describe()), None, evidence, finding);
+            } else {
+                self.findings.insert(finding);
+            }
         }
         found
     }

@@ -7,7 +7,7 @@ use netenf_objects::Plugin;
 use netenf_policy::Labels;
 
 use crate::edge::Edge;
-use crate::finding::Finding;
+use crate::finding::{Finding, FindingKind};
 use crate::inventory::workloads_in;
 use crate::options::{DefaultDeny, Hints, Options};
 use crate::peer::{Binding, EdgeEnd, Symbol, WorkloadId};
@@ -26,10 +26,15 @@ pub struct Derivation<'a> {
     pub managed_namespaces: BTreeSet<Arc<str>>,
     /// The connections, sorted.
     pub edges: Vec<Edge>,
+    /// The connections of workloads whose other end is [unknown](EdgeEnd::Unknown), sorted. Each has
+    /// a finding, and is uncovered in the workload's policy.
+    pub gaps: Vec<Edge>,
     /// What a person should check, the most severe first.
     pub findings: Vec<Finding>,
     /// The number of objects of each kind that no rule reads.
     pub skipped: BTreeMap<String, usize>,
+    /// The namespaces that may get workloads which are not rendered.
+    pub(crate) unrendered: BTreeSet<Arc<str>>,
     pub(crate) namespace_labels: BTreeMap<Arc<str>, Labels>,
     pub(crate) bindings: BTreeMap<Symbol, Vec<Binding>>,
 }
@@ -39,7 +44,13 @@ pub struct Derivation<'a> {
 impl<'a> Derivation<'a> {
     /// The namespaces that get a default-deny policy.
     pub fn denied_namespaces(&self) -> impl Iterator<Item = &Arc<str>> {
-        self.managed_namespaces.iter().filter(|_| self.options.default_deny != DefaultDeny::None)
+        let rendered = self.managed_namespaces.difference(&self.unrendered);
+        rendered.filter(|_| self.options.default_deny != DefaultDeny::None)
+    }
+
+    /// Whether there is a finding of this kind.
+    pub fn has_finding(&self, kind: FindingKind) -> bool {
+        self.findings.iter().any(|finding| finding.kind == kind)
     }
 
     /// Whether the pods or addresses of a symbol are known.

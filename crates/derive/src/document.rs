@@ -1,5 +1,6 @@
 //! The objects of manifests, with the places where they stand.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::io::{self, BufRead};
 use std::sync::Arc;
@@ -9,6 +10,8 @@ use serde_json::Value;
 
 use crate::finding::{Finding, FindingKind};
 use crate::json::Fields as _;
+
+mod spelling;
 
 /// An object of any kind.
 #[derive(Debug, Clone, PartialEq)]
@@ -48,13 +51,24 @@ impl Documents {
         let name = Arc::from(file);
         read_documents(file, text, detail, &mut |entry| match entry {
             RawEntry::Document { line, value } => self.add(&name, line, value, namespace),
-            RawEntry::Broken(problem) => self.findings.push(Finding {
-                kind: FindingKind::Invalid,
-                subject: problem.location,
-                message: problem.message,
-            }),
+            RawEntry::Broken(problem) => {
+                self.findings.push(Finding::new(
+                    FindingKind::Invalid,
+                    problem.location,
+                    problem.message,
+                ));
+            }
             RawEntry::Ignored(_) => self.foreign += 1,
         })
+    }
+
+    /// Adds the objects of a cluster, except those that the files would replace.
+    pub fn add_running(&mut self, mut running: Self) {
+        let key = |object: &Document| (object.describe(), object.group().to_owned());
+        let given: BTreeSet<_> = self.objects.iter().map(key).collect();
+        running.objects.retain(|object| !given.contains(&key(object)));
+        self.objects.append(&mut running.objects);
+        self.findings.append(&mut running.findings);
     }
 
     fn add(&mut self, file: &Arc<str>, line: usize, mut value: Value, namespace: &str) {
@@ -71,14 +85,18 @@ impl Documents {
                 return;
             }
             (_, "") if document.value.text("metadata.generateName").is_none() => "metadata.name",
-            _ => return self.objects.push(document),
+            _ => {
+                return match spelling::check(&document) {
+                    Some(message) => self.report(&document, message),
+                    None => self.objects.push(document),
+                };
+            }
         };
-        let message = format!("the object has no {missing} and was left out");
-        self.findings.push(Finding {
-            kind: FindingKind::Invalid,
-            subject: document.place(),
-            message,
-        });
+        self.report(&document, format!("the object has no {missing} and was left out"));
+    }
+
+    fn report(&mut self, document: &Document, message: String) {
+        self.findings.push(Finding::new(FindingKind::Invalid, document.place(), message));
     }
 }
 
@@ -115,6 +133,12 @@ impl Document {
     /// Whether it has this kind and group. An object without `apiVersion` belongs to every group.
     pub fn is(&self, group: &str, kind: &str) -> bool {
         self.kind() == kind && (self.group() == group || self.value["apiVersion"].is_null())
+    }
+
+    /// Whether it is a hook that only `helm test` runs.
+    pub(crate) fn is_test(&self) -> bool {
+        self.annotation("helm.sh/hook")
+            .is_some_and(|events| events.split(',').all(|event| event.trim().starts_with("test")))
     }
 
     /// The value of an annotation.

@@ -43,6 +43,9 @@ pub struct Evidence {
     pub file: Arc<str>,
     /// The line on which the object begins.
     pub line: usize,
+    /// The number of workloads that read the value, if there are several. Not all of them may use it.
+    #[serde(rename = "sharedBy", skip_serializing_if = "Option::is_none")]
+    pub shared_by: Option<usize>,
 }
 
 /// How certain it is that a text means a connection.
@@ -77,6 +80,8 @@ pub enum Rule {
     RoleBinding,
     /// A Service is exposed by a load balancer or a node port.
     Exposure,
+    /// Another node forwards the requests for an exposed Service, with its own address.
+    Forwarding,
     /// An Ingress or a route sends requests to the server.
     Route,
     /// The replicas of a workload form a cluster.
@@ -89,7 +94,9 @@ pub enum Rule {
     Webhook,
     /// An injected proxy needs it.
     Sidecar,
-    /// A Service without a declared client was opened on request.
+    /// A NetworkPolicy among the manifests allows it.
+    ShippedPolicy,
+    /// A port has no declared client.
     UnknownClients,
 }
 
@@ -99,6 +106,11 @@ impl Edge {
     /// Whether all of its evidence is guessed.
     pub fn is_hint(&self) -> bool {
         self.evidence.iter().all(|evidence| evidence.confidence == Confidence::Hint)
+    }
+
+    /// Whether it leads to the cluster's DNS or another resolver, as one of each workload does.
+    pub fn is_dns(&self) -> bool {
+        self.has_rule(Rule::Dns)
     }
 
     /// Whether `rule` found it.
@@ -128,6 +140,7 @@ impl Evidence {
             matched: String::new(),
             file: Arc::clone(&document.file),
             line: document.line,
+            shared_by: None,
         }
     }
 

@@ -1,5 +1,7 @@
 //! What the manifests leave open.
 
+use std::fmt;
+
 use serde::Serialize;
 
 /// Something that a person should check before the policies are enforced.
@@ -11,6 +13,10 @@ pub struct Finding {
     pub subject: String,
     /// The cause and the next step.
     pub message: String,
+    /// What sets it apart from findings with the same next step, such as a host or a port; empty if
+    /// only the message does.
+    #[serde(skip)]
+    pub item: String,
 }
 
 /// The kinds of findings, the most severe first.
@@ -19,19 +25,25 @@ pub struct Finding {
 pub enum FindingKind {
     /// A document cannot be read, so the result is incomplete.
     Invalid,
+    /// A controller creates workloads from a source that is not rendered.
+    Unrendered,
     /// Pods get no rules, and default-deny would block all of their traffic.
     Isolated,
     /// A workload has no labels that could select it.
     #[strum(serialize = "no selector")]
     NoSelector,
-    /// A name has several meanings.
-    Ambiguous,
+    /// A port has no declared client, or an address has no known reader.
+    Undeclared,
+    /// A workload connects to pods that it finds or creates while it runs.
+    Dynamic,
     /// An address names a Service or port that does not exist.
     Dangling,
     /// A workload reads a ConfigMap or Secret that is not in the manifests.
     Unreadable,
-    /// A Service has no declared client, or an address has no known reader.
-    Undeclared,
+    /// The enforcer or this program cannot do what a manifest needs.
+    Unsupported,
+    /// A name has several meanings.
+    Ambiguous,
     /// A Service selects no known workload.
     #[strum(serialize = "no backend")]
     NoBackend,
@@ -39,11 +51,30 @@ pub enum FindingKind {
     Foreign,
     /// A rule allows more than one workload or port.
     Broad,
-    /// The enforcer or this program cannot do what a manifest needs.
-    Unsupported,
     /// A workload has a token for the API server, and no role.
     #[strum(serialize = "unused token")]
     UnusedToken,
+}
+
+// === impl Finding ===
+
+impl Finding {
+    /// A finding about `subject`.
+    pub fn new(kind: FindingKind, subject: impl fmt::Display, message: impl Into<String>) -> Self {
+        Self { kind, subject: subject.to_string(), message: message.into(), item: String::new() }
+    }
+
+    pub(crate) fn about(self, item: impl Into<String>) -> Self {
+        Self { item: item.into(), ..self }
+    }
+
+    /// The text that it shares with its repeats.
+    pub fn common_text(&self) -> &str {
+        match self.message.rsplit_once("; ") {
+            Some((_, next_step)) if !self.item.is_empty() => next_step,
+            Some(_) | None => &self.message,
+        }
+    }
 }
 
 // === impl FindingKind ===
@@ -52,5 +83,10 @@ impl FindingKind {
     /// The name in text output.
     pub fn name(self) -> &'static str {
         self.into()
+    }
+
+    /// Whether the policies may block traffic that is needed.
+    pub fn is_grave(self) -> bool {
+        self <= Self::Unsupported
     }
 }

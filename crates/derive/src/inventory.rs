@@ -136,7 +136,7 @@ impl<'a> Inventory<'a> {
 
     fn add_manifest(&mut self, document: &'a Document) {
         let mut report = |kind, message| {
-            self.findings.insert(Finding { kind, subject: document.place(), message });
+            self.findings.insert(Finding::new(kind, document.place(), message));
         };
         let has_names = is_namespace_name(&document.namespace) && is_object_name(document.name());
         if !has_names
@@ -156,10 +156,9 @@ impl<'a> Inventory<'a> {
         } else {
             self.add_to_index(document)
         };
-        self.findings.extend(problem.map(|problem| Finding {
-            kind: FindingKind::Invalid,
-            subject: document.place(),
-            message: format!("{document} is not valid: {problem}"),
+        self.findings.extend(problem.map(|problem| {
+            let message = format!("{document} is not valid: {problem}");
+            Finding::new(FindingKind::Invalid, document.place(), message)
         }));
     }
 
@@ -230,7 +229,9 @@ impl<'a> Inventory<'a> {
         let services = self.services.values_mut().flat_map(BTreeMap::values_mut);
         for service in services.filter(|service| !service.selector.is_empty()) {
             let all = workloads_in(&self.workloads, &service.namespace);
-            let selected = all.filter(|workload| workload.is_selected_by(&service.selector));
+            let selected = all.filter(|workload| {
+                workload.is_selected_by(&service.selector) && !workload.document.is_test()
+            });
             service.backends = selected.map(|workload| workload.id.clone()).collect();
             if service.backends.is_empty() {
                 let origin = if service.origin == Origin::Cluster {

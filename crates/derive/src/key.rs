@@ -14,6 +14,9 @@ struct Words {
     not_dialed_last: Vec<String>,
     doubtful: Vec<String>,
     common_names: Vec<String>,
+    members: Vec<String>,
+    metrics: Vec<String>,
+    repositories: Vec<String>,
 }
 
 #[expect(clippy::expect_used, reason = "every test reads the list")]
@@ -87,6 +90,36 @@ impl Key {
         // Words may be joined, as in `PGHOST` and `PGPORT`.
         let joined = host.0.last().and_then(|word| word.strip_suffix("host")).unwrap_or_default();
         prefix == other && last.strip_suffix("port") == Some(joined)
+    }
+
+    /// Whether this may be the key of a further port of that host: `DB_ADMIN_PORT` for `DB_HOST`.
+    pub(crate) fn is_related_port_of(&self, host: &Self) -> bool {
+        let prefix =
+            host.0.split_last().map(|(_, prefix)| prefix).filter(|prefix| !prefix.is_empty());
+        let rest =
+            prefix.and_then(|prefix| self.0.strip_prefix(prefix)).map(|rest| Self(rest.to_vec()));
+        rest.is_some_and(|rest| {
+            rest.has_word("port") && !rest.is_for_metrics() && !rest.is_not_dialed()
+        })
+    }
+
+    /// Whether it is about the members of a cluster.
+    pub(crate) fn is_for_members(&self) -> bool {
+        self.has_phrase(&WORDS.members)
+    }
+
+    pub(crate) fn is_for_metrics(&self) -> bool {
+        self.has_phrase(&WORDS.metrics)
+    }
+
+    /// Whether the value is a place that its reader downloads from. Nodes download the images.
+    pub(crate) fn is_repository(&self) -> bool {
+        self.last_word().is_some_and(|word| WORDS.repositories.contains(word))
+            && !self.0.iter().any(|word| word.starts_with("image"))
+    }
+
+    pub(crate) fn has_word(&self, wanted: &str) -> bool {
+        self.0.iter().any(|word| word == wanted)
     }
 
     fn has_phrase(&self, phrases: &[String]) -> bool {

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use ipnet::IpNet;
 use netenf_learn::name::{is_label, is_namespace_name, is_object_name};
 use netenf_policy::{Labels, Selector};
+use netenf_proposals::merge::declared::UNKNOWN_CLIENTS;
 
 use crate::port::Port;
 
@@ -30,6 +31,23 @@ pub enum EdgeEnd {
     DomainName(String),
     /// A part of the cluster that manifests do not describe.
     Symbol(Symbol),
+    /// What the manifests do not show. Only [gaps](crate::Derivation::gaps) have such an end.
+    Unknown(Unknown),
+}
+
+/// A peer that exists or may exist, and that no rule can name.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Unknown {
+    /// The clients of a port.
+    Clients,
+    /// The backends of an ingress controller.
+    Backends,
+    /// The pods that a workload may create.
+    CreatedPods,
+    /// The pods that a scraper discovers.
+    ScrapeTargets,
+    /// A host, or the key whose value is one.
+    Host(String),
 }
 
 /// A peer whose pods or addresses differ from cluster to cluster.
@@ -47,6 +65,8 @@ pub enum Symbol {
     Monitoring,
     /// What serves Ingresses and routes.
     IngressController,
+    /// Cilium's own proxy for Ingresses and routes, which is no pod.
+    CiliumIngress,
     /// The clients of node ports, host ports and external IPs.
     NodePortClients,
     /// The clients of internal load balancers.
@@ -88,6 +108,7 @@ impl EdgeEnd {
             "nodes" | "host" | "kubelet" => Self::Symbol(Symbol::Nodes),
             "monitoring" => Self::Symbol(Symbol::Monitoring),
             "ingress" => Self::Symbol(Symbol::IngressController),
+            "cilium-ingress" => Self::Symbol(Symbol::CiliumIngress),
             _ => return parse_block(text).map(Self::Block).or_else(|| parse_name(text)),
         })
     }
@@ -108,6 +129,22 @@ impl fmt::Display for EdgeEnd {
             Self::Block(block) => block.fmt(formatter),
             Self::DomainName(name) => formatter.write_str(name),
             Self::Symbol(symbol) => formatter.write_str(symbol.name()),
+            Self::Unknown(unknown) => formatter.write_str(unknown.name()),
+        }
+    }
+}
+
+// === impl Unknown ===
+
+impl Unknown {
+    /// The name in output, and in `ignore` of an intent.
+    pub fn name(&self) -> &str {
+        match self {
+            Self::Clients => UNKNOWN_CLIENTS,
+            Self::Backends => "backends",
+            Self::CreatedPods => "created-pods",
+            Self::ScrapeTargets => "scrape-targets",
+            Self::Host(host) => host,
         }
     }
 }
@@ -123,6 +160,7 @@ impl Symbol {
             Self::Nodes => "nodes",
             Self::Monitoring => "monitoring",
             Self::IngressController => "ingress",
+            Self::CiliumIngress => "cilium-ingress",
             Self::NodePortClients => "node-port-clients",
             Self::InternalClients => "internal-clients",
         }
@@ -136,7 +174,7 @@ impl Symbol {
             Self::WebhookClients => "--webhook-clients",
             Self::Nodes => "--nodes",
             Self::Monitoring => "--monitoring",
-            Self::IngressController => "--ingress-controller",
+            Self::IngressController | Self::CiliumIngress => "--ingress-controller",
             Self::NodePortClients => "--node-port-clients",
             Self::InternalClients => "--internal-clients",
         }

@@ -12,6 +12,7 @@ use netenf_policy::Selector;
 use netenf_proposals::backend::{Target, TargetRule};
 use netenf_proposals::render::learned_direction;
 
+use crate::cilium;
 use crate::derivation::Derivation;
 use crate::edge::{Edge, Rule};
 use crate::peer::{EdgeEnd, Symbol};
@@ -81,14 +82,15 @@ impl<'a> Derivation<'a> {
                 policies.insert((&workload.id, direction), policy);
             }
         }
-        for edge in &self.edges {
+        for edge in self.edges.iter().chain(&self.gaps) {
             let ends = [
                 (Direction::Egress, &edge.source, &edge.destination),
                 (Direction::Ingress, &edge.destination, &edge.source),
             ];
             for (direction, own, peer) in ends {
-                let is_opened =
-                    direction == Direction::Egress && edge.has_rule(Rule::UnknownClients);
+                let is_opened = direction == Direction::Egress
+                    && edge.has_rule(Rule::UnknownClients)
+                    && !matches!(own, EdgeEnd::Unknown(_));
                 for workload in if is_opened { self.members(own) } else { self.workloads_of(own) } {
                     if let Some(policy) = policies.get_mut(&(&workload.id, direction)) {
                         self.add(policy, edge, peer, form);
@@ -100,7 +102,7 @@ impl<'a> Derivation<'a> {
         let is_needed = |policy: &Policy<'_>| {
             policy.workload.origin != Origin::Service
                 || !policy.allowed.is_empty()
-                || !policy.uncovered.is_empty()
+                || policy.uncovered.iter().any(|item| !matches!(item.peer, EdgeEnd::Unknown(_)))
         };
         policies.into_values().filter(is_needed).collect()
     }
@@ -122,7 +124,14 @@ impl<'a> Derivation<'a> {
             matches!(peer, EdgeEnd::Symbol(Symbol::Dns | Symbol::ApiServer | Symbol::Nodes));
         for peer in if keeps_symbol { vec![peer] } else { self.bind(peer) } {
             let targets = if self.is_accepted(edge) {
-                self.targets(peer, form)
+                let is_client = policy.direction == Direction::Ingress;
+                self.targets(peer, form).map(|targets| {
+                    if is_client {
+                        self.with_identities(edge, peer, form, targets)
+                    } else {
+                        targets
+                    }
+                })
             } else {
                 Err(UncoveredReason::Ambiguous)
             };
@@ -135,6 +144,34 @@ impl<'a> Derivation<'a> {
                 Err(reason) => policy.uncovered.push(Uncovered { edge, peer, reason }),
             }
         }
+    }
+
+    /// Adds the identities under which Cilium sees a client, since no address matches those.
+    fn with_identities(
+        &self,
+        edge: &Edge,
+        client: &EdgeEnd,
+        form: Form,
+        mut targets: Vec<Target>,
+    ) -> Vec<Target> {
+        let is_forwarded = edge.has_rule(Rule::Forwarding);
+        if form != Form::Native(Language::Cilium) {
+            // In a NetworkPolicy, only a rule without peers matches nodes.
+            return if is_forwarded && *client == EdgeEnd::World {
+                vec![Target::Anywhere]
+            } else {
+                targets
+            };
+        }
+        if is_forwarded {
+            targets.push(Target::Entity("remote-node"));
+        }
+        if edge.source == EdgeEnd::Symbol(Symbol::WebhookClients)
+            && self.is_bound(Symbol::WebhookClients)
+        {
+            targets.push(Target::Entity("kube-apiserver"));
+        }
+        targets
     }
 
     fn targets(&self, peer: &EdgeEnd, form: Form) -> Result<Vec<Target>, UncoveredReason> {
@@ -151,6 +188,12 @@ impl<'a> Derivation<'a> {
                 }
                 workload => vec![Target::Pods(id.namespace.clone(), workload.selector.clone())],
             },
+            EdgeEnd::Pods(_, labels)
+                if cilium::is_base_of(self.enforcer)
+                    && labels.iter().any(|(key, _)| cilium::ignores_label(key)) =>
+            {
+                return Err(UncoveredReason::NoSelector);
+            }
             EdgeEnd::Pods(namespace, labels) => {
                 vec![Target::Pods(namespace.clone(), Selector::of_labels(labels.clone()))]
             }
@@ -164,20 +207,18 @@ impl<'a> Derivation<'a> {
             EdgeEnd::DomainName(name) if is_cilium => vec![Target::DomainName(name.clone())],
             EdgeEnd::DomainName(_) => return Err(UncoveredReason::External),
             EdgeEnd::Symbol(symbol) => return self.symbol_targets(*symbol, form),
+            EdgeEnd::Unknown(_) => return Err(UncoveredReason::UnknownOwner),
         })
     }
 
     fn symbol_targets(&self, symbol: Symbol, form: Form) -> Result<Vec<Target>, UncoveredReason> {
         let is_cilium = form == Form::Native(Language::Cilium);
         let is_given = self.options.bindings.get(&symbol).is_some_and(|peers| !peers.is_empty());
-        let api_server = Target::Entity("kube-apiserver");
         match (symbol, self.bindings.get(&symbol)) {
-            (Symbol::ApiServer, _) if is_cilium => Ok(vec![api_server]),
+            (Symbol::ApiServer, _) if is_cilium => Ok(vec![Target::Entity("kube-apiserver")]),
             (Symbol::Nodes, _) if is_cilium => Ok(NODE_ENTITIES.to_vec()),
-            (Symbol::WebhookClients, None) if is_cilium => {
-                Ok([&[api_server], &NODE_ENTITIES[..]].concat())
-            }
-            // The requests may come from any address of the control plane or of a node's tunnel.
+            (Symbol::CiliumIngress, _) if is_cilium => Ok(vec![Target::Entity("ingress")]),
+            // The requests may come from any address of the control plane, or from a tunnel's pods.
             (Symbol::WebhookClients, None) => Ok(vec![Target::Anywhere]),
             (Symbol::Dns, None) if form != Form::Proposal => Ok(vec![Target::Pods(
                 cluster_dns::NAMESPACE.into(),
@@ -210,7 +251,7 @@ const fn reason(symbol: Symbol) -> UncoveredReason {
         Symbol::ApiServer | Symbol::WebhookClients => UncoveredReason::ApiServer,
         Symbol::Nodes => UncoveredReason::Node,
         Symbol::Monitoring => UncoveredReason::Monitoring,
-        Symbol::IngressController => UncoveredReason::UnknownOwner,
+        Symbol::IngressController | Symbol::CiliumIngress => UncoveredReason::UnknownOwner,
         Symbol::NodePortClients => UncoveredReason::NodePort,
         Symbol::InternalClients => UncoveredReason::External,
     }
@@ -268,9 +309,16 @@ impl Uncovered<'_> {
                 "this is a guess; accept all with --accept-hints, or declare it in an intent"
                     .to_owned()
             }
+            (_, EdgeEnd::Unknown(_)) => "complete the intent that --form intent prints".to_owned(),
+            (_, EdgeEnd::Symbol(Symbol::CiliumIngress)) => {
+                "only a CiliumNetworkPolicy can name Cilium's proxy; use --enforcer cilium and --form native".to_owned()
+            }
             (_, EdgeEnd::Symbol(symbol)) => format!("say who this is with {}", symbol.flag()),
             (UncoveredReason::HostNetwork, _) => {
                 format!("it uses the network of its nodes; name them with {}", Symbol::Nodes.flag())
+            }
+            (UncoveredReason::NoSelector, EdgeEnd::Pods(..)) => {
+                "Cilium ignores one of these labels; name the pods by others".to_owned()
             }
             (UncoveredReason::NoSelector, _) => "add a label to its pods".to_owned(),
             _ => {

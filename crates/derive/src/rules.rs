@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::compiler::Compiler;
+use crate::cilium;
+use crate::compiler::{Compiler, Edges};
 use crate::derivation::Derivation;
 use crate::document::{Document, Documents};
 use crate::edge::Edge;
@@ -13,6 +14,7 @@ use crate::options::Options;
 mod connection;
 mod coverage;
 mod dns;
+mod dynamic;
 mod exposure;
 mod hint;
 mod ingress_controller;
@@ -22,13 +24,16 @@ mod replicas;
 mod role_binding;
 mod route;
 mod scrape;
+mod shipped_policy;
 mod sidecar;
 mod unknown_clients;
+mod unrendered;
 mod webhook;
 
 /// The kinds that rules read, besides workloads and the custom resources of the operand table.
-const USED_KINDS: [&str; 19] = [
+const USED_KINDS: [&str; 22] = [
     "APIService",
+    "ClusterRole",
     "ClusterRoleBinding",
     "ConfigMap",
     "CustomResourceDefinition",
@@ -40,8 +45,10 @@ const USED_KINDS: [&str; 19] = [
     "MutatingWebhookConfiguration",
     "Namespace",
     "NetworkIntent",
+    "NetworkPolicy",
     "OperandTable",
     "ReferenceGrant",
+    "Role",
     "RoleBinding",
     "Secret",
     "Service",
@@ -56,34 +63,46 @@ pub fn derive<'a>(
     cluster: &'a [Document],
     options: &Options,
 ) -> Result<Derivation<'a>, NoEnforcer> {
-    let inventory = Inventory::new(&manifests.objects, cluster, options);
+    let mut inventory = Inventory::new(&manifests.objects, cluster, options);
     let enforcer = options.enforcer.map_or_else(|| find_plugin(&inventory.index), Ok)?;
-    let mut compiler = Compiler::new(&inventory, options);
+    if cilium::is_base_of(enforcer) {
+        inventory.remove_ignored_labels();
+    }
+    let mut compiler = Compiler::new(&inventory, options, enforcer);
+    compiler.public_hosts = route::public_hosts(&inventory);
     workload_phase(&mut compiler);
     instance_phase(&mut compiler);
     cluster_phase(&mut compiler);
     coverage::report(&mut compiler, enforcer);
+    let unrendered = unrendered::report(&mut compiler);
+    let gaps = compiler.take_gaps();
 
     let Compiler { edges, bindings, mut findings, .. } = compiler;
     let skipped = skipped_kinds(&inventory);
     findings.extend(inventory.findings.into_iter().chain(manifests.findings.iter().cloned()));
-    let edges = edges.into_iter().map(|((source, destination, port), evidence)| Edge {
-        source,
-        destination,
-        port,
-        evidence: evidence.into_iter().collect(),
-    });
     Ok(Derivation {
         enforcer,
         options: options.clone(),
         workloads: inventory.workloads,
         managed_namespaces: inventory.managed,
         namespace_labels: inventory.namespaces,
-        edges: edges.collect(),
+        edges: to_list(edges),
+        gaps: to_list(gaps),
+        unrendered,
         bindings,
         findings: findings.into_iter().collect(),
         skipped,
     })
+}
+
+fn to_list(edges: Edges) -> Vec<Edge> {
+    let edges = edges.into_iter().map(|((source, destination, port), evidence)| Edge {
+        source,
+        destination,
+        port,
+        evidence: evidence.into_iter().collect(),
+    });
+    edges.collect()
 }
 
 /// What one workload declares in its pod template.
@@ -111,7 +130,10 @@ fn cluster_phase(compiler: &mut Compiler<'_, '_>) {
     scrape::add(compiler);
     intent::add_documents(compiler);
     dns::admit_clients(compiler);
+    shipped_policy::add(compiler);
+    dynamic::add(compiler);
     unknown_clients::add(compiler);
+    connection::mark_shared(compiler);
     connection::report_unread(compiler);
 }
 

@@ -3,6 +3,7 @@
 //! ConfigMaps and Secrets pass their values on to the workloads that read them, and only the keys
 //! that each of them reads.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use base64::Engine as _;
@@ -16,7 +17,11 @@ use crate::json::{Fields as _, to_text};
 use crate::key::Key;
 use crate::workload::Workload;
 
+mod by_label;
 mod variable;
+
+/// Stands for the address of the pod's node in the values of variables.
+pub(crate) const NODE_HOST: &str = "own-node.invalid";
 
 /// Commands that the kubelet runs in a container.
 const COMMANDS: [&str; 5] =
@@ -51,6 +56,8 @@ pub(crate) struct Settings<'a, 'b> {
     inventory: &'b Inventory<'a>,
     workload: &'b Workload<'a>,
     variables: BTreeMap<String, String>,
+    /// The variables whose values were put into other texts.
+    pub(crate) inserted: RefCell<Vec<String>>,
     pub(crate) found: Vec<Setting<'a>>,
     pub(crate) missing: Vec<Missing<'a>>,
 }
@@ -67,6 +74,7 @@ pub(crate) fn read<'a, 'b>(
         inventory,
         workload,
         variables: BTreeMap::new(),
+        inserted: RefCell::default(),
         found: Vec::new(),
         missing: Vec::new(),
     };
@@ -76,6 +84,8 @@ pub(crate) fn read<'a, 'b>(
         let (mut settings, path) = (new(), workload.path(&path));
         settings.add_variables(container, &path);
         settings.add_commands(container, &path);
+        let loaded = by_label::files(inventory, workload, &settings.found);
+        settings.found.extend(loaded);
         for mount in container.items("volumeMounts") {
             mounted.push(&mount["name"]);
             for (path, volume) in
@@ -170,9 +180,14 @@ impl<'a> Settings<'a, '_> {
         if let Some(text) = to_text(&entry["value"]) {
             return Some(self.own_setting(path, "", &text));
         }
-        if source.text("fieldRef.fieldPath") == Some("metadata.namespace") {
-            let name = entry.text("name")?.to_owned();
-            self.variables.insert(name, self.workload.id.namespace.to_string());
+        let own = match source.text("fieldRef.fieldPath") {
+            Some("status.hostIP") => return Some(self.own_setting(path, "", NODE_HOST)),
+            Some("spec.nodeName") => Some(NODE_HOST),
+            Some("metadata.namespace") => Some(&*self.workload.id.namespace),
+            _ => None,
+        };
+        if let Some(value) = own {
+            self.variables.insert(entry.text("name")?.to_owned(), value.to_owned());
         }
         let kinds =
             [("ConfigMap", &source["configMapKeyRef"]), ("Secret", &source["secretKeyRef"])];
@@ -268,7 +283,11 @@ impl<'a> Settings<'a, '_> {
 
     fn expand(&self, text: &str) -> String {
         variable::expand(text, |name| {
-            self.variables.get(name).cloned().or_else(|| self.service_link(name))
+            let value = self.variables.get(name).cloned();
+            if value.is_some() {
+                self.inserted.borrow_mut().push(name.to_owned());
+            }
+            value.or_else(|| self.service_link(name))
         })
     }
 

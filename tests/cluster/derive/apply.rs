@@ -166,3 +166,25 @@ fn workloads_wait_for_the_status_of_cilium_and_for_their_servers() {
     command.expect("waiting up to 120s for shop/deployment/db");
     assert_eq!(shop.names("deployments"), "db");
 }
+
+#[test]
+fn gaps_and_unrendered_workloads_need_consent() {
+    let shop = Shop::new(admin(), "apply-gaps");
+    let apply = format!("{APPLY} --dry-run");
+    shop.replace("@db/shop", "@pg.data.svc/shop");
+    shop.expect(
+        &apply,
+        1,
+        &["web -> pg.data.svc 5432/TCP", "unknown-clients -> apply-gaps/deployment/db 5432/TCP"],
+    );
+    let release =
+        "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: more}\n---\n";
+    shop.replace("apiVersion: v1\nkind: Secret", &format!("{release}apiVersion: v1\nkind: Secret"));
+    shop.expect(
+        &format!("{apply} --accept uncovered"),
+        1,
+        &["helmrelease/more; add their manifests"],
+    );
+    let plan = shop.expect(&format!("{apply} --accept uncovered,unrendered"), 0, &[]);
+    assert!(!plan.contains("networkpolicy/default-deny"), "{plan}");
+}

@@ -21,8 +21,10 @@ pub(super) enum Check {
     Replaced,
     /// Default-deny blocks pods that get no rules
     Isolated,
-    /// Declared or guessed connections have no rule
+    /// Declared or guessed connections have no rule, a port has no client, or a peer is unknown
     Uncovered,
+    /// A controller installs workloads that are not rendered; their namespace gets no default-deny
+    Unrendered,
 }
 
 /// Fails if a check fails that is not accepted. `namespace` is the one that the user may always list.
@@ -47,17 +49,18 @@ pub(super) fn run(
         .findings
         .iter()
         .filter(|it| matches!(it.kind, FindingKind::Isolated | FindingKind::NoSelector));
-    let failures: [(Check, BTreeSet<String>); 4] = [
+    let unrendered =
+        derivation.findings.iter().filter(|finding| finding.kind == FindingKind::Unrendered);
+    let uncovered = policies.iter().flat_map(|policy| &policy.uncovered).map(|item| item.edge);
+    let failures: [(Check, BTreeSet<String>); 5] = [
+        (Check::Unrendered, unrendered.map(|finding| finding.subject.clone()).collect()),
         (
             Check::Running,
             running.map(|it| EdgeEnd::Workload(it.workload.id.clone()).to_string()).collect(),
         ),
         (Check::Replaced, replaced(derivation, policies, language, inputs)),
         (Check::Isolated, isolated.map(|finding| finding.subject.clone()).collect()),
-        (
-            Check::Uncovered,
-            policies.iter().flat_map(|it| &it.uncovered).map(|it| it.edge.to_string()).collect(),
-        ),
+        (Check::Uncovered, uncovered.chain(&derivation.gaps).map(ToString::to_string).collect()),
     ];
     let mut failures = failures
         .into_iter()
@@ -115,7 +118,10 @@ impl Check {
                 "these get no rules: {examples}; add their manifests, use --default-deny none, or add --accept isolated"
             ),
             Self::Uncovered => format!(
-                "these have no rule: {examples}; follow the warnings above, or add --accept uncovered"
+                "these have no rule: {examples}; follow the warnings above, see derive --form intent, or add --accept uncovered"
+            ),
+            Self::Unrendered => format!(
+                "the workloads of these are unknown: {examples}; add their manifests, or add --accept unrendered"
             ),
         }
     }

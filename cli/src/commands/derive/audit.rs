@@ -12,7 +12,7 @@ use super::explain;
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped_line, pluralize, print, report};
-use crate::wiring::derivation::is_incomplete;
+use crate::wiring::derivation::lacks_objects;
 use crate::wiring::policies::PolicyInput;
 
 /// A comparison writes no policy, so it needs no network plugin.
@@ -57,7 +57,7 @@ pub(super) fn run(
     }
     let differs =
         !audit.blocked.is_empty() || (fail_on == FailOn::Any && !audit.undeclared.is_empty());
-    Ok(policies.fail_if_unreadable(if differs || is_incomplete(derivation) {
+    Ok(policies.fail_if_unreadable(if differs || lacks_objects(derivation) {
         Exit::Negative
     } else {
         Exit::Done

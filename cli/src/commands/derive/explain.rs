@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use netenf_derive::backend::intent;
 use netenf_derive::{Derivation, Edge, Evidence, FindingKind, Policy, Uncovered};
 use serde_json::{Value, json};
 
@@ -35,6 +36,11 @@ pub(super) fn text(derivation: &Derivation<'_>, policies: &[Policy<'_>]) -> Stri
             derivation.skipped.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
         lines.extend([String::new(), "SKIPPED".to_owned(), format!("  {}", kinds.join(", "))]);
     }
+    let intents = intent::templates(derivation);
+    if !intents.is_empty() {
+        lines.extend([String::new(), "INTENTS TO COMPLETE".to_owned()]);
+        lines.extend(intents.lines().map(|line| format!("  {line}")));
+    }
     lines.iter().map(|line| escaped_line(line) + "\n").collect()
 }
 
@@ -43,15 +49,16 @@ pub(super) fn json(
     policies: &[Policy<'_>],
 ) -> Result<String, CommandError> {
     let uncovered = uncovered(policies);
-    let edges = derivation.edges.iter().map(|edge| {
+    let with_reason = |edge| {
         let mut value = edge_json(edge);
         value["uncovered"] =
             json!(uncovered.get(&std::ptr::from_ref(edge)).map(|item| item.reason));
         value
-    });
+    };
     output::json(&json!({
         "enforcer": derivation.enforcer.name,
-        "edges": edges.collect::<Value>(),
+        "edges": derivation.edges.iter().map(with_reason).collect::<Value>(),
+        "gaps": derivation.gaps.iter().map(with_reason).collect::<Value>(),
         "findings": derivation.findings,
         "skipped": derivation.skipped,
     }))
@@ -73,8 +80,12 @@ pub(super) fn edge_json(edge: &Edge) -> Value {
 pub(super) fn evidence(evidence: &Evidence) -> String {
     let matched =
         if evidence.matched.is_empty() { String::new() } else { format!(" {}", evidence.matched) };
+    let shared = evidence
+        .shared_by
+        .map(|count| format!(", shared by {count} workloads"))
+        .unwrap_or_default();
     format!(
-        "  {} {}{matched}: {}",
+        "  {} {}{matched}: {}{shared}",
         evidence.confidence.name(),
         <&str>::from(evidence.rule),
         evidence.place()

@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_api::Direction;
-use netenf_derive::{Derivation, Finding, FindingKind, Origin, Policy, Symbol};
+use netenf_derive::{Derivation, EdgeEnd, Finding, FindingKind, Origin, Policy, Symbol};
 
 use super::Inputs;
 use crate::output::list_some;
 use crate::output::{escaped, pluralize, report};
 
-/// The most findings that are printed besides errors; the others are counted.
-const MAX_FINDINGS: usize = 10;
+/// The most findings that are printed of those that block no traffic; the others are counted.
+const MAX_MINOR: usize = 5;
 
 /// Prints the documents that cannot be read.
 pub(crate) fn report_errors(derivation: &Derivation<'_>) {
@@ -19,29 +19,105 @@ pub(crate) fn report_errors(derivation: &Derivation<'_>) {
     }
 }
 
-/// Prints the first findings.
-pub(crate) fn report_findings(derivation: &Derivation<'_>) {
-    // Most pods have a token that they never use.
-    let is_warning =
-        |it: &Finding| !matches!(it.kind, FindingKind::Invalid | FindingKind::UnusedToken);
-    let findings: Vec<&Finding> = derivation.findings.iter().filter(|it| is_warning(it)).collect();
-    for finding in findings.iter().take(MAX_FINDINGS) {
-        report(&escaped(&format!("warning: {}: {}", finding.subject, finding.message)));
+/// Prints all that may block traffic, the gravest first, and then the first of the other findings.
+pub(crate) fn report_warnings(derivation: &Derivation<'_>, policies: &[Policy<'_>]) {
+    let (grave, minor): (Vec<_>, Vec<_>) =
+        merge_repeats(derivation).into_iter().partition(|group| group[0].kind.is_grave());
+    for group in &grave {
+        report_group(group, usize::MAX);
     }
-    if let Some(more @ 1..) = findings.len().checked_sub(MAX_FINDINGS) {
-        report(&format!("warning: {more} more not shown; derive --explain lists all"));
+    for (next_step, edges) in uncovered(policies) {
+        report(&escaped(&format!("warning: no rule for {}: {next_step}", list_some(edges, 1))));
+    }
+    for group in minor.iter().take(MAX_MINOR) {
+        report_group(group, MAX_MINOR);
+    }
+    if let more @ 1.. = minor.iter().skip(MAX_MINOR).map(Vec::len).sum::<usize>() {
+        report(&format!(
+            "note: {more} more not shown, of which none blocks traffic; derive --explain lists all"
+        ));
     }
 }
 
-/// Prints the connections without a rule, grouped by what would give them one.
-pub(crate) fn report_uncovered(policies: &[Policy<'_>]) {
+/// Says whether anything is known to be missing.
+pub(crate) fn report_missing(derivation: &Derivation<'_>, policies: &[Policy<'_>]) {
+    let ports =
+        derivation.gaps.iter().filter(|gap| matches!(gap.source, EdgeEnd::Unknown(_))).count();
+    let of_kind = |kind| derivation.findings.iter().filter(|finding| finding.kind == kind).count();
+    let connections = uncovered(policies).into_values().flatten().collect::<BTreeSet<_>>().len();
+    let counts = [
+        (of_kind(FindingKind::Invalid), "unreadable document", ""),
+        (of_kind(FindingKind::Unrendered), "unrendered source", ""),
+        (
+            of_kind(FindingKind::Isolated) + of_kind(FindingKind::NoSelector),
+            "workload",
+            " without rules",
+        ),
+        (ports, "port", " without a client"),
+        (derivation.gaps.len() - ports, "unknown peer", ""),
+        (connections, "connection", " without a rule"),
+    ];
+    let missing = counts.iter().filter(|(count, ..)| *count > 0);
+    let missing: Vec<String> =
+        missing.map(|(count, noun, rest)| pluralize(*count, noun) + rest).collect();
+    if !missing.is_empty() {
+        report(&format!("incomplete: {}", missing.join(", ")));
+    } else if derivation.findings.iter().any(|finding| finding.kind.is_grave()) {
+        report("connections may be missing; check the findings above");
+    } else {
+        report(
+            "nothing is known to be missing, but manifests do not show the defaults of programs",
+        );
+    }
+}
+
+/// The warnings in their order, those with the same cause together.
+fn merge_repeats<'a>(derivation: &'a Derivation<'_>) -> Vec<Vec<&'a Finding>> {
+    // Errors are printed apart, and most pods have a token that they never use.
+    let warnings = derivation.findings.iter();
+    let warnings = warnings
+        .filter(|finding| !matches!(finding.kind, FindingKind::Invalid | FindingKind::UnusedToken));
+    let mut groups: BTreeMap<_, Vec<&Finding>> = BTreeMap::new();
+    for finding in warnings {
+        groups.entry((finding.kind, finding.common_text())).or_default().push(finding);
+    }
+    let mut groups: Vec<_> = groups.into_values().collect();
+    // Closed ports are the most likely to matter.
+    groups
+        .sort_by_key(|group| (group[0].kind, !group[0].message.starts_with("no client"), group[0]));
+    groups
+}
+
+/// Prints the first finding, and names up to `limit` subjects of the others.
+fn report_group(group: &[&Finding], limit: usize) {
+    let Some((first, others)) = group.split_first() else { return };
+    report(&escaped(&format!("warning: {}: {}", first.subject, first.message)));
+    let mut subjects: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    for other in
+        others.iter().filter(|other| (&other.subject, &other.item) != (&first.subject, &first.item))
+    {
+        subjects.entry(&other.subject).or_default().insert(&other.item);
+    }
+    let describe = |(subject, items): (&&str, &BTreeSet<&str>)| match list_some(items, usize::MAX) {
+        items if items.is_empty() => (*subject).to_owned(),
+        items => format!("{subject} ({items})"),
+    };
+    if !subjects.is_empty() {
+        report(&escaped(&format!(
+            "  likewise {}",
+            list_some(subjects.iter().map(describe), limit)
+        )));
+    }
+}
+
+/// The connections without a rule, by what would give them one. Gaps have findings instead.
+fn uncovered(policies: &[Policy<'_>]) -> BTreeMap<String, BTreeSet<String>> {
     let mut groups: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for item in policies.iter().flat_map(|policy| &policy.uncovered) {
+    let items = policies.iter().flat_map(|policy| &policy.uncovered);
+    for item in items.filter(|item| !matches!(item.peer, EdgeEnd::Unknown(_))) {
         groups.entry(item.next_step()).or_default().insert(item.edge.to_string());
     }
-    for (next_step, edges) in groups {
-        report(&escaped(&format!("warning: no rule for {}: {next_step}", list_some(edges, 1))));
-    }
+    groups
 }
 
 /// Says that native policies allow the usual DNS pods, if the cluster's are unknown.
@@ -55,7 +131,7 @@ pub(crate) fn report_assumed_dns(derivation: &Derivation<'_>) {
     }
 }
 
-/// Prints the numbers of objects, workloads and connections.
+/// Prints the numbers of objects, workloads and connections, without those for DNS.
 pub(crate) fn report_counts(derivation: &Derivation<'_>, inputs: &Inputs) {
     if !inputs.forbidden.is_empty() {
         let resources = inputs.forbidden.join(", ");
@@ -67,11 +143,12 @@ pub(crate) fn report_counts(derivation: &Derivation<'_>, inputs: &Inputs) {
         .workloads
         .values()
         .filter(|it| matches!(it.origin, Origin::Manifest | Origin::Operand));
-    let hints = derivation.edges.iter().filter(|edge| edge.is_hint()).count();
+    let connections = derivation.edges.iter().filter(|edge| !edge.is_dns()).count();
+    let hints = derivation.edges.iter().filter(|edge| edge.is_hint() && !edge.is_dns()).count();
     let skipped = derivation.skipped.values().sum::<usize>() + inputs.manifests.foreign;
     report(&format!(
         "derived {} and {} of {} for {}; read {}, skipped {skipped}",
-        pluralize(derivation.edges.len() - hints, "connection"),
+        pluralize(connections - hints, "connection"),
         pluralize(hints, "hint"),
         pluralize(workloads.count(), "workload"),
         derivation.enforcer.name,

@@ -1,15 +1,18 @@
 //! Annotations with which Argo CD and Helm apply policies before workloads.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use netenf_api::Direction;
-use serde_json::Value;
+use netenf_api::metadata::UNCOVERED_ANNOTATION;
+use netenf_objects::Language;
+use serde_json::{Value, json};
 
-use super::DEFAULT_DENY;
+use super::{DEFAULT_DENY, native};
 use crate::derivation::Derivation;
 use crate::json::Fields as _;
 use crate::peer::EdgeEnd;
 use crate::policy::Policy;
+use crate::workload::Workload;
 
 const SYNC_WAVE: &str = "argocd.argoproj.io/sync-wave";
 const ARGO_HOOK: &str = "argocd.argoproj.io/hook";
@@ -32,20 +35,22 @@ pub enum Tool {
 
 /// Annotates `objects`, which are `policies` and the default-deny policies.
 ///
-/// Hooks run before the rest of a release. So the policies of both ends of their connections get
-/// copies that are hooks too; the originals stay in force while those are replaced.
+/// Hooks run before the rest of a release. So both ends of their connections get policies with only
+/// those rules, which are hooks too and are removed after them.
+///
+/// Returns the servers that such a policy isolates while the hooks run, if no other policy selects them.
 pub fn annotate(
     derivation: &Derivation<'_>,
     policies: &[Policy<'_>],
     objects: &mut Vec<Value>,
     tool: Tool,
-) {
-    let early: BTreeSet<(String, String)> = policies
+) -> Vec<EdgeEnd> {
+    let early: BTreeMap<(String, String), Policy<'_>> = policies
         .iter()
-        .filter(|policy| is_needed_by_hook(derivation, policy))
-        .map(|policy| (policy.workload.id.namespace.to_string(), policy.name()))
+        .filter_map(|policy| rules_of_hooks(derivation, policy))
+        .map(|policy| ((policy.workload.id.namespace.to_string(), policy.name()), policy))
         .collect();
-    let mut copies = Vec::new();
+    let (mut copies, mut isolated) = (Vec::new(), Vec::new());
     for object in objects.iter_mut() {
         let text = |path| object.text(path).unwrap_or_default().to_owned();
         let key = (text("metadata.namespace"), text("metadata.name"));
@@ -53,40 +58,69 @@ pub fn annotate(
             object["metadata"]["annotations"][SYNC_WAVE] =
                 if key.1 == DEFAULT_DENY { LATE } else { EARLY }.into();
         }
-        if early.contains(&key) {
-            copies.push(hook_copy(object.clone(), &key.1, tool));
+        let Some(policy) = early.get(&key) else { continue };
+        let copy = with_rules(object.clone(), policy);
+        let isolates = copy["kind"] == "NetworkPolicy" || copy["spec"]["mode"] == "protect";
+        if isolates && !is_hook(policy.workload) {
+            isolated.push(EdgeEnd::Workload(policy.workload.id.clone()));
         }
+        copies.push(hook_copy(copy, &key.1, tool));
     }
     objects.append(&mut copies);
+    isolated
 }
 
-fn is_needed_by_hook(derivation: &Derivation<'_>, policy: &Policy<'_>) -> bool {
-    let is_hook = |peer: &EdgeEnd| {
-        let mut documents =
-            derivation.workloads_of(peer).into_iter().map(|workload| workload.document);
-        documents.any(|it| {
-            [HELM_HOOK, ARGO_HOOK]
-                .iter()
-                .filter_map(|name| it.annotation(name))
-                .any(|hook| hook.to_lowercase().contains("pre"))
-        })
-    };
-    match policy.direction {
-        Direction::Egress => is_hook(&EdgeEnd::Workload(policy.workload.id.clone())),
-        Direction::Ingress => policy.allowed.iter().any(|allowed| is_hook(allowed.peer)),
+/// The part of a policy that hooks need; `None` if they need none of it.
+fn rules_of_hooks<'a>(derivation: &Derivation<'_>, policy: &Policy<'a>) -> Option<Policy<'a>> {
+    if policy.direction == Direction::Egress {
+        return is_hook(policy.workload).then(|| policy.clone());
     }
+    let mut part = Policy { uncovered: Vec::new(), ..policy.clone() };
+    part.allowed.retain(|allowed| derivation.workloads_of(allowed.peer).into_iter().any(is_hook));
+    (!part.allowed.is_empty()).then_some(part)
+}
+
+fn is_hook(workload: &Workload<'_>) -> bool {
+    let mut events =
+        [HELM_HOOK, ARGO_HOOK].into_iter().filter_map(|name| workload.document.annotation(name));
+    events.any(|event| event.to_lowercase().contains("pre"))
+}
+
+/// The object with the rules of `policy` instead of its own.
+fn with_rules(mut object: Value, policy: &Policy<'_>) -> Value {
+    let spec = |language| native(policy, language)["spec"].take();
+    match object.text("kind") {
+        Some("NetworkPolicy") => object["spec"] = spec(Language::NetworkPolicy),
+        Some("CiliumNetworkPolicy") => {
+            object["spec"] = spec(Language::Cilium);
+            if policy.direction == Direction::Ingress {
+                // A server without other policies stays open to its other clients.
+                object["spec"]["enableDefaultDeny"] = json!({"ingress": false});
+            }
+        }
+        _ => object["spec"]["kubernetes"] = spec(Language::NetworkPolicy),
+    }
+    if let Some(annotations) =
+        object.pointer_mut("/metadata/annotations").and_then(Value::as_object_mut)
+    {
+        annotations.remove(UNCOVERED_ANNOTATION);
+    }
+    object
 }
 
 fn hook_copy(mut object: Value, name: &str, tool: Tool) -> Value {
     let annotations: &[(&str, &str)] = match tool {
         Tool::ArgoCd => &[
             (ARGO_HOOK, "PreSync"),
-            ("argocd.argoproj.io/hook-delete-policy", "BeforeHookCreation"),
+            (
+                "argocd.argoproj.io/hook-delete-policy",
+                "BeforeHookCreation,HookSucceeded,HookFailed",
+            ),
         ],
         Tool::Helm => &[
-            (HELM_HOOK, "pre-install,pre-upgrade"),
+            (HELM_HOOK, "pre-install,pre-upgrade,pre-rollback"),
             ("helm.sh/hook-weight", EARLY),
-            ("helm.sh/hook-delete-policy", "before-hook-creation"),
+            ("helm.sh/hook-delete-policy", "before-hook-creation,hook-succeeded,hook-failed"),
         ],
     };
     for (key, value) in annotations {

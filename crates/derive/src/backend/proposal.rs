@@ -169,12 +169,15 @@ fn reference(peer: &EdgeEnd) -> PeerRef {
         EdgeEnd::World => of_kind("External"),
         EdgeEnd::Block(block) => PeerRef { address: Some(address(block)), ..of_kind("External") },
         EdgeEnd::DomainName(name) => PeerRef { names: vec![name.clone()], ..of_kind("External") },
+        EdgeEnd::Unknown(unknown) => {
+            PeerRef { name: Some(unknown.name().to_owned()), ..of_kind("Unknown") }
+        }
         EdgeEnd::Symbol(symbol) => of_kind(match symbol {
             Symbol::Dns => "Dns",
             Symbol::ApiServer | Symbol::WebhookClients => "ApiServer",
             Symbol::Nodes => "Node",
             Symbol::Monitoring => "Monitoring",
-            Symbol::IngressController => "IngressController",
+            Symbol::IngressController | Symbol::CiliumIngress => "IngressController",
             Symbol::NodePortClients => "NodePort",
             Symbol::InternalClients => "LoadBalancer",
         }),

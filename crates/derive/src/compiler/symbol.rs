@@ -39,6 +39,12 @@ pub(super) fn bind(inventory: &Inventory<'_>, options: &Options) -> BTreeMap<Sym
         ),
     ]);
     bindings.extend(options.bindings.clone().into_iter().filter(|(_, peers)| !peers.is_empty()));
+    // As its own peer, `ingress` can only mean Cilium's entity of that name.
+    for binding in bindings.entry(Symbol::IngressController).or_default() {
+        if binding.peer == EdgeEnd::Symbol(Symbol::IngressController) {
+            binding.peer = EdgeEnd::Symbol(Symbol::CiliumIngress);
+        }
+    }
     bindings.retain(|_, peers| !peers.is_empty());
     bindings
 }

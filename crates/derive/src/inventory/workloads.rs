@@ -7,9 +7,11 @@ use netenf_learn::label;
 use netenf_policy::Labels;
 
 use super::{Inventory, insert_service};
+use crate::cilium;
 use crate::document::Document;
+use crate::finding::{Finding, FindingKind};
 use crate::json::Fields as _;
-use crate::peer::WorkloadId;
+use crate::peer::{WorkloadId, describe, describe_labels};
 use crate::workload::{Origin, Workload};
 
 impl<'a> Inventory<'a> {
@@ -33,6 +35,73 @@ impl<'a> Inventory<'a> {
             self.workloads.entry(id).or_insert(workload).is_running |= is_live;
         }
         self.narrow_selectors(&live_labels);
+        self.select_jobs_by_name();
+        self.remove_mixed_tests();
+    }
+
+    /// Removes the labels that Cilium ignores from selectors, which would match no pod with them.
+    pub(crate) fn remove_ignored_labels(&mut self) {
+        for workload in self.workloads.values_mut() {
+            let labels = &workload.selector.labels;
+            let ignored = labels.filtered(cilium::ignores_label);
+            if ignored.is_empty() {
+                continue;
+            }
+            workload.selector.labels = labels.filtered(|key| !cilium::ignores_label(key));
+            workload.is_managed &= !workload.selector.is_empty();
+            if workload.origin != Origin::Cluster && !workload.selector.is_empty() {
+                let message = format!(
+                    "Cilium ignores the label {}, so its rules select all pods with its other labels",
+                    describe_labels(&ignored)
+                );
+                self.findings.insert(Finding::new(
+                    FindingKind::Broad,
+                    describe(&workload.id),
+                    message,
+                ));
+            }
+        }
+    }
+
+    /// Adds the label with its name to a Job whose labels other workloads have too.
+    fn select_jobs_by_name(&mut self) {
+        let jobs = self.workloads.values().filter(|workload| {
+            workload.document.is("batch", "Job")
+                && workload.document.value.text("metadata.name").is_some()
+                && workload.document.value.at("spec.manualSelector") != true
+                && self.selects_others(workload)
+        });
+        for id in jobs.map(|job| job.id.clone()).collect::<Vec<_>>() {
+            let Some(job) = self.workloads.get_mut(&id) else { continue };
+            for labels in [&mut job.labels, &mut job.selector.labels] {
+                *labels = labels.iter().chain([("job-name", &*id.name)]).collect();
+            }
+        }
+    }
+
+    /// Removes the pods of `helm test` that no selector tells from other pods, which would get their
+    /// rules.
+    fn remove_mixed_tests(&mut self) {
+        let tests = self.workloads.values().filter(|workload| {
+            workload.origin == Origin::Manifest
+                && workload.document.is_test()
+                && (workload.selector.is_empty() || self.selects_others(workload))
+        });
+        for id in tests.map(|test| test.id.clone()).collect::<Vec<_>>() {
+            self.workloads.remove(&id);
+            let message =
+                "it has no label of its own and gets no rules, so helm test may fail; add one";
+            self.findings.insert(Finding::new(FindingKind::Unsupported, describe(&id), message));
+        }
+    }
+
+    /// Whether its selector matches another workload. Tests may share their rules.
+    fn selects_others(&self, workload: &Workload<'a>) -> bool {
+        self.workloads_in(&workload.id.namespace).any(|other| {
+            other.id != workload.id
+                && !other.document.is_test()
+                && workload.selector.matches(&other.labels)
+        })
     }
 
     /// Adds the pods that operators create, and those that an intent describes.

@@ -1,58 +1,69 @@
 //! A workload connects to the addresses that it can read.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use netenf_policy::Protocol;
 use serde_json::Value;
 
-use super::{hint, route};
+use super::{dynamic, hint, route};
 use crate::address::{self, Address};
 use crate::compiler::{Compiler, Host};
 use crate::document::Document;
 use crate::edge::{Confidence, Evidence, Rule};
-use crate::finding::FindingKind;
+use crate::finding::{Finding, FindingKind};
 use crate::json::Fields as _;
 use crate::key::Key;
-use crate::peer::{EdgeEnd, Symbol};
+use crate::peer::{EdgeEnd, Symbol, Unknown, is_domain_name};
 use crate::port::Port;
-use crate::service::{PortChoice, Service};
-use crate::setting::{self, Missing, Setting};
+use crate::setting::{self, NODE_HOST, Setting};
 use crate::workload::Workload;
 
+mod missing;
+mod node;
+mod service;
+
 /// Kinds whose fields name Services without connecting to them.
-const NAMING_KINDS: [&str; 9] = [
+const NAMING_KINDS: [&str; 7] = [
     "AuthorizationPolicy",
     "Certificate",
-    "ClusterRole",
     "DestinationRule",
     "EnvoyFilter",
     "PrometheusRule",
     "RequestAuthentication",
-    "Role",
     "Sidecar",
 ];
 
 /// Who reads a setting.
 #[derive(Clone, Copy)]
 pub(super) struct Reader<'a, 'b> {
-    pub(super) workload: &'b Workload<'a>,
+    workload: &'b Workload<'a>,
     /// All settings of the container, in which a host's port may stand.
-    pub(super) siblings: &'b [Setting<'a>],
+    siblings: &'b [Setting<'a>],
+    /// The variables whose values are parts of other settings.
+    inserted: &'b [String],
+}
+
+impl<'a, 'b> Reader<'a, 'b> {
+    pub(super) fn new(workload: &'b Workload<'a>, siblings: &'b [Setting<'a>]) -> Self {
+        Self { workload, siblings, inserted: &[] }
+    }
 }
 
 pub(super) fn add<'a>(compiler: &mut Compiler<'a, '_>, workload: &Workload<'a>) {
     let mut missing = Vec::new();
     for mut settings in setting::read(compiler.inventory, workload) {
+        let inserted = settings.inserted.take();
+        let reader = Reader { workload, siblings: &settings.found, inserted: &inserted };
         for setting in &settings.found {
             compiler.read.insert(setting.document);
-            add_setting(compiler, Reader { workload, siblings: &settings.found }, setting);
+            add_setting(compiler, reader, setting);
+            dynamic::add_discovery(compiler, workload, setting);
         }
         route::add_streams(compiler, workload, &settings.found);
         missing.append(&mut settings.missing);
     }
     let (optional, required): (Vec<_>, Vec<_>) = missing.into_iter().partition(|it| it.is_optional);
     hint::add(compiler, workload, &optional);
-    report_missing(compiler, workload, &required);
+    missing::report(compiler, workload, &required);
 }
 
 /// Adds the edges for all addresses in a text.
@@ -70,7 +81,35 @@ pub(super) fn add_setting<'a>(
         }
         let key = Key::new(&address.key);
         address.sibling_port = address.sibling_port.or_else(|| sibling_port(reader.siblings, &key));
-        add_address(compiler, reader.workload, setting, &address, evidence);
+        if address.host == NODE_HOST {
+            node::add(compiler, reader, setting, &address, evidence);
+        } else {
+            add_address(compiler, reader, setting, &address, evidence);
+        }
+    }
+}
+
+/// Marks the evidence in ConfigMaps and Secrets that several workloads read.
+pub(super) fn mark_shared(compiler: &mut Compiler<'_, '_>) {
+    let place = |evidence: &Evidence| {
+        let is_value =
+            ["configmap/", "secret/"].iter().any(|kind| evidence.object.starts_with(kind));
+        (is_value && evidence.rule == Rule::Address).then(|| {
+            (evidence.file.clone(), evidence.line, evidence.object.clone(), evidence.path.clone())
+        })
+    };
+    let mut readers: BTreeMap<_, BTreeSet<EdgeEnd>> = BTreeMap::new();
+    for ((client, ..), evidence) in &compiler.edges {
+        for place in evidence.iter().filter_map(place) {
+            readers.entry(place).or_default().insert(client.clone());
+        }
+    }
+    for all in compiler.edges.values_mut() {
+        let marked = std::mem::take(all).into_iter().map(|evidence| {
+            let count = place(&evidence).map(|place| readers[&place].len());
+            Evidence { shared_by: count.filter(|count| *count > 1), ..evidence }
+        });
+        *all = marked.collect();
     }
 }
 
@@ -94,7 +133,8 @@ pub(super) fn report_unread(compiler: &mut Compiler<'_, '_>) {
                     "it names {}, but no known workload reads it; declare the client in a NetworkIntent",
                     address.describe()
                 );
-                compiler.report(FindingKind::Undeclared, document.describe(), message);
+                let finding = Finding::new(FindingKind::Undeclared, document.describe(), message);
+                compiler.findings.insert(finding.about(address.describe()));
             }
         }
     }
@@ -136,13 +176,23 @@ pub(super) fn all_texts<'a>(document: &'a Document, path: &str, value: &Value) -
 }
 
 fn dialed_addresses(setting: &Setting<'_>) -> Vec<Address> {
-    if Key::new(&setting.key).is_not_dialed() {
+    let key = Key::new(&setting.key);
+    if key.is_not_dialed() {
         return Vec::new();
+    }
+    // Registries are named without a scheme.
+    let first_part = setting.text.split('/').next().unwrap_or_default();
+    if key.is_repository() && !setting.is_file && !setting.is_secret() && is_domain_name(first_part)
+    {
+        return address::scan(&setting.key, &format!("https://{first_part}"));
     }
     let mut addresses = address::scan(&setting.key, &setting.text);
     addresses.retain(|address| {
         let key = Key::new(&address.key);
-        (address.has_shape() || address.host.contains(".svc") || key.is_address())
+        (address.has_shape()
+            || address.host.contains(".svc")
+            || key.is_address()
+            || address.is_item)
             && !key.is_not_dialed()
     });
     addresses
@@ -174,11 +224,12 @@ fn sibling_port(settings: &[Setting<'_>], host: &Key) -> Option<u16> {
 
 fn add_address<'a>(
     compiler: &mut Compiler<'a, '_>,
-    workload: &Workload<'a>,
+    reader: Reader<'a, '_>,
     setting: &Setting<'a>,
     address: &Address,
     mut evidence: Evidence,
 ) {
+    let workload = reader.workload;
     let (source, key) = (EdgeEnd::Workload(workload.id.clone()), Key::new(&address.key));
     let is_named = address.is_value && key.is_address();
     let is_url = address.default_port().is_some();
@@ -187,12 +238,18 @@ fn add_address<'a>(
             let is_meant = is_qualified
                 || address.has_shape()
                 || (address.is_value && key.means_service(&address.host));
+            // In a list under any key, only a name that is hardly anything else counts.
+            let is_distinct = service.is_headless || service.name.contains('-');
+            let is_own = service.backends == [workload.id.clone()];
+            if !is_meant && !key.is_address() && (!is_distinct || is_own) {
+                return;
+            }
             if key.is_doubtful() || !is_meant {
                 evidence.confidence = Confidence::Hint;
             } else if is_qualified {
                 evidence.confidence = Confidence::Certain;
             }
-            add_service(compiler, workload, service, address, &evidence);
+            service::add(compiler, reader, service, address, &evidence);
         }
         Host::ApiServer => {
             compiler.add(&source, &EdgeEnd::Symbol(Symbol::ApiServer), None, &evidence);
@@ -205,7 +262,9 @@ fn add_address<'a>(
         {
             let is_certain = !setting.is_file
                 && !key.is_doubtful()
-                && (key.is_certainly_address() || address.port.is_some());
+                // A workload often reads its public address only to write links.
+                && !compiler.public_hosts.contains(address.host.as_str())
+                && (key.is_certainly_address() || address.port.is_some() || is_cloned(setting, &key));
             add_outside(
                 compiler,
                 &source,
@@ -215,7 +274,7 @@ fn add_address<'a>(
             );
         }
         Host::UnknownService if address.has_shape() || is_named => {
-            report_unknown(compiler, &source, setting, evidence);
+            report_unknown(compiler, &source, setting, address, evidence);
         }
         Host::Other if is_short_name(&address.host) && !key.is_doubtful() => {
             let has_port = address.has_shape() || address.sibling_port.is_some();
@@ -225,11 +284,18 @@ fn add_address<'a>(
                     && key.is_certainly_address()
                     && (has_port || !setting.is_file))
             {
-                report_unknown(compiler, &source, setting, evidence);
+                report_unknown(compiler, &source, setting, address, evidence);
             }
         }
         Host::Outside(_) | Host::UnknownService | Host::Other => {}
     }
+}
+
+/// Whether the value is a Git repository, or a command that clones one.
+fn is_cloned(setting: &Setting<'_>, key: &Key) -> bool {
+    let is_for_git = key.words().iter().any(|word| word.starts_with("git"));
+    let has_ending = setting.text.trim_end().rsplit('.').next() == Some("git");
+    (key.is_repository() && (is_for_git || has_ending)) || setting.text.contains("git clone")
 }
 
 fn add_outside(
@@ -249,74 +315,40 @@ fn add_outside(
                 evidence.matched,
                 evidence.place()
             );
-            compiler.report(FindingKind::Undeclared, source, message);
+            let finding =
+                Finding::new(FindingKind::Undeclared, source, message).about(&evidence.matched);
+            if evidence.confidence == Confidence::Hint {
+                compiler.findings.insert(finding);
+            } else {
+                compiler.add_gap(
+                    source,
+                    Unknown::Host(address.host.clone()),
+                    None,
+                    evidence,
+                    finding,
+                );
+            }
         }
     }
 }
 
-/// What resolves to nothing may be no host at all, so it is not quoted from a Secret.
+/// What resolves to nothing may be no host at all, so of a Secret only a name with `.svc` is quoted.
 fn report_unknown(
     compiler: &mut Compiler<'_, '_>,
     source: &EdgeEnd,
     setting: &Setting<'_>,
+    address: &Address,
     evidence: Evidence,
 ) {
-    let evidence = if setting.is_secret() { evidence.matching("an address") } else { evidence };
-    compiler.report_unknown_service(source, &evidence);
-}
-
-fn add_service<'a>(
-    compiler: &mut Compiler<'a, '_>,
-    workload: &Workload<'a>,
-    service: &Service<'a>,
-    address: &Address,
-    evidence: &Evidence,
-) {
-    let source = EdgeEnd::Workload(workload.id.clone());
-    let has_port = |number: &u16| {
-        service.is_headless
-            || service.external_name.is_some()
-            || !service.chosen_ports(PortChoice::Number(*number)).is_empty()
-    };
-    let implied =
-        [address.sibling_port, address.default_port()].into_iter().flatten().find(has_port);
-    let choice = match address.port.or(implied) {
-        Some(number) if address.protocol() == Protocol::Udp => {
-            PortChoice::Exact(Port::new(Protocol::Udp, number))
-        }
-        number => number.map_or(PortChoice::All, PortChoice::Number),
-    };
-    if let Some(port) =
-        address.sibling_port.filter(|port| address.port.is_none() && !has_port(port))
-    {
-        let message = format!(
-            "{} has no port {port}, which stands beside {} ({})",
-            service.describe(),
-            evidence.matched,
-            evidence.place()
-        );
-        compiler.report(FindingKind::Dangling, &source, message);
+    if setting.is_secret() && !address.host.contains(".svc") {
+        let evidence = evidence.matching(format!("the address in {}", setting.key));
+        return compiler.add_unknown_host(source, &setting.key, None, &evidence);
     }
-    let is_own = service.backends == [workload.id.clone()];
-    if choice == PortChoice::All
-        && service.ports.len() > 1
-        && !is_own
-        && evidence.confidence != Confidence::Hint
-    {
-        let message = format!(
-            "{} has no port, so all ports of {} are allowed ({})",
-            evidence.matched,
-            service.describe(),
-            evidence.place()
-        );
-        compiler.report(FindingKind::Broad, &source, message);
-    }
-    for (destination, port) in compiler.servers(&source, service, choice, evidence) {
-        // A workload often reads its own address only to tell others.
-        let is_announced = destination == source && !service.is_headless;
-        let evidence = if is_announced { evidence.clone().into_hint() } else { evidence.clone() };
-        compiler.add(&source, &destination, port, &evidence);
-    }
+    let port = address.port.or(address.sibling_port);
+    let scheme = address.scheme.clone().filter(|_| !setting.is_secret());
+    let evidence = evidence.matching(Address { scheme, port, ..address.clone() }.describe());
+    let port = port.or(address.default_port()).map(|number| Port::new(address.protocol(), number));
+    compiler.add_unknown_host(source, &address.host, port, &evidence);
 }
 
 fn is_short_name(host: &str) -> bool {
@@ -324,34 +356,4 @@ fn is_short_name(host: &str) -> bool {
         && host.len() > 1
         && !host.contains(['.', ':'])
         && host.starts_with(|c: char| c.is_ascii_lowercase())
-}
-
-fn report_missing(
-    compiler: &mut Compiler<'_, '_>,
-    workload: &Workload<'_>,
-    missing: &[Missing<'_>],
-) {
-    let inventory = compiler.inventory;
-    let may_have_address = |missing: &&Missing<'_>| {
-        let is_certificate = |it: &Document| it.value.text("spec.secretName") == Some(missing.name);
-        !missing.name.contains("root-c")
-            && !missing
-                .key
-                .into_iter()
-                .chain([missing.variable])
-                .any(|key| Key::new(key).is_not_dialed())
-            && !inventory.of_kind("Certificate").any(is_certificate)
-    };
-    let name = |missing: &Missing<'_>| {
-        let key = missing.key.map(|key| format!(" ({key})")).unwrap_or_default();
-        format!("{} {}{key}", missing.kind, missing.name)
-    };
-    let names: BTreeSet<String> = missing.iter().filter(may_have_address).map(name).collect();
-    if !names.is_empty() {
-        let names = Vec::from_iter(names).join(", ");
-        let message = format!(
-            "addresses in what is not in the manifests get no rule; add it, or declare them in an intent: {names}"
-        );
-        compiler.report(FindingKind::Unreadable, EdgeEnd::Workload(workload.id.clone()), message);
-    }
 }

@@ -13,14 +13,6 @@ use crate::options::DefaultDeny;
 use crate::peer::{EdgeEnd, Symbol, describe};
 use crate::workload::{Origin, Workload};
 
-/// Kinds that describe pods or connections in a way that no rule reads, and the next step.
-const UNSUPPORTED: [(&str, &str); 4] = [
-    ("ClusterServiceVersion", "add the Deployments and roles that OLM creates"),
-    ("HelmChart", "add the output of helm template"),
-    ("HelmRelease", "add the output of helm template"),
-    ("ServiceEntry", "declare the clients of its hosts in an intent"),
-];
-
 pub(super) fn report(compiler: &mut Compiler<'_, '_>, enforcer: Plugin) {
     let inventory = compiler.inventory;
     for workload in inventory.workloads.values().filter(|it| !it.is_host_network) {
@@ -30,11 +22,10 @@ pub(super) fn report(compiler: &mut Compiler<'_, '_>, enforcer: Plugin) {
             compiler.report(kind, describe(&workload.id), message);
         }
     }
-    for (kind, next_step) in UNSUPPORTED {
-        for document in inventory.of_kind(kind) {
-            let message = format!("no rule is derived from a {kind}; {next_step}");
-            compiler.report(FindingKind::Unsupported, document.describe(), message);
-        }
+    for document in inventory.of_kind("ServiceEntry") {
+        let message =
+            "no rule is derived from a ServiceEntry; declare the clients of its hosts in an intent";
+        compiler.report(FindingKind::Unsupported, document.describe(), message);
     }
     if !enforcer.blocks_match_nodes
         && enforcer.language == Language::NetworkPolicy
@@ -59,8 +50,11 @@ fn check_workload(
     let others =
         || inventory.workloads_in(&workload.id.namespace).filter(|other| other.id != workload.id);
     if workload.is_managed {
-        let also = others()
-            .filter(|it| it.origin != Origin::Service && workload.selector.matches(&it.labels));
+        let also = others().filter(|other| {
+            other.origin != Origin::Service
+                && !other.document.is_test()
+                && workload.selector.matches(&other.labels)
+        });
         let also: Vec<String> = also.map(|other| describe(&other.id)).collect();
         let message =
             format!("its selector also matches {}, which its rules then apply to", also.join(", "));
@@ -104,7 +98,7 @@ fn check_edges(compiler: &Compiler<'_, '_>, enforcer: Plugin) -> BTreeSet<Findin
             continue;
         }
         let mut report = |kind, subject: &EdgeEnd, message| {
-            findings.insert(Finding { kind, subject: subject.to_string(), message })
+            findings.insert(Finding::new(kind, subject, message))
         };
         if is_managed(source) && is_foreign(server) {
             report(
@@ -121,9 +115,7 @@ fn check_edges(compiler: &Compiler<'_, '_>, enforcer: Plugin) -> BTreeSet<Findin
         }
         let is_anywhere = *source == EdgeEnd::Symbol(Symbol::WebhookClients)
             && !compiler.bindings.contains_key(&Symbol::WebhookClients);
-        if let Some(port) = port.filter(|_| {
-            is_anywhere && is_managed(server) && enforcer.language == Language::NetworkPolicy
-        }) {
+        if let Some(port) = port.filter(|_| is_anywhere && is_managed(server)) {
             report(
                 FindingKind::Broad,
                 server,

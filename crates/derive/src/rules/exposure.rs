@@ -1,5 +1,8 @@
 //! Load balancers and node ports bring clients from outside the cluster.
 
+use netenf_objects::Language;
+
+use crate::cilium;
 use crate::compiler::Compiler;
 use crate::edge::{Evidence, Rule};
 use crate::finding::FindingKind;
@@ -20,6 +23,8 @@ const INTERNAL: [(&str, &str); 8] = [
     ("service.beta.kubernetes.io/azure-load-balancer-internal", "true"),
     ("service.beta.kubernetes.io/oci-load-balancer-internal", "true"),
 ];
+
+const TRAFFIC_POLICY: &str = "spec.externalTrafficPolicy";
 
 pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
     for workload in compiler.inventory.declared_workloads().filter(|it| !it.is_host_network) {
@@ -50,6 +55,10 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
         let evidence = Evidence::new(Rule::Exposure, service.document, "spec.type").matching(type_);
         for client in clients {
             compiler.connect(&client, service, PortChoice::All, &evidence);
+            if cilium::is_base_of(compiler.enforcer) && value.at(TRAFFIC_POLICY) != "Local" {
+                let evidence = Evidence::new(Rule::Forwarding, service.document, TRAFFIC_POLICY);
+                compiler.connect(&client, service, PortChoice::All, &evidence.matching("Cluster"));
+            }
         }
     }
 }
@@ -73,7 +82,9 @@ fn load_balancer_clients(compiler: &mut Compiler<'_, '_>, service: &Service<'_>)
             EdgeEnd::World
         }];
     }
-    if spec["externalTrafficPolicy"] != "Local" {
+    if document.value.at(TRAFFIC_POLICY) != "Local"
+        && compiler.enforcer.language != Language::Cilium
+    {
         let message = "nodes may replace the addresses of its source ranges with their own; \
                        set externalTrafficPolicy: Local, or declare nodes in an intent";
         compiler.report(FindingKind::Unsupported, service.describe(), message);

@@ -7,6 +7,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::route::{GATEWAY_API, RouteApi};
+use crate::cilium;
 use crate::compiler::Compiler;
 use crate::document::Document;
 use crate::json::Fields as _;
@@ -50,6 +51,27 @@ pub(super) fn find(compiler: &Compiler<'_, '_>, api: RouteApi, route: &Document)
             let gateways = route.value.texts("spec.gateways").filter(|name| *name != "mesh");
             gateways.flat_map(|name| istio_gateway_pods(compiler, route, name)).collect()
         }
+    }
+}
+
+/// Whether a workload has the labels of a controller in the table.
+pub(super) fn is_known(workload: &Workload<'_>) -> bool {
+    CONTROLLERS.iter().any(|controller| controller.runs_in(workload, ""))
+}
+
+impl Controller {
+    fn runs_in(&self, workload: &Workload<'_>, gateway: &str) -> bool {
+        let has = |(key, value): (&String, &String)| {
+            workload
+                .labels
+                .value(key)
+                .is_some_and(|own| value == "*" || own == value.replace("{gateway}", gateway))
+        };
+        let is_job = matches!(&*workload.id.kind, "Job" | "CronJob") || workload.document.is_test();
+        let component = workload.labels.value("app.kubernetes.io/component");
+        !is_job
+            && component != Some("default-backend")
+            && self.pods.iter().any(|labels| labels.iter().all(has))
     }
 }
 
@@ -107,20 +129,12 @@ fn find_gateway<'a>(
 }
 
 fn by_name(compiler: &Compiler<'_, '_>, name: &str, gateway: &str) -> Vec<EdgeEnd> {
+    if cilium::CONTROLLERS.contains(&name) {
+        return vec![EdgeEnd::Symbol(Symbol::CiliumIngress)];
+    }
     let controllers = CONTROLLERS.iter().filter(|it| it.names.iter().any(|own| own == name));
-    let label_sets: Vec<_> = controllers.flat_map(|controller| &controller.pods).collect();
     matching(compiler, |workload| {
-        let has = |(key, value): (&String, &String)| {
-            workload
-                .labels
-                .value(key)
-                .is_some_and(|own| value == "*" || own == value.replace("{gateway}", gateway))
-        };
-        let is_job = matches!(&*workload.id.kind, "Job" | "CronJob");
-        let component = workload.labels.value("app.kubernetes.io/component");
-        !is_job
-            && component != Some("default-backend")
-            && label_sets.iter().any(|labels| labels.iter().all(has))
+        controllers.clone().any(|controller| controller.runs_in(workload, gateway))
     })
 }
 

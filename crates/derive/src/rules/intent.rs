@@ -8,7 +8,7 @@ use crate::compiler::{Compiler, Host};
 use crate::document::Document;
 use crate::edge::{Evidence, Rule};
 use crate::finding::FindingKind;
-use crate::json::Fields as _;
+use crate::json::{Fields as _, to_text};
 use crate::peer::{Binding, EdgeEnd, Symbol, WorkloadId, split_port};
 use crate::port::Port;
 use crate::service::PortChoice;
@@ -20,10 +20,10 @@ use crate::workload::Workload;
 struct Intent {
     workload: Option<String>,
     pod_labels: Option<std::collections::BTreeMap<String, String>>,
-    #[serde(default)]
-    from: Vec<String>,
-    #[serde(default)]
-    to: Vec<String>,
+    from: Option<Vec<String>>,
+    to: Option<Vec<String>>,
+    /// Own ports that need no client, and unknown peers that need no further rule.
+    ignore: Option<Vec<serde_json::Value>>,
 }
 
 pub(super) fn add_annotations(compiler: &mut Compiler<'_, '_>, workload: &Workload<'_>) {
@@ -96,10 +96,15 @@ fn add_document(compiler: &mut Compiler<'_, '_>, document: &Document) -> Result<
     for (field, direction, peers) in
         [("from", Direction::Ingress, &intent.from), ("to", Direction::Egress, &intent.to)]
     {
-        for (index, peer) in peers.iter().enumerate() {
+        for (index, peer) in peers.iter().flatten().enumerate() {
             let evidence = Evidence::new(Rule::Intent, document, format!("spec.{field}[{index}]"));
             add_peer(compiler, workload, direction, peer, evidence);
         }
+    }
+    for entry in intent.ignore.iter().flatten() {
+        let text = to_text(entry).ok_or("spec.ignore takes ports and names")?;
+        let text = Port::parse(&text).map_or(text, |port| port.to_string());
+        compiler.ignored.insert((workload.id.clone(), text));
     }
     Ok(())
 }

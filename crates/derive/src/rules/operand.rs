@@ -130,7 +130,7 @@ fn add_fields<'a>(compiler: &mut Compiler<'a, '_>, pods: &OperandPods, workload:
         }
     }
     for setting in &settings {
-        connection::add_setting(compiler, Reader { workload, siblings: &settings }, setting);
+        connection::add_setting(compiler, Reader::new(workload, &settings), setting);
     }
     for (path, reference) in pods.dials_services.iter().flat_map(|field| document.value.all(field))
     {
@@ -152,7 +152,7 @@ fn add_operator_fields<'a>(
     let settings = texts(document, &kind.operator.dials);
     for workload in operators {
         for setting in &settings {
-            connection::add_setting(compiler, Reader { workload, siblings: &[] }, setting);
+            connection::add_setting(compiler, Reader::new(workload, &[]), setting);
         }
     }
     if operators.is_empty() && !settings.is_empty() {

@@ -1,10 +1,11 @@
-//! The replicas of a StatefulSet connect to each other.
+//! The replicas of a StatefulSet connect to each other, and so may the parts of one program.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::compiler::Compiler;
 use crate::edge::{Evidence, Rule};
 use crate::json::Fields as _;
+use crate::key::Key;
 use crate::peer::EdgeEnd;
 use crate::port::Port;
 use crate::service::Service;
@@ -16,19 +17,8 @@ pub(super) fn add<'a>(compiler: &mut Compiler<'a, '_>, workload: &Workload<'a>) 
     }
     let (inventory, spec) = (compiler.inventory, &workload.document.value["spec"]);
     let (own, namespace) = (EdgeEnd::Workload(workload.id.clone()), &workload.id.namespace);
+    add_ring(compiler, workload);
     if &*workload.id.kind != "StatefulSet" {
-        // Other workloads find their replicas through such a Service, if they need them.
-        let services = inventory.services.get(namespace).into_iter().flat_map(|it| it.values());
-        for service in
-            services.filter(|it| is_for_discovery(it) && it.backends.contains(&workload.id))
-        {
-            let evidence =
-                Evidence::new(Rule::Replicas, service.document, "spec.publishNotReadyAddresses")
-                    .into_hint();
-            for port in service.ports.iter().filter_map(|port| port.pod_port(workload)) {
-                compiler.add(&own, &own, Some(port), &evidence);
-            }
-        }
         return;
     }
     let service = spec.text("serviceName").and_then(|name| inventory.service(namespace, name));
@@ -38,13 +28,51 @@ pub(super) fn add<'a>(compiler: &mut Compiler<'a, '_>, workload: &Workload<'a>) 
     for port in ports(workload, service) {
         compiler.add(&own, &own, Some(port), &evidence);
     }
-    for other in inventory.workloads_in(namespace).filter(|other| is_same_cluster(workload, other))
-    {
+    let sets = inventory.workloads_in(namespace).filter(|other| other.id.kind == workload.id.kind);
+    for other in sets.filter(|other| is_same_program(workload, other)) {
         let evidence =
             Evidence::new(Rule::Replicas, workload.document, workload.path("metadata.labels"))
                 .into_hint();
         for port in ports(other, None) {
             compiler.add(&own, &EdgeEnd::Workload(other.id.clone()), Some(port), &evidence);
+        }
+    }
+}
+
+/// Guesses that workloads behind headless Services find each other, as the members of a ring do.
+fn add_ring<'a>(compiler: &mut Compiler<'a, '_>, workload: &Workload<'a>) {
+    let inventory = compiler.inventory;
+    let services =
+        inventory.services.get(&workload.id.namespace).into_iter().flat_map(BTreeMap::values);
+    let headless: Vec<_> = services.filter(|service| service.is_headless).collect();
+    if !headless.iter().any(|service| service.backends.contains(&workload.id)) {
+        return;
+    }
+    let own = EdgeEnd::Workload(workload.id.clone());
+    for service in headless {
+        // Only members that look for each other need the addresses of pods that are not ready.
+        let is_for_discovery = service.document.value.at("spec.publishNotReadyAddresses") == true;
+        let field =
+            if is_for_discovery { "spec.publishNotReadyAddresses" } else { "spec.clusterIP" };
+        let evidence = Evidence::new(Rule::Replicas, service.document, field).into_hint();
+        for server in service.backends.iter().map(|id| &inventory.workloads[id]) {
+            let is_replica = server.id == workload.id && &*workload.id.kind != "StatefulSet";
+            if !is_replica && !is_same_program(workload, server) {
+                continue;
+            }
+            for port in &service.ports {
+                let name = Key::new(&port.name);
+                let is_for_ring =
+                    (is_for_discovery || name.is_for_members()) && !name.is_for_metrics();
+                if let Some(port) = port.pod_port(server).filter(|_| is_for_ring) {
+                    compiler.add(
+                        &own,
+                        &EdgeEnd::Workload(server.id.clone()),
+                        Some(port),
+                        &evidence,
+                    );
+                }
+            }
         }
     }
 }
@@ -57,15 +85,18 @@ fn ports(workload: &Workload<'_>, service: Option<&Service<'_>>) -> BTreeSet<Por
     all.filter(|(name, _)| !name.contains("metrics")).map(|(_, port)| port).collect()
 }
 
-fn is_for_discovery(service: &Service<'_>) -> bool {
-    service.is_headless && service.document.value.at("spec.publishNotReadyAddresses") == true
-}
-
-/// Whether two StatefulSets are parts of one instance, such as a primary and its replicas.
-fn is_same_cluster(one: &Workload<'_>, other: &Workload<'_>) -> bool {
-    let is_shared =
-        |key| one.labels.value(key).is_some_and(|value| other.labels.value(key) == Some(value));
-    one.id != other.id
-        && one.id.kind == other.id.kind
-        && ["app.kubernetes.io/instance", "app.kubernetes.io/name"].into_iter().all(is_shared)
+/// Whether two workloads are parts of one program in one release, such as a primary and its replicas.
+/// A chart may give its database the same labels, so they also need an image or a port in common.
+fn is_same_program(workload: &Workload<'_>, other: &Workload<'_>) -> bool {
+    let is_equal = |key| workload.labels.value(key) == other.labels.value(key);
+    let is_shared = |key| workload.labels.value(key).is_some() && is_equal(key);
+    let [own_image, other_image] = [workload, other].map(|part| {
+        part.template().items("spec.containers").first().and_then(|main| main.text("image"))
+    });
+    let has_common_port =
+        workload.ports.iter().any(|(_, port)| other.ports.iter().any(|(_, other)| other == port));
+    workload.id != other.id
+        && ["app.kubernetes.io/instance", "release"].into_iter().all(is_equal)
+        && ["app.kubernetes.io/name", "app"].into_iter().any(is_shared)
+        && (has_common_port || (own_image.is_some() && own_image == other_image))
 }

@@ -14,9 +14,7 @@ use crate::workload::{Origin, Workload};
 pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
     let inventory = compiler.inventory;
     for workload in inventory.declared_workloads().filter(|it| it.origin == Origin::Manifest) {
-        let pod = &workload.template()["spec"];
-        let account =
-            pod.text("serviceAccountName").or(pod.text("serviceAccount")).unwrap_or("default");
+        let (pod, account) = (&workload.template()["spec"], account(workload));
         let object = inventory.find("ServiceAccount", &workload.document.namespace, account);
         if !has_token(pod, object) || add_account(compiler, workload, account) {
             continue;
@@ -31,6 +29,31 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
         );
         compiler.report(kind, EdgeEnd::Workload(workload.id.clone()), message);
     }
+}
+
+/// The bindings that name the account of a workload, if it has a token.
+pub(super) fn of_workload<'a>(
+    inventory: &Inventory<'a>,
+    workload: &Workload<'a>,
+) -> Vec<&'a Document> {
+    let (namespace, account) = (&workload.document.namespace, account(workload));
+    if !has_token(
+        &workload.template()["spec"],
+        inventory.find("ServiceAccount", namespace, account),
+    ) {
+        return Vec::new();
+    }
+    let all = inventory.of_kind("RoleBinding").chain(inventory.of_kind("ClusterRoleBinding"));
+    let own = all.filter(|binding| {
+        let mut subjects = binding.value.items("subjects").iter();
+        subjects.any(|subject| names(subject, binding, namespace, account) == Some(true))
+    });
+    own.collect()
+}
+
+fn account<'a>(workload: &Workload<'a>) -> &'a str {
+    let pod = &workload.template()["spec"];
+    pod.text("serviceAccountName").or(pod.text("serviceAccount")).unwrap_or("default")
 }
 
 /// Adds the edge if the account is bound, and returns whether it is.

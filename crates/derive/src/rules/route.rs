@@ -1,5 +1,7 @@
 //! Ingress controllers and gateways connect to the backends of their routes.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 
 use super::ingress_controller;
@@ -8,6 +10,7 @@ use crate::compiler::{Compiler, Host};
 use crate::document::Document;
 use crate::edge::{Evidence, Rule};
 use crate::finding::FindingKind;
+use crate::inventory::Inventory;
 use crate::json::{Fields as _, to_text};
 use crate::peer::EdgeEnd;
 use crate::service::PortChoice;
@@ -37,6 +40,24 @@ struct Backend<'a> {
 
 pub(super) fn is_route(document: &Document) -> bool {
     RouteApi::of(document).is_some()
+}
+
+/// The hosts under which the routes are reached.
+pub(super) fn public_hosts<'a>(inventory: &Inventory<'a>) -> BTreeSet<&'a str> {
+    const FIELDS: [&str; 5] = [
+        "spec.host",
+        "spec.hostnames[]",
+        "spec.hosts[]",
+        "spec.rules[].host",
+        "spec.virtualhost.fqdn",
+    ];
+    let routes = inventory.manifests().filter(|document| is_route(document));
+    // The hosts of a route for the mesh are those that its clients connect to.
+    let routes = routes.filter(|route| {
+        route.kind() != "VirtualService" || route.value.at("spec.gateways").is_array()
+    });
+    let hosts = routes.flat_map(|route| FIELDS.iter().flat_map(|field| route.value.all(field)));
+    hosts.filter_map(|(_, host)| host.as_str()).collect()
 }
 
 pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
@@ -211,7 +232,7 @@ fn add_hosts(compiler: &mut Compiler<'_, '_>, client: &EdgeEnd, route: &Document
                 compiler.add(client, &peer, Some(crate::Port::tcp(port.unwrap_or(443))), &evidence);
             }
             Host::ApiServer | Host::UnknownService | Host::Other => {
-                compiler.report_unknown_service(client, &evidence);
+                compiler.add_unknown_host(client, &host, port.map(crate::Port::tcp), &evidence);
             }
         }
     }

@@ -209,7 +209,7 @@ fn add_addresses<'a>(
         let message = "its Prometheus is not in the manifests, so its targets get no rule; declare them in an intent";
         return compiler.report(FindingKind::Undeclared, monitor.describe(), message);
     };
-    let reader = Reader { workload: &compiler.inventory.workloads[id], siblings: &[] };
+    let reader = Reader::new(&compiler.inventory.workloads[id], &[]);
     for (path, value) in monitor.value.all(field) {
         for setting in connection::all_texts(monitor, &path, value) {
             connection::add_setting(compiler, reader, &setting);

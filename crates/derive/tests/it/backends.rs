@@ -35,9 +35,7 @@ fn cilium_gets_entities_names_and_the_dns_proxy() {
         )),
         [
             json!({"endpointSelector": web, "ingress": [
-                {"fromEntities": ["host"], "toPorts": on(&["9443"])},
-                {"fromEntities": ["kube-apiserver"], "toPorts": on(&["9443"])},
-                {"fromEntities": ["remote-node"], "toPorts": on(&["9443"])},
+                {"fromEntities": ["all"], "toPorts": on(&["9443"])},
                 {"fromEntities": ["world"], "toPorts": on(&["80"])},
             ]}),
             json!({"endpointSelector": web, "egress": [
@@ -103,9 +101,9 @@ fn a_policy_lists_what_it_has_no_rule_for() {
 }
 
 #[rstest]
-#[case(Tool::Helm, "helm.sh/hook", "pre-install,pre-upgrade", Value::Null)]
+#[case(Tool::Helm, "helm.sh/hook", "pre-install,pre-upgrade,pre-rollback", Value::Null)]
 #[case(Tool::ArgoCd, "argocd.argoproj.io/hook", "PreSync", json!("-1000"))]
-fn both_ends_of_a_hook_get_copies_that_come_first(
+fn both_ends_of_a_hook_get_its_rules_first_and_lose_them_afterwards(
     #[case] tool: Tool,
     #[case] key: &str,
     #[case] hook: &str,
@@ -117,7 +115,12 @@ fn both_ends_of_a_hook_get_copies_that_come_first(
     );
     let objects = with(&(job + &web("X", "db:80") + &DB), "", &CALICO, |it| {
         let mut objects = objects(it, Language::NetworkPolicy);
-        delivery::annotate(it, &it.policies(Language::NetworkPolicy), &mut objects, tool);
+        let isolated =
+            delivery::annotate(it, &it.policies(Language::NetworkPolicy), &mut objects, tool);
+        assert_eq!(
+            isolated.iter().map(ToString::to_string).collect::<Vec<_>>(),
+            ["shop/deployment/db"]
+        );
         objects
     });
     let hooks: Vec<&Value> =
@@ -126,7 +129,15 @@ fn both_ends_of_a_hook_get_copies_that_come_first(
         hooks.iter().map(|it| &it["metadata"]["name"]).collect::<Vec<_>>(),
         ["deployment-db-ingress-hook", "job-migrate-egress-hook"]
     );
-    assert_eq!(hooks[0]["spec"], objects[0]["spec"], "the copy admits the other clients too");
+    let rules = hooks[0]["spec"]["ingress"].as_array().unwrap();
+    let clients: Vec<_> =
+        rules.iter().map(|rule| &rule["from"][0]["podSelector"]["matchLabels"]["app"]).collect();
+    assert_eq!(clients, ["migrate"]);
+    let deletion = &hooks[0]["metadata"]["annotations"][format!("{key}-delete-policy")];
+    assert_eq!(
+        deletion.as_str().unwrap().to_lowercase().replace('-', ""),
+        "beforehookcreation,hooksucceeded,hookfailed"
+    );
     assert_eq!(objects[0]["metadata"]["annotations"]["argocd.argoproj.io/sync-wave"], wave);
 }
 

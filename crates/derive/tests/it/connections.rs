@@ -39,6 +39,14 @@ use crate::manifest::*;
 #[case::connection_string("ConnectionStrings__Db", "db,5432;Encrypt=false", "web > db 5432")]
 #[case::advertised("KAFKA_ADVERTISED_LISTENERS", "PLAINTEXT://db:5432", "")]
 #[case::no_proxy("NO_PROXY", "db.shop.svc", "")]
+#[case::record("X", "dnssrv+_sql._tcp.db.shop.svc:5432", "web > db 5432")]
+#[case::function_of_a_template("DB_HOST", "{{ env \"A\" }}", "")]
+#[case::command("DB_HOST", "$(hostname)", "")]
+#[case::cloned("REPO", "https://example.com/a/b.git", "web > example.com 443")]
+#[case::clone_command("RUN", "git clone https://example.com/a/b", "web > example.com 443")]
+#[case::registry("CHART_REGISTRY", "example.com", "web > example.com 443?")]
+#[case::registry_of_images("IMAGE_REPOSITORY", "example.com/a", "")]
+#[case::file_of_curl("RUN", "curl -o out/a.tgz db/a", "web > db 8080")]
 #[case::image("RELATED_IMAGE", "db:80", "")]
 fn a_variable_declares(#[case] name: &str, #[case] value: &str, #[case] expected: &str) {
     assert_eq!(derived(&(web(name, value) + &DB)), expected);
@@ -54,6 +62,32 @@ fn a_variable_declares(#[case] name: &str, #[case] value: &str, #[case] expected
     "env: [{name: DB_HOST, value: db}, {name: DB_PORT, value: '1'}]",
     "",
     "web > db 5432, web > db 8080, !dangling, !broad"
+)]
+#[case::related_port("args: [--db-host=db, --db-admin-port=80]", "", "web > db 8080")]
+#[case::port_for_scrapers(
+    "args: [--db-host=db, --db-port=5432, --db-metrics-port=80]",
+    "",
+    "web > db 5432"
+)]
+#[case::host_that_feeds_no_url(
+    "env: [{name: DB_HOST, value: db}, {name: ADMIN, value: 'db:80'}]",
+    "",
+    "web > db 5432, web > db 8080, !broad"
+)]
+#[case::node_with_a_port_beside(
+    "env: [{name: AGENT_HOST, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}, {name: AGENT_PORT, value: '8126'}]",
+    "",
+    "web > nodes 8126"
+)]
+#[case::name_of_the_node(
+    "env: [{name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}], args: ['https://$(NODE):10250']",
+    "",
+    "web > nodes 10250"
+)]
+#[case::node_that_is_not_dialed(
+    "env: [{name: HOST_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}]",
+    "",
+    ""
 )]
 #[case::curl("command: [/bin/curl, -s, db/health]", "", "web > db 8080")]
 #[case::flags("args: [--db-host, db, --db-port=5432]", "", "web > db 5432")]
@@ -274,8 +308,11 @@ fn a_service_without_a_client_is_opened_only_on_request(
         );
     });
     assert_eq!(
-        with(&(web("X", "db:80") + &DB), "", &options, |it| rules(it, "deployment-db-ingress")),
-        "shop/web 8080"
+        with(&(web("X", "db:80,db:5432") + &DB), "", &options, |it| rules(
+            it,
+            "deployment-db-ingress"
+        )),
+        "shop/web 5432 8080"
     );
 }
 

@@ -141,10 +141,10 @@ fn the_controller_of_a_route_is_the_client(
             "spec: {from: [{kind: GRPCRoute, namespace: edge}], to: [{kind: Service}]}",
         ),
     ];
-    assert_eq!(
-        derived(&(object(head, &format!("spec: {{{spec}}}")) + &others.concat() + &DB)),
-        expected
-    );
+    // The findings about the backends of controllers have tests of their own.
+    let found = derived(&(object(head, &format!("spec: {{{spec}}}")) + &others.concat() + &DB));
+    let others = found.split(", ").filter(|part| *part != "!dynamic");
+    assert_eq!(others.collect::<Vec<_>>().join(", "), expected);
 }
 
 #[test]

@@ -342,11 +342,3 @@ fn a_selector_is_not_narrowed_by_a_label_that_running_pods_lack() {
     };
     assert_eq!([selector(""), selector(&shared("a", ""))], [2, 1]);
 }
-
-#[test]
-fn a_release_that_is_not_rendered_is_reported() {
-    assert_eq!(
-        derived(&object("helm.toolkit.fluxcd.io/v2 HelmRelease r", "spec: {}")),
-        "!unsupported"
-    );
-}

@@ -3,8 +3,10 @@
 
 mod audit;
 mod backends;
+mod cilium;
 mod connections;
 mod exposure;
+mod gaps;
 mod infrastructure;
 mod intents;
 mod manifest;
@@ -12,4 +14,6 @@ mod operands;
 mod order;
 mod properties;
 mod proposals;
+mod reports;
 mod score;
+mod unrendered;

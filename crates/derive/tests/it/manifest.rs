@@ -98,6 +98,21 @@ pub(crate) fn summary(derivation: &Derivation<'_>) -> String {
         .join(", ")
 }
 
+/// The gaps, each of which has to be uncovered in a policy.
+pub(crate) fn gaps(derivation: &Derivation<'_>) -> String {
+    let policies = derivation.proposals();
+    let uncovered: Vec<_> =
+        policies.iter().flat_map(|policy| &policy.uncovered).map(|item| item.edge).collect();
+    assert!(derivation.gaps.iter().all(|gap| uncovered.contains(&gap)));
+    let gaps =
+        derivation.gaps.iter().map(|gap| short(&gap.to_string()).replace("unknown-clients", "?"));
+    gaps.collect::<Vec<_>>().join(", ")
+}
+
+pub(crate) fn enforced_by(name: &str) -> Options {
+    Options { enforcer: Plugin::named(name), ..Options::default() }
+}
+
 pub(crate) fn derived(text: &str) -> String {
     with(text, "", &CALICO, summary)
 }
@@ -125,7 +140,8 @@ pub(crate) fn bound(symbol: Symbol, peer: &str) -> Options {
     Options { bindings: [(symbol, vec![peer.parse().unwrap()])].into(), ..CALICO.clone() }
 }
 
-/// The rules of one NetworkPolicy as `PEER PORTS`, then the reasons of what is uncovered.
+/// The rules of one NetworkPolicy as `PEER PORTS`, then the reasons of what is uncovered
+/// besides the [`gaps`].
 pub(crate) fn rules(derivation: &Derivation<'_>, name: &str) -> String {
     let policies = derivation.policies(Language::NetworkPolicy);
     let Some(policy) = policies.iter().rfind(|policy| policy.name() == name) else {
@@ -163,8 +179,7 @@ pub(crate) fn rules(derivation: &Derivation<'_>, name: &str) -> String {
             peer + &list(&rule["ports"]).iter().map(port).collect::<String>()
         });
     let rules = rules.filter(|rule| rule != "kube-system/kube-dns 53 53u");
-    rules
-        .chain(policy.uncovered.iter().map(|it| format!("!{}", it.reason)))
-        .collect::<Vec<_>>()
-        .join(", ")
+    let uncovered =
+        policy.uncovered.iter().filter(|item| !matches!(item.peer, EdgeEnd::Unknown(_)));
+    rules.chain(uncovered.map(|item| format!("!{}", item.reason))).collect::<Vec<_>>().join(", ")
 }

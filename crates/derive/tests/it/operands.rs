@@ -110,9 +110,14 @@ fn every_entry_of_the_table_gives_valid_policies() {
             entry["group"].as_str().unwrap(),
             entry["kind"].as_str().unwrap()
         );
+        let expected = if entry["kind"] == "Application" {
+            [FindingKind::Unrendered, FindingKind::Undeclared]
+        } else {
+            [FindingKind::Undeclared, FindingKind::Broad]
+        };
         with(&object(&head, spec), "", &CALICO, |it| {
             assert!(
-                it.findings.iter().all(|it| it.kind > FindingKind::Dangling),
+                it.findings.iter().all(|it| expected.contains(&it.kind)),
                 "{head}: {:?}",
                 it.findings
             );

@@ -4,8 +4,11 @@ use std::collections::BTreeSet;
 
 use netenf_api::Direction;
 use netenf_derive::audit::{audit, denials};
-use netenf_derive::{Derivation, EdgeEnd, Language};
-use netenf_policy::Policies;
+use netenf_derive::{
+    Derivation, EdgeEnd, Hints, Language, Options, UnknownClients, audit as model,
+};
+use netenf_policy::connectivity::allowed_transports;
+use netenf_policy::{Policies, TransportSet};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use serde_json::Value;
@@ -124,6 +127,35 @@ fn denied(derivation: &Derivation<'_>, objects: &[Value]) -> Vec<Vec<Direction>>
         .collect()
 }
 
+/// Gives a part of the calls a key that makes them hints.
+fn with_hints(calls: &[Call]) -> String {
+    application(calls).concat().replace("name: A,", "name: CALLBACK_URL,").replace("{B:", "{BIND:")
+}
+
+/// The ports that the policies allow for each pair of workloads, in each direction.
+fn allowed(manifests: &str, hints: Hints, unknown_clients: UnknownClients) -> Vec<TransportSet> {
+    with(manifests, "", &Options { hints, unknown_clients, ..CALICO.clone() }, |derivation| {
+        let objects = to_model(&objects(derivation, Language::NetworkPolicy));
+        let policies = Policies::new(&objects);
+        let pods: Vec<_> = derivation
+            .workloads
+            .values()
+            .map(|workload| model::pod(derivation, workload))
+            .collect();
+        let mut all = Vec::new();
+        for (client, server) in
+            pods.iter().flat_map(|client| pods.iter().map(move |server| (client, server)))
+        {
+            for direction in [netenf_policy::Direction::Egress, netenf_policy::Direction::Ingress] {
+                all.push(allowed_transports(
+                    &policies.transport_decisions(direction, client, server),
+                ));
+            }
+        }
+        all
+    })
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 24, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
 
@@ -161,6 +193,27 @@ proptest! {
                 assert_eq!(denied(it, &fewer), [[direction]]);
             }
         });
+    }
+
+    #[test]
+    fn a_flag_that_accepts_more_never_removes_a_rule(calls in calls()) {
+        let manifests = with_hints(&calls);
+        let levels = [UnknownClients::Closed, UnknownClients::Namespace, UnknownClients::Cluster];
+        let [listed, accepted] =
+            [Hints::List, Hints::Accept].map(|hints| levels.map(|level| allowed(&manifests, hints, level)));
+        let steps = [&listed, &accepted].into_iter().flat_map(|row| row.iter().zip(&row[1..]));
+        for (less, more) in steps.chain(listed.iter().zip(&accepted)) {
+            prop_assert!(less.iter().zip(more).all(|(less, more)| less.union(more) == *more));
+        }
+    }
+
+    #[test]
+    fn each_port_has_a_client_or_is_a_gap(calls in calls()) {
+        let options = Options { hints: Hints::Accept, ..CALICO.clone() };
+        let gaps = with(&with_hints(&calls), "", &options, |derivation| derivation.gaps.len());
+        let declared = calls.iter().filter(|call| ![1, 2].contains(&call.place));
+        let used: BTreeSet<_> = declared.map(|call| (call.server, call.is_named_port)).collect();
+        prop_assert_eq!(gaps + used.len(), 2 * WORKLOADS.len());
     }
 
     #[test]

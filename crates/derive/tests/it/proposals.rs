@@ -23,6 +23,20 @@ fn rule_count(proposal: &Proposal) -> usize {
     proposal.spec.kubernetes.as_ref().unwrap().ingress.as_ref().map_or(0, Vec::len)
 }
 
+fn reasons(proposal: &Proposal) -> Vec<&str> {
+    proposal.status.as_ref().unwrap().uncovered.iter().map(|item| item.reason.as_str()).collect()
+}
+
+#[rstest]
+#[case::same_port(80, &[])]
+#[case::other_port(81, &["UnknownOwner"])]
+fn an_observed_client_closes_the_gap_of_its_port(#[case] port: u16, #[case] expected: &[&str]) {
+    let mut learned = merge_proposal(None, &ingress(&format!("deploy/web:{port}")));
+    learned.status.as_mut().unwrap().rules[0].count = 1;
+    let declared = first(&(deployment("db", "") + &service("db", "ports: [{port: 80}]")), &CALICO);
+    assert_eq!(reasons(&merge_proposal(Some(&learned), &declared)), expected);
+}
+
 #[rstest]
 fn each_kind_of_rule_is_added_kept_refused_and_removed(
     #[values(
@@ -81,18 +95,16 @@ fn a_hint_is_no_rule_without_consent() {
     let manifests =
         deployment("web", key) + &deployment("db", "") + &service("db", "ports: [{port: 80}]");
     let listed = merge_proposal(None, &first(&manifests, &CALICO));
-    assert_eq!(
-        (rule_count(&listed), listed.status.as_ref().unwrap().uncovered[0].reason.as_str()),
-        (0, "Ambiguous")
-    );
+    assert_eq!((rule_count(&listed), reasons(&listed)), (0, vec!["UnknownOwner", "Ambiguous"]));
     let accepted = merge_proposal(
         Some(&listed),
         &first(&manifests, &Options { hints: Hints::Accept, ..CALICO.clone() }),
     );
     let status = accepted.status.as_ref().unwrap();
     assert_eq!(
-        (rule_count(&accepted), status.rules[0].provenance.as_str(), status.uncovered.len()),
-        (1, "hint", 0)
+        (rule_count(&accepted), status.rules[0].provenance.as_str(), reasons(&accepted)),
+        (1, "hint", vec!["UnknownOwner"]),
+        "the port still has no known client"
     );
 }
 

@@ -15,6 +15,7 @@ use serde_json::Value;
 
 use crate::manifest::{bound, objects, to_model};
 
+mod applications;
 mod judge;
 mod page;
 

@@ -28,6 +28,9 @@ use crate::render::{evidence_key, has_same_peer_key, learned_direction};
 /// The kind of the peer that stands for all pods of the cluster.
 pub const ALL_PODS: &str = "AllPods";
 
+/// The name of the peer that stands for the clients of a port for which manifests declare none.
+pub const UNKNOWN_CLIENTS: &str = "unknown-clients";
+
 /// The IDs of declared items begin with it, and those of learned ones with `u`.
 const ID_PREFIX: char = 'd';
 

@@ -13,7 +13,7 @@ use netenf_objects::time::{earlier, later};
 use netenf_objects::translation;
 
 use super::capacity::{self, Capacity};
-use super::declared::is_declared;
+use super::declared::{UNKNOWN_CLIENTS, is_declared};
 use super::rule::{RuleDecision, contains_port};
 use super::rule_match::RuleMatch;
 use crate::convert::port_protocol;
@@ -195,8 +195,19 @@ pub(super) fn remove_allowed(
             && matches!(item.reason, UncoveredReason::Dns | UncoveredReason::ApiServer)
             && rules.iter().any(|rule| rule.peer.kind == item.peer.kind)
     };
-    let removed =
-        uncovered.extract_if(.., |item| is_allowed(body, item) || is_added(item) || is_found(item));
+    // It also finds the clients of a port for which they name none.
+    let has_client = |item: &UncoveredPeer| {
+        is_declared(item)
+            && item.peer.name.as_deref() == Some(UNKNOWN_CLIENTS)
+            && rules.iter().any(|rule| {
+                (rule.port, rule.protocol) == (item.port, item.protocol)
+                    && rule.count > 0
+                    && !rule.refused
+            })
+    };
+    let removed = uncovered.extract_if(.., |item| {
+        is_allowed(body, item) || is_added(item) || is_found(item) || has_client(item)
+    });
     removed.filter(|item| !is_declared(item)).collect()
 }
 

@@ -28,6 +28,21 @@ pub fn agnhost() -> anyhow::Result<Image> {
     Ok(image)
 }
 
+/// The image `localhost/servers:local`: [`agnhost`] with a proxy, a cache and a database from Debian.
+pub fn servers() -> anyhow::Result<Image> {
+    let (mut image, folder) = (agnhost()?, peer_program("servers"));
+    "localhost/servers:local".clone_into(&mut image.name);
+    let libraries = fs::read_dir(folder.join("lib"))?.map(|entry| (entry, "usr/lib"));
+    for (entry, target) in fs::read_dir(&folder)?.map(|entry| (entry, "bin")).chain(libraries) {
+        let (name, path) = entry.map(|entry| (entry.file_name(), entry.path()))?;
+        if path.is_file() {
+            image.files.insert(Path::new(target).join(name), ImageFile::Program(read(&path)?));
+            add_libraries(&mut image, &path)?;
+        }
+    }
+    Ok(image)
+}
+
 /// The agent's image with a debug build and its libraries. It saves the release build of
 /// `make image`.
 pub fn debug_agent(program: &Path) -> anyhow::Result<Image> {

@@ -110,6 +110,7 @@ fn write() {
     let page = include_str!("page.md")
         .replace("{ours}\n", &own_table(&corpus, Hints::List))
         .replace("{hints}\n", &own_table(&corpus, Hints::Accept))
+        .replace("{applications}\n", &applications::table(&corpus))
         .replace("{np-guard}\n", &table(&corpus, Hints::List, np_guard))
         .replace("{np-guard-sets}\n", &np_guard_table(&corpus))
         .replace("{disputed}\n", &disputed());
@@ -124,6 +125,7 @@ fn the_page_has_the_current_scores() {
     for part in [
         own_table(&corpus, Hints::List),
         own_table(&corpus, Hints::Accept),
+        applications::table(&corpus),
         np_guard_table(&corpus),
         disputed(),
     ] {

@@ -122,8 +122,18 @@ pub(super) fn parse_yaml(text: &[u8]) -> Result<Value, ParseError> {
     let options = serde_saphyr::options! { with_snippet: false, alias_limits: limits, legacy_octal_numbers: true };
     serde_saphyr::from_str_with_options(text, options).map_err(|error| ParseError {
         line: error.location().map_or(1, |location| usize::try_from(location.line()).unwrap_or(1)),
-        message: DefaultMessageFormatter.format_message(error.without_snippet()).into_owned(),
+        message: without_secret(
+            &DefaultMessageFormatter.format_message(error.without_snippet()),
+            text,
+        ),
     })
+}
+
+/// The parser quotes a repeated key, which in a Secret may be part of a value that lacks quotes.
+fn without_secret(message: &str, text: &str) -> String {
+    const REPEATED: &str = "duplicate mapping key";
+    if message.starts_with(REPEATED) && text.contains("Secret") { REPEATED } else { message }
+        .to_owned()
 }
 
 impl<'de> DeserializeSeed<'de> for UsedValue<'_> {

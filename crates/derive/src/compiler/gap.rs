@@ -1,0 +1,108 @@
+//! Collects the connections whose other end is unknown, until intents have been read.
+
+use netenf_api::Direction;
+
+use super::{Compiler, Edges};
+use crate::edge::{Confidence, Evidence, Rule};
+use crate::finding::{Finding, FindingKind};
+use crate::peer::{EdgeEnd, Unknown, WorkloadId};
+use crate::port::Port;
+
+/// A connection between a workload and something unknown.
+pub(super) struct Gap {
+    workload: WorkloadId,
+    peer: Unknown,
+    port: Option<Port>,
+    evidence: Evidence,
+    finding: Finding,
+}
+
+impl Compiler<'_, '_> {
+    /// Adds a gap of `own` with its finding. What gets no policies has only the finding.
+    pub(crate) fn add_gap(
+        &mut self,
+        own: &EdgeEnd,
+        peer: Unknown,
+        port: Option<Port>,
+        evidence: &Evidence,
+        finding: Finding,
+    ) {
+        match own {
+            EdgeEnd::Workload(id) if self.inventory.workloads[id].is_managed => {
+                // No flag can accept it, so it is no hint.
+                let confidence = evidence.confidence.min(Confidence::Name);
+                let evidence = Evidence { confidence, ..evidence.clone() };
+                self.gaps.push(Gap { workload: id.clone(), peer, port, evidence, finding });
+            }
+            _ => drop(self.findings.insert(finding)),
+        }
+    }
+
+    /// Adds the gap for a name that no known Service has.
+    pub(crate) fn add_unknown_host(
+        &mut self,
+        source: &EdgeEnd,
+        host: &str,
+        port: Option<Port>,
+        evidence: &Evidence,
+    ) {
+        let message = format!(
+            "{} names a Service that is unknown ({}); add its manifest or the cluster's objects, or an intent",
+            evidence.matched,
+            evidence.place()
+        );
+        let finding = Finding::new(FindingKind::Dangling, source, message).about(&evidence.matched);
+        self.add_gap(source, Unknown::Host(host.to_owned()), port, evidence, finding);
+    }
+
+    /// Returns the gaps that no intent closes, and reports them.
+    pub(crate) fn take_gaps(&mut self) -> Edges {
+        let all = std::mem::take(&mut self.gaps);
+        let has_egress = self.options.default_deny.directions().contains(&Direction::Egress);
+        let mut edges = Edges::new();
+        for gap in &all {
+            if self.is_closed(gap, &all) {
+                continue;
+            }
+            self.findings.insert(gap.finding.clone());
+            let own = EdgeEnd::Workload(gap.workload.clone());
+            let peer = EdgeEnd::Unknown(gap.peer.clone());
+            let key = match gap.peer {
+                Unknown::Clients => (peer, own, gap.port),
+                _ if has_egress => (own, peer, gap.port),
+                _ => continue,
+            };
+            edges.entry(key).or_default().insert(gap.evidence.clone());
+        }
+        edges
+    }
+
+    fn is_closed(&self, gap: &Gap, all: &[Gap]) -> bool {
+        let own = EdgeEnd::Workload(gap.workload.clone());
+        let mut intended = self.edges.iter().filter(|((source, ..), evidence)| {
+            *source == own && evidence.iter().any(|place| place.rule == Rule::Intent)
+        });
+        let is_declared = match gap.peer {
+            Unknown::Clients => return false,
+            Unknown::CreatedPods => intended.any(|((_, server, _), _)| {
+                *server == EdgeEnd::AllPods
+                    || matches!(server, EdgeEnd::Workload(id) if &*id.kind == "NetworkIntent")
+            }),
+            Unknown::Backends | Unknown::ScrapeTargets => {
+                intended.any(|((_, server, _), _)| *server == EdgeEnd::AllPods)
+            }
+            // The port shows which host an intent means, unless two hosts have it.
+            Unknown::Host(_) => {
+                let is_rival = |other: &Gap| {
+                    (&other.workload, other.port) == (&gap.workload, gap.port)
+                        && other.peer != gap.peer
+                        && other.peer != Unknown::Clients
+                };
+                gap.port.is_some()
+                    && intended.any(|((.., port), _)| *port == gap.port)
+                    && !all.iter().any(is_rival)
+            }
+        };
+        is_declared || self.ignored.contains(&(gap.workload.clone(), gap.peer.name().to_owned()))
+    }
+}

@@ -1,0 +1,139 @@
+//! Finds the objects from which a controller creates workloads that the manifests do not show.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use netenf_learn::name::is_namespace_name;
+
+use crate::compiler::Compiler;
+use crate::document::Document;
+use crate::finding::{Finding, FindingKind};
+use crate::inventory::Inventory;
+use crate::json::Fields as _;
+use crate::options::DefaultDeny;
+use crate::workload::{Origin, Workload};
+
+/// A kind that installs workloads.
+struct Installer {
+    group: &'static str,
+    kind: &'static str,
+    /// The field with the namespace of the workloads.
+    target: &'static str,
+    /// Whether they are in the object's namespace without that field, and not in any.
+    is_local: bool,
+}
+
+const INSTALLERS: [Installer; 7] = [
+    Installer::new("argoproj.io", "Application", "spec.destination.namespace"),
+    Installer::new("argoproj.io", "ApplicationSet", "spec.template.spec.destination.namespace"),
+    Installer::new("kustomize.toolkit.fluxcd.io", "Kustomization", "spec.targetNamespace"),
+    Installer::local("helm.cattle.io", "HelmChart"),
+    Installer::local("helm.toolkit.fluxcd.io", "HelmRelease"),
+    Installer::local("operators.coreos.com", "ClusterServiceVersion"),
+    Installer::local("operators.coreos.com", "Subscription"),
+];
+
+/// The labels of a workload that name the release or the object that installed it.
+const RELEASE_LABELS: [&str; 5] = [
+    "app.kubernetes.io/instance",
+    "helm.toolkit.fluxcd.io/name",
+    "kustomize.toolkit.fluxcd.io/name",
+    "olm.owner",
+    "release",
+];
+
+/// The fields by which a custom resource is known to describe pods.
+const POD_FIELDS: [&str; 6] = [
+    "instances",
+    "podSpec",
+    "podTemplate",
+    "replicas",
+    "resources.requests",
+    "template.spec.containers",
+];
+
+/// Reports these objects, and returns the namespaces that must not get default-deny.
+pub(super) fn report(compiler: &mut Compiler<'_, '_>) -> BTreeSet<Arc<str>> {
+    let inventory = compiler.inventory;
+    let mut namespaces = BTreeSet::new();
+    for installer in &INSTALLERS {
+        let objects = inventory.of_kind(installer.kind);
+        for document in objects.filter(|document| document.is(installer.group, installer.kind)) {
+            let target = installer.target(document);
+            if is_rendered(inventory, document, target) {
+                continue;
+            }
+            let result = match target {
+                Some(name) => format!("{name} gets no default-deny"),
+                None => "no namespace gets default-deny".to_owned(),
+            };
+            let message = format!(
+                "its workloads are not rendered and get no rules, so {result}; \
+                 add their manifests, or derive from the cluster with --running"
+            );
+            let finding = Finding::new(FindingKind::Unrendered, document.describe(), message);
+            compiler.findings.insert(finding.about(target.unwrap_or("any namespace")));
+            let managed = inventory.managed.iter().cloned();
+            namespaces.extend(managed.filter(|name| target.is_none_or(|target| **name == *target)));
+        }
+    }
+    if compiler.options.default_deny != DefaultDeny::None {
+        report_unknown_pods(compiler, &inventory.managed.difference(&namespaces).collect());
+    }
+    namespaces
+}
+
+// === impl Installer ===
+
+impl Installer {
+    const fn new(group: &'static str, kind: &'static str, target: &'static str) -> Self {
+        Self { group, kind, target, is_local: false }
+    }
+
+    const fn local(group: &'static str, kind: &'static str) -> Self {
+        Self { group, kind, target: "spec.targetNamespace", is_local: true }
+    }
+
+    /// The namespace of the workloads; `None` if it may be any.
+    fn target<'a>(&self, document: &'a Document) -> Option<&'a str> {
+        match document.value.text(self.target) {
+            Some(name) => Some(name).filter(|name| is_namespace_name(name)),
+            None => self.is_local.then_some(&*document.namespace),
+        }
+    }
+}
+
+/// Whether the manifests have workloads with the name of the object's release.
+fn is_rendered(inventory: &Inventory<'_>, document: &Document, target: Option<&str>) -> bool {
+    let given =
+        ["spec.releaseName", "spec.source.helm.releaseName"].map(|path| document.value.text(path));
+    // Flux puts the target namespace before the name.
+    let prefixed = target.map(|namespace| format!("{namespace}-{}", document.name()));
+    let names = [Some(document.name()), prefixed.as_deref(), given[0], given[1]];
+    let is_own = |workload: &Workload<'_>| {
+        let labels = &workload.document.value["metadata"]["labels"];
+        let mut values = RELEASE_LABELS.iter().filter_map(|key| labels[key].as_str());
+        workload.origin == Origin::Manifest
+            && target.is_none_or(|namespace| *workload.id.namespace == *namespace)
+            && values.any(|value| names.contains(&Some(value)))
+    };
+    inventory.workloads.values().any(is_own)
+}
+
+/// Reports where default-deny would block pods that nothing describes.
+fn report_unknown_pods(compiler: &mut Compiler<'_, '_>, denied: &BTreeSet<&Arc<str>>) {
+    let inventory = compiler.inventory;
+    for namespace in denied.iter().filter(|name| inventory.workloads_in(name).next().is_none()) {
+        let message = "it has no workload in the manifests, so default-deny blocks each pod that it gets; \
+                       add their manifests";
+        compiler.report(FindingKind::Undeclared, format!("namespace/{namespace}"), message);
+    }
+    for document in inventory.manifests().filter(|document| document.group().contains('.')) {
+        let has_pods = POD_FIELDS.iter().any(|field| !document.value["spec"].at(field).is_null());
+        if has_pods && denied.contains(&document.namespace) && !super::is_used(inventory, document)
+        {
+            let message = "its operator may create pods, which get no rules; describe them in an OperandTable";
+            compiler.report(FindingKind::Isolated, document.describe(), message);
+        }
+    }
+}

@@ -1,0 +1,3 @@
+resources: [store.yaml]
+configMapGenerator:
+- {name: proxy, files: [haproxy.cfg]}

@@ -1,0 +1,2 @@
+namespace: store
+resources: [../base]
