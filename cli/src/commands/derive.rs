@@ -317,7 +317,7 @@ impl Args {
                 netenf_derive::Language::NetworkPolicy,
             )),
             Form::Monitor | Form::Proposal | Form::Intent => {
-                store::report_left_out(derivation, policies)
+                store::report_left_out(derivation, policies);
             }
         }
         if let Some(tool) = self.order_for {

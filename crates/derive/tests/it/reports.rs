@@ -104,7 +104,7 @@ fn cilium_gets_the_right_peers(
 fn accepted_hints_hide_no_port_without_a_client() {
     let accepted = Options { hints: Hints::Accept, ..CALICO.clone() };
     check("ring", &accepted, |derivation| {
-        assert_eq!(plain(&gaps(derivation)), "? > left 7001, ? > right 7002")
+        assert_eq!(plain(&gaps(derivation)), "? > left 7001, ? > right 7002");
     });
     let options = Options { unknown_clients: UnknownClients::Namespace, ..accepted };
     check("hint-hides-client", &options, |derivation| {
