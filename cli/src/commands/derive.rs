@@ -36,14 +36,12 @@ const CLUSTER: &str = "cluster";
 /// Exits with 1 if a document cannot be read or workloads are not rendered; the rest is still used.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
-  # Print the policies for files, a kustomization, a chart, or what runs in a namespace
+  # Print the policies for files, or for what runs in a namespace; -k and --chart render first
   kubectl netenf derive -f manifests --enforcer calico
-  kubectl netenf derive -k overlays/prod --enforcer calico
-  kubectl netenf derive --chart ./shop --release shop --values prod.yaml --enforcer calico
   kubectl netenf derive -n shop
 
   # Print intents to complete with what the manifests do not show
-  kubectl netenf derive -f manifests --enforcer calico --form intent > intents.yaml
+  kubectl netenf derive -f manifests --enforcer calico --form intent
 
   # Show why each rule exists, and what the manifests leave open
   kubectl netenf derive -f manifests --enforcer calico --explain
