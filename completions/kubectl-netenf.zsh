@@ -77,13 +77,11 @@ istio\:"Istio AuthorizationPolicy"))' \
 aws-vpc-cni\:"Also checks the port of the service, before address translation"
 kube-router\:"Denies connections from the pod'\''s own node"
 kindnet\:"Denies connections from the pod'\''s own node"))' \
-'*--ignore-labels=[More labels to leave out of selectors because they change; a key may end with *]:KEY,...:_default' \
-'*--selector-labels=[Labels to keep in selectors although they seem to change; a key may end with *]:KEY,...:_default' \
 '(--input-file)--for=[Follow what the agent learns for a time, such as 10m, then print the summary]:DURATION:_default' \
 '*--exclude-namespace=[Namespace that gets no proposals (repeatable)]:NAMESPACE:_default' \
 '*--exclude-workload=[Workload that gets no proposals, as \[NAMESPACE/\]KIND/NAME (repeatable)]:WORKLOAD:_default' \
 '--subjects=[Kinds of workloads that get proposals]:KINDS:((standard\:"Deployment, StatefulSet and DaemonSet"
-all\:"Also Job, CronJob, Pod, and any other kind that controls pods, such as Rollout"))' \
+all\:"Also ReplicaSet, Job, CronJob and Pod"))' \
 '--external=[How to treat addresses outside the cluster]:HOW:((uncovered\:"List them as uncovered, so that you can allow them"
 addresses\:"Add a rule for each address"))' \
 '--peer-scope=[Which pods the rule for a peer allows]:SCOPE:((workload\:"Those of its workload"
@@ -143,12 +141,19 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '*-f+[File or folder with manifests; - is standard input (repeatable)]:PLACE:_files' \
 '*--filename=[File or folder with manifests; - is standard input (repeatable)]:PLACE:_files' \
+'*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
+'--release=[Name of the chart'\''s release, which names and labels depend on]:NAME:_default' \
+'--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
+'*--values=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--default-deny=[Directions that are denied for all pods of the managed namespaces]:DIRECTIONS:((both\:"Ingress and egress"
 ingress\:"Ingress; no egress policies are written"
 egress\:"Egress; no ingress policies are written"
 none\:"Neither; each workload still gets both of its policies"))' \
-'--unknown-clients=[Who may connect to a Service for which no client is declared]:WHO:((closed\:"Nobody"
+'--unknown-clients=[Who may connect to a port of a Service for which no client is declared]:WHO:((closed\:"Nobody"
 namespace\:"The pods of its namespace"
 cluster\:"All pods"))' \
 '*--namespaces=[Namespaces that get policies; by default those of the workloads, without kube-system]:NAMES:_default' \
@@ -168,7 +173,8 @@ blocked\:"Only declared connections that are blocked"))' \
 '--form=[Kind of objects to print]:FORM:((native\:"NetworkPolicy or CiliumNetworkPolicy, which the cluster enforces"
 monitor\:"WorkloadNetworkPolicy in monitor mode, which the agent evaluates"
 protect\:"WorkloadNetworkPolicy in protect mode, which the agent enforces"
-proposal\:"WorkloadNetworkPolicyProposal, with evidence"))' \
+proposal\:"WorkloadNetworkPolicyProposal, with evidence"
+intent\:"NetworkIntent to complete, with the unknown peers and the hints"))' \
 '(--against --explain --save)--order-for=[Annotate the objects so that this tool applies them before workloads and hooks]:TOOL:((argo-cd\:"Sync waves, and copies for PreSync hooks"
 helm\:"Copies for pre-install and pre-upgrade hooks, also in Flux"))' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
@@ -209,6 +215,8 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--accept-hints[Also write rules for connections that are guessed from names]' \
+'(--cluster-state)--running[Derive from the workloads that run in the cluster too; this is the default without manifests]' \
+'--read-secrets[Also read the Secrets of those workloads'\'' namespaces, for the hosts in them]' \
 '(--cluster-state)--from-cluster[Read those objects from the cluster; this is the default if nothing else shows the enforcer]' \
 '(--against --cluster-state)--save[Store proposals in the cluster]' \
 '(--against)--explain[Print each connection with its evidence, and all findings, instead of objects]' \
@@ -223,12 +231,19 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '*-f+[File or folder with manifests; - is standard input (repeatable)]:PLACE:_files' \
 '*--filename=[File or folder with manifests; - is standard input (repeatable)]:PLACE:_files' \
+'*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
+'--release=[Name of the chart'\''s release, which names and labels depend on]:NAME:_default' \
+'--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
+'*--values=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--default-deny=[Directions that are denied for all pods of the managed namespaces]:DIRECTIONS:((both\:"Ingress and egress"
 ingress\:"Ingress; no egress policies are written"
 egress\:"Egress; no ingress policies are written"
 none\:"Neither; each workload still gets both of its policies"))' \
-'--unknown-clients=[Who may connect to a Service for which no client is declared]:WHO:((closed\:"Nobody"
+'--unknown-clients=[Who may connect to a port of a Service for which no client is declared]:WHO:((closed\:"Nobody"
 namespace\:"The pods of its namespace"
 cluster\:"All pods"))' \
 '*--namespaces=[Namespaces that get policies; by default those of the workloads, without kube-system]:NAMES:_default' \
@@ -246,8 +261,9 @@ protect\:"WorkloadNetworkPolicy in protect mode, which the agent enforces and ac
 '*--accept=[Apply although these checks fail]:CHECKS:((running\:"Workloads that run already get their first policies, which deny all that is not declared"
 replaced\:"A policy of the same name has rules that the derived one lacks"
 isolated\:"Default-deny blocks pods that get no rules"
-uncovered\:"Declared or guessed connections have no rule"))' \
-'--settle=[Time that nodes get to program the policies, unless netenf'\''s node agents enforce them]:TIME:_default' \
+uncovered\:"Declared or guessed connections have no rule, a port has no client, or a peer is unknown"
+unrendered\:"A controller installs workloads that are not rendered; their namespace gets no default-deny"))' \
+'--settle=[Time that nodes get to program the policies, which no API reports]:TIME:_default' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
@@ -607,7 +623,7 @@ egress\:"Out of the workload"))' \
 '*--cluster-state=[The cluster'\''s objects, whose policies count in the preflight\: a file, a folder or - (repeatable)]:PLACE:_files' \
 '--min-window=[Minimum recorded time for --protect]:TIME:_default' \
 '--quiet-period=[Time without new rules that --protect requires]:TIME:_default' \
-'*--accept=[Preflight checks to accept if they fail\: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors]:ITEM:(window quiet traffic enforcer dns ambient linkerd selectors)' \
+'*--accept=[Preflight checks to accept if they fail\: window, quiet, traffic, enforcer, dns, ambient, selectors]:ITEM:(window quiet traffic enforcer dns ambient selectors)' \
 '*--accept-uncovered=[Uncovered items that may be denied\: their IDs, or all]:ID:_default' \
 '--revert-after=[Let the agent return to monitor mode after this time, unless you run confirm]:TIME:_default' \
 '(--revert-after --dry-run)--gitops=[Write the policies as manifests to this folder, and leave it to you to apply them]:DIR:_files' \
@@ -781,8 +797,6 @@ istio\:"Istio AuthorizationPolicy"))' \
 aws-vpc-cni\:"Also checks the port of the service, before address translation"
 kube-router\:"Denies connections from the pod'\''s own node"
 kindnet\:"Denies connections from the pod'\''s own node"))' \
-'*--ignore-labels=[More labels to leave out of selectors because they change; a key may end with *]:KEY,...:_default' \
-'*--selector-labels=[Labels to keep in selectors although they seem to change; a key may end with *]:KEY,...:_default' \
 '--since=[Only violations since a time (RFC 3339) or within an age (5m, 2h, 3d)]:TIME:_default' \
 '*--from=[Select connections from this endpoint\: KIND/NAME, pod/NAME, node/NAME, namespace/NAME, an address, CIDR or DNS name, world, host or apiserver (repeatable)]:ENDPOINT:_default' \
 '*--to=[Select connections to this endpoint, written as for --from (repeatable)]:ENDPOINT:_default' \
