@@ -506,7 +506,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l addresses -d 'Allow each address that was seen (the default for external peers)'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l any -d 'Allow all external IPv4 and IPv6 addresses; for Istio, every caller'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l any -d 'Allow all IPv4 and IPv6 addresses except private, shared, loopback and link-local ones; for Istio, every caller'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l peer -d 'Allow the pods of the peer (the default for pods), or its mesh identity'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -600,13 +600,21 @@ egress\t'Out of the workload'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l cluster-state -d 'The cluster\'s objects, whose policies count in the preflight: a file, a folder or - (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l min-window -d 'Minimum recorded time for --protect' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l quiet-period -d 'Time without new rules that --protect requires' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept -d 'Preflight checks to accept if they fail: window, quiet, traffic, enforcer, dns, ambient, selectors' -r -f -a "window\t''
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept -d 'Preflight checks to accept if they fail or warn: window, quiet, traffic, enforcer, dns, ambient, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed' -r -f -a "window\t''
 quiet\t''
 traffic\t''
 enforcer\t''
 dns\t''
 ambient\t''
-selectors\t''"
+selectors\t''
+endpoints\t''
+sidecar\t''
+declared\t''
+unseen\t''
+stale\t''
+open\t''
+blocked\t''
+unattributed\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept-uncovered -d 'Uncovered items that may be denied: their IDs, or all' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l revert-after -d 'Let the agent return to monitor mode after this time, unless you run confirm' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l gitops -d 'Write the policies as manifests to this folder, and leave it to you to apply them' -r -F
@@ -649,6 +657,7 @@ false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l all -d 'Promote all proposals of the namespace and, with --protect, all monitoring policies'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l monitor -d 'Report connections that the policy would deny (the default)'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l protect -d 'Deny connections that the policy does not allow'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l all-checks -d 'Print every check of every policy, also those that pass'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l deny-all -d 'Protect even without any rule, which denies everything'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l skip-monitor -d 'Protect proposals that were never in monitor mode, without a question or warning'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s y -l yes -d 'Do not ask for confirmation'

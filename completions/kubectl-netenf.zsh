@@ -486,7 +486,7 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--addresses[Allow each address that was seen (the default for external peers)]' \
-'--any[Allow all external IPv4 and IPv6 addresses; for Istio, every caller]' \
+'--any[Allow all IPv4 and IPv6 addresses except private, shared, loopback and link-local ones; for Istio, every caller]' \
 '--peer[Allow the pods of the peer (the default for pods), or its mesh identity]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -605,7 +605,7 @@ egress\:"Out of the workload"))' \
 '*--cluster-state=[The cluster'\''s objects, whose policies count in the preflight\: a file, a folder or - (repeatable)]:PLACE:_files' \
 '--min-window=[Minimum recorded time for --protect]:TIME:_default' \
 '--quiet-period=[Time without new rules that --protect requires]:TIME:_default' \
-'*--accept=[Preflight checks to accept if they fail\: window, quiet, traffic, enforcer, dns, ambient, selectors]:ITEM:(window quiet traffic enforcer dns ambient selectors)' \
+'*--accept=[Preflight checks to accept if they fail or warn\: window, quiet, traffic, enforcer, dns, ambient, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed]:ITEM:(window quiet traffic enforcer dns ambient selectors endpoints sidecar declared unseen stale open blocked unattributed)' \
 '*--accept-uncovered=[Uncovered items that may be denied\: their IDs, or all]:ID:_default' \
 '--revert-after=[Let the agent return to monitor mode after this time, unless you run confirm]:TIME:_default' \
 '(--revert-after --dry-run)--gitops=[Write the policies as manifests to this folder, and leave it to you to apply them]:DIR:_files' \
@@ -649,6 +649,7 @@ never\:"Never"))' \
 '()--all[Promote all proposals of the namespace and, with --protect, all monitoring policies]' \
 '(--protect)--monitor[Report connections that the policy would deny (the default)]' \
 '--protect[Deny connections that the policy does not allow]' \
+'--all-checks[Print every check of every policy, also those that pass]' \
 '--deny-all[Protect even without any rule, which denies everything]' \
 '--skip-monitor[Protect proposals that were never in monitor mode, without a question or warning]' \
 '-y[Do not ask for confirmation]' \

@@ -13,7 +13,7 @@ use crate::wiring::session::Session;
 ///
 /// IDs are those that diff, violations and the preflight print; the first four characters are
 /// enough if they are unique. By default an external peer is allowed only by the addresses that
-/// were seen.
+/// were seen. The port behind a node port is opened to everyone, unless you give --cidr.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Allow an external peer by all addresses that were seen
@@ -34,7 +34,8 @@ pub(crate) struct Args {
     /// Allow a CIDR that contains the addresses that were seen (repeatable)
     #[arg(long, group = "choice", value_name = "CIDR", value_parser = parse_cidr)]
     cidr: Vec<IpNet>,
-    /// Allow all external IPv4 and IPv6 addresses; for Istio, every caller
+    /// Allow all IPv4 and IPv6 addresses except private, shared, loopback and link-local ones; for
+    /// Istio, every caller
     #[arg(long, group = "choice")]
     any: bool,
     /// CIDR that --any leaves out, such as a network of the cluster (repeatable)

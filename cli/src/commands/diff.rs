@@ -5,7 +5,6 @@ use std::ptr;
 
 use clap::ValueEnum;
 use netenf_store::{DirStore, Listing, StoreError, Stored};
-use netenf_workflow::StoreView as _;
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
@@ -82,14 +81,12 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         return args.compare_connectivity(global);
     }
     let global = &global.with_store()?;
-    let session = Session::open(global)?;
+    let mut session = Session::open(global)?;
     if args.against_traffic {
         return args.compare_traffic(global, &session);
     }
-    if session.is_cluster() {
-        report(
-            "note: counts and times of known rules may be ten minutes behind; flows shows the present",
-        );
+    if matches!(args.output, Format::Text | Format::Markdown) {
+        session.add_recent_use(global);
     }
     args.compare_rules(global, &session)
 }
@@ -111,8 +108,11 @@ impl Args {
             let (current, older): (Vec<&Stored>, Vec<&Stored>) =
                 found.into_iter().partition(is_current);
             pair_with_older(&current, &older)
+        } else if self.output == Format::Text {
+            // Items that were known at the promotion are no difference, but have a next step.
+            pair_with_policies(session, &found, |item| !item.accepted)
         } else {
-            pair_with_policies(session, &found)
+            pair_with_policies(session, &found, without_rule::is_unreviewed)
         };
         let is_different = self.print_pairs(&pairs)?;
         let is_older_readable = session::count_unreadable(&older) == 0;

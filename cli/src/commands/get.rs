@@ -72,6 +72,9 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     if needs_others && !session.has_all_namespaces() {
         session = Session::open(global)?;
     }
+    if matches!(args.output, None | Some(Format::Wide | Format::Tree)) {
+        session.add_recent_use(global);
+    }
     let mut search = args.selection.search([&*session.listing().objects], global)?;
     let mut found = std::mem::take(&mut search.objects);
     found.retain(|stored| args.has_state(stored));

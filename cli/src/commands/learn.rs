@@ -166,7 +166,12 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         }
     };
     recording_report::report_funnel(&outcome.funnel, &summary);
-    report_totals(totals);
+    let whereabouts = if outcome.unassigned.is_empty() {
+        "are allowed, accepted or listed as violations"
+    } else {
+        "belong to no proposal"
+    };
+    report_totals(totals, (outcome.funnel.uncovered > 0).then_some(whereabouts));
     // Without it, the same flows would be counted twice; with it, other recordings are forgotten.
     let learn_again = if is_first { " --fresh" } else { "" };
     if let Some(earlier) = earlier {
@@ -361,12 +366,15 @@ fn warn_overlap((first, last): &(Time, Time), outcome: &LearningResult) {
     }
 }
 
-/// Reports how many proposals, policies and uncovered items the recording affects.
-fn report_totals(totals: LearnTotals) {
+/// Reports how many proposals, policies and uncovered items the recording affects. `whereabouts`
+/// says where the flows are that were counted as uncovered, in case no item lists them.
+fn report_totals(totals: LearnTotals, whereabouts: Option<&str>) {
     let mut parts = vec![output::pluralize(totals.proposals, "proposal")];
     parts.extend((totals.policies > 0).then(|| policies(totals.policies)));
     parts.push(output::pluralize(totals.uncovered, "uncovered item"));
-    report(&parts.join(", "));
+    let whereabouts = whereabouts.filter(|_| totals.uncovered == 0);
+    let remark = whereabouts.map(|place| format!("; the uncovered flows {place}"));
+    report(&(parts.join(", ") + &remark.unwrap_or_default()));
 }
 
 fn policies(number: usize) -> String {

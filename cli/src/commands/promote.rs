@@ -17,6 +17,7 @@ use crate::wiring::manifest;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 
+mod preflight_summary;
 mod preflight_table;
 
 /// Turn proposals into policies that monitor or protect
@@ -60,6 +61,9 @@ pub(crate) struct Args {
     quiet_period: i64,
     #[arg(long, value_name = "ITEM", requires = "protect", value_delimiter = ',', value_parser = accept_parser(), help = accept_help())]
     accept: Vec<CheckName>,
+    /// Print every check of every policy, also those that pass
+    #[arg(long, requires = "protect")]
+    all_checks: bool,
     /// Uncovered items that may be denied: their IDs, or all
     #[arg(long, value_name = "ID", value_delimiter = ',')]
     accept_uncovered: Vec<String>,
@@ -99,8 +103,12 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let read_traffic = || session.preflight_traffic(&args.cluster_state, global);
     let mut plan = netenf_workflow::promote(&session, &found, &request, read_traffic)?;
     global.reporter.send(std::mem::take(&mut plan.notes));
-    preflight_table::print_preflight(&plan, request.mode, args.output)?;
-    let hint = "each FAIL line shows what to do; without --protect the policy only monitors";
+    if args.all_checks || args.output.is_some() {
+        preflight_table::print_preflight(&plan, request.mode, args.output)?;
+    } else {
+        output::print(&preflight_summary::text(&plan.checks))?;
+    }
+    let hint = "each FAIL comes with what to do; without --protect the policy only monitors";
     plan.warnings.extend(plan.preflight_error().map(|error| error.with_hint(hint)));
     let is_refused = args.protect && plan.has_errors();
     if let Some(folder) = args.gitops.as_deref().filter(|_| !is_refused) {
@@ -116,7 +124,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 /// The help of `--accept`, with its values.
 fn accept_help() -> String {
     format!(
-        "Preflight checks to accept if they fail: {}",
+        "Preflight checks to accept if they fail or warn: {}",
         CheckName::ACCEPTED_BY_NAME.map(CheckName::as_str).join(", ")
     )
 }

@@ -128,6 +128,9 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         selection::report_empty_namespace(global, session.listing().objects.iter());
         report(args.no_violations_message(global, &search.objects));
     }
+    if args.exit_code && !search.objects.iter().any(|stored| stored.object.as_policy().is_some()) {
+        report("warning: no policy is selected, so --exit-code checks nothing");
+    }
     let exit = if args.exit_code && !entries.is_empty() { Exit::Negative } else { Exit::Done };
     Ok(session.fail_if_unreadable(search.report_missing(exit)))
 }

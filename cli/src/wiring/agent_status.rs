@@ -60,7 +60,7 @@ pub(crate) struct Source {
 #[derive(Serialize)]
 pub(crate) struct Outcomes {
     pub(crate) learned: u64,
-    uncovered: u64,
+    pub(crate) uncovered: u64,
     violations: u64,
     skipped: BTreeMap<String, u64>,
 }

@@ -4,6 +4,7 @@ use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use netenf_analysis::preflight::DeclaredConnection;
 use netenf_client::{Connection, ListedResource};
 use netenf_input::Input;
 use netenf_objects::object::{Detail, Entry, read_objects};
@@ -12,6 +13,7 @@ use netenf_objects::translation::{PolicyKind, Scope};
 use netenf_objects::{Diagnostic, Index, Object};
 use netenf_workflow::UserMessage;
 
+use super::declared::Declarations;
 use crate::error::CommandError;
 use crate::output::Reporter;
 
@@ -33,6 +35,8 @@ pub(super) struct ClusterObjects {
     pub(super) diagnostics: Vec<Diagnostic>,
     /// Whether the user may not list some objects of the cluster.
     pub(super) is_incomplete: bool,
+    /// The objects that may declare connections, if they are wanted.
+    declarations: Option<Declarations>,
     count: usize,
 }
 
@@ -57,6 +61,26 @@ pub(super) fn fetch_cluster_state(
     Ok(objects.into_index(reporter))
 }
 
+/// Reads the objects of `paths`, or else those of `cluster`, with the connections that they declare.
+pub(super) fn read_with_declared(
+    paths: &[PathBuf],
+    cluster: Option<&Connection>,
+    namespace: Option<&str>,
+    reporter: &Reporter,
+) -> Result<(Index, Vec<DeclaredConnection>), CommandError> {
+    let declarations = Some(Declarations::new(namespace));
+    let mut objects = ClusterObjects { declarations, ..ClusterObjects::default() };
+    match cluster.filter(|_| paths.is_empty()) {
+        Some(cluster) => {
+            objects.fetch(cluster, namespace)?;
+            cluster.list_config_maps(namespace, |list| objects.declare(list.as_bytes()))?;
+        }
+        None => objects.read(paths, "--cluster-state", namespace)?,
+    }
+    let declared = objects.declarations.take().map(Declarations::into_connections);
+    Ok((objects.into_index(reporter), declared.unwrap_or_default()))
+}
+
 // === impl ClusterObjects ===
 
 impl ClusterObjects {
@@ -68,6 +92,7 @@ impl ClusterObjects {
     ) -> Result<(), CommandError> {
         let location = "the cluster";
         let forbidden = cluster.list_objects(namespace, policy_resources(), |list| {
+            self.declare(list.as_bytes());
             // Reading from memory does not fail.
             let _ = read_objects(location, list.as_bytes(), Detail::Used, &mut |entry| {
                 self.add(entry, None);
@@ -114,8 +139,25 @@ impl ClusterObjects {
         namespace: Option<&str>,
     ) -> Result<(), CommandError> {
         read_files(path, flag, &mut |location, text| {
-            read_objects(location, text, Detail::Used, &mut |entry| self.add(entry, namespace))
+            if self.declarations.is_none() {
+                return read_objects(location, text, Detail::Used, &mut |entry| {
+                    self.add(entry, namespace);
+                });
+            }
+            // Standard input can be read only once.
+            let mut whole = Vec::new();
+            text.read_to_end(&mut whole)?;
+            self.declare(&whole);
+            read_objects(location, &whole[..], Detail::Used, &mut |entry| {
+                self.add(entry, namespace);
+            })
         })
+    }
+
+    fn declare(&mut self, text: &[u8]) {
+        if let Some(declarations) = &mut self.declarations {
+            declarations.read(text);
+        }
     }
 
     /// Reports the problems, and returns the index.

@@ -140,6 +140,7 @@ impl LearnedState {
             index,
             coverage,
             is_complete: self.dropped.edges == 0,
+            declared: Vec::new(),
         }
     }
 

@@ -26,9 +26,14 @@ impl LearningWindow {
         Self { first: times.clone().min().map(Time), last: times.max().map(Time) }
     }
 
-    pub(crate) fn line(&self) -> String {
+    /// The window of the objects of `namespace`, or of all.
+    pub(crate) fn line(&self, namespace: Option<&str>) -> String {
         let (Some(Time(first)), Some(Time(last))) = (&self.first, &self.last) else {
-            return "window      none: no flow with a time was learned".to_owned();
+            let place = namespace.map(|name| format!(" in the namespace {name}; -A shows all"));
+            return format!(
+                "window      none: no connection was learned{}",
+                place.unwrap_or_default()
+            );
         };
         let length = clock::format_duration(last.as_second() - first.as_second());
         format!("window      {length} ({first} to {last})")

@@ -2,13 +2,17 @@
 
 use std::ops::ControlFlow;
 
+use netenf_api::Protocol;
 use netenf_client::{Agent, ClientError, Connection, FlowStream};
-use netenf_proto::netenf::v1::{FlowFilter, WatchFlowsRequest};
+use netenf_proto::netenf::v1::{self, FlowFilter, WatchFlowsRequest};
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 
 pub(crate) use netenf_client::FlowEvent;
+
+/// Reasons of observations that repeat a connection. `flows` hides them too.
+const REPEATS: [&str; 4] = ["Reply", "Socket", "PolicyLog", "Opened"];
 
 /// Passes the latest flows of the selected namespace to `handle`, and then new ones, until it breaks.
 pub(crate) fn follow(
@@ -29,6 +33,22 @@ pub(crate) fn request(namespace: Option<&str>) -> WatchFlowsRequest {
     let ends = namespace.iter().map(|name| format!("namespace/{name}")).collect();
     let filter = Some(FlowFilter { ends, ..FlowFilter::default() });
     WatchFlowsRequest { filter, ..WatchFlowsRequest::default() }
+}
+
+/// Whether the observation does not just repeat a connection.
+pub(crate) fn is_new_connection(observation: &v1::Observation) -> bool {
+    !REPEATS.contains(&&*observation.reason)
+}
+
+/// The protocol of an observation.
+pub(crate) fn protocol(protocol: v1::Protocol) -> Protocol {
+    match protocol {
+        v1::Protocol::Tcp => Protocol::Tcp,
+        v1::Protocol::Udp => Protocol::Udp,
+        v1::Protocol::Sctp => Protocol::Sctp,
+        v1::Protocol::Icmp | v1::Protocol::Icmpv6 => Protocol::Icmp,
+        v1::Protocol::Other | v1::Protocol::Unspecified => Protocol::Other,
+    }
 }
 
 /// The agent of `--direct`, else that of the cluster.

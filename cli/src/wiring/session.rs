@@ -25,6 +25,7 @@ mod agent_answer;
 mod folder_changes;
 mod learn;
 mod plan;
+mod recent_use;
 mod traffic;
 
 pub(crate) use learn::{LearnOptions, LearnResult, LearnTotals, ObjectChange};

@@ -35,6 +35,7 @@ fn allows_all_seen_addresses_of_an_external_peer() {
     + allow     -> kube-system/dns      53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api  8080/TCP  40x  last 3h ago
     ? uncovered -> shop/statefulset/db  9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
+        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5
     ");
 }
 
@@ -56,6 +57,7 @@ fn allows_a_cidr_that_contains_the_seen_addresses() {
     + allow     -> kube-system/dns      53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api  8080/TCP  40x  last 3h ago
     ? uncovered -> shop/statefulset/db  9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
+        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5
     ");
 }
 
@@ -72,6 +74,7 @@ fn any_allows_all_external_ipv4_and_ipv6_addresses() {
     + allow     -> kube-system/dns                                                                                                  53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api                                                                                              8080/TCP  40x  last 3h ago
     ? uncovered -> shop/statefulset/db                                                                                              9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
+        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5
     ");
 }
 
@@ -91,6 +94,7 @@ fn allows_a_workload_by_its_pod_labels() {
     + allow     -> shop/deployment/api                     8080/TCP  40x  last 3h ago
     + allow     -> shop/statefulset/db                     9999/TCP  1x  last 15h ago  manual
     ? uncovered -> external/api.example.com (3 addresses)  443/TCP   8x  last 5h ago  External  [ujr958z]
+        if it is needed, allow its addresses: kubectl netenf allow ujr958z
     ");
     insta::assert_snapshot!(environment.run(&format!("allow {id} --dir policies")), @r#"
     exit 1
@@ -118,7 +122,7 @@ fn allowing_a_violation_removes_it() {
     exit 0
     ----- stdout -----
     NAMESPACE   NAME                    STATE     RULES   UNCOVERED   NEW   LAST-SEEN   AGE   WORKLOAD         DIRECTION   BACKEND      VIOLATIONS   GAPS
-    shop        deployment-web-egress   monitor   4       2           0     28m         28h   deployment/web   egress      kubernetes   0            0
+    shop        deployment-web-egress   monitor   4       2           0     27m         28h   deployment/web   egress      kubernetes   0            0
     ");
 }
 
@@ -173,7 +177,7 @@ fn rejects_short_unknown_and_unsuitable_ids() {
     exit 1
     ----- stderr -----
     error: cannot allow traffic in proposal shop/deployment-web-egress: the labels of the pods of ujr958z are not known
-    hint: give the pods a label that does not change, learn a recording with --cluster-state, or write the rule by hand
+    hint: give the pods a label that does not change and let them connect again, or write the rule by hand
     ");
 }
 

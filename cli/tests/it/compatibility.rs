@@ -15,11 +15,15 @@ use crate::environment::{Environment, repository};
 /// Intended differences from `8909e62`. The cluster state has containers without probes, so connections from the pod's own node are
 /// uncovered: the kubelet did not open them, and policies deny them from other nodes. An acknowledged violation is
 /// accepted.
-const INTENDED: [&str; 3] = [
+const INTENDED: [&str; 4] = [
     "learn --input-file flows.jsonl.gz --cluster-state state.yaml -o json: [0].skipped.NodeLocal: 7 is now null",
     "learn --input-file flows.jsonl.gz --cluster-state state.yaml -o json: [0].uncovered: 15 is now 22",
     "diff --against-traffic --cluster-state state.yaml --dir policies -o json: [0].items[0].accepted: false is now true",
+    LAST_USE,
 ];
+
+/// An intended difference from both releases: the last use of a rule stays current after the promotion.
+const LAST_USE: &str = "get -A -o json --dir policies: [0].items[4].status.rules[0].lastSeen: \"2026-09-02T09:21:00Z\" is now \"2026-09-02T12:02:10Z\"";
 
 fn copy(from: &Path, to: &Path) {
     if from.is_dir() {
@@ -51,7 +55,7 @@ fn with_files_of(release: &str) -> Environment {
 
 #[rstest]
 #[case("8909e62", &INTENDED)]
-#[case("42a0bf9a", &[])]
+#[case("42a0bf9a", &[LAST_USE])]
 fn a_released_folder_and_its_commands_still_work(#[case] release: &str, #[case] intended: &[&str]) {
     let environment = with_files_of(release);
     let commands = environment.read("commands.txt");

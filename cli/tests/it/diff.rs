@@ -11,9 +11,12 @@ fn shows_what_a_proposal_allows() {
     + allow     -> kube-system/dns                         53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api                     8080/TCP  40x  last 3h ago
     ? uncovered -> external/api.example.com (3 addresses)  443/TCP   8x  last 5h ago  External  [ujr958z]
+        if it is needed, allow its addresses: kubectl netenf allow ujr958z
     ? uncovered -> shop/statefulset/db                     9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
+        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5
     proposal shop/deployment-web-ingress
     ? uncovered <- node/n2  8080/TCP  4x  last 8h ago  Unanswered  [u986z0k]
+        the server never answered; if it should, allow its addresses: kubectl netenf allow u986z0k
     ");
     insta::assert_snapshot!(environment.run("diff deployment/web --direction egress -o markdown --dir policies"), @"
     exit 1
@@ -45,6 +48,7 @@ fn json_has_times_and_ids() {
               "direction": "Ingress",
               "id": "u986z0k",
               "lastSeen": "2026-09-02T03:30:07Z",
+              "nextStep": "the server never answered; if it should, allow its addresses: kubectl netenf allow u986z0k",
               "notes": [],
               "peer": "node/n2",
               "port": "8080/TCP",
@@ -424,19 +428,21 @@ fn against_traffic_applies_cluster_wide_policies() {
     recorded connections that would be denied: 8 of 126, listed as uncovered: 8
     ");
     insta::assert_snapshot!(environment.run(
-        "promote deployment/web -n shop --direction egress --protect --dry-run --dir policies --cluster-state accept.yaml"
+        "promote deployment/web -n shop --direction egress --protect --all-checks --dry-run --dir policies --cluster-state accept.yaml"
     ), @"
     exit 1
     ----- stdout -----
-    PREFLIGHT  deployment-web-egress  window 25h >= 24h                             pass
-    PREFLIGHT  deployment-web-egress  new rules in the last 1h: 0                   pass
-    PREFLIGHT  deployment-web-egress  uncovered: 2 (External api.example.com 443/TCP [ujr958z], Unanswered db 9999/TCP [uv1v9c5])  FAIL  (allow them with kubectl netenf allow ID, or accept that they are denied with --accept-uncovered ID,… or all)
-    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 0  pass
+    PREFLIGHT  deployment-web-egress  window 25h >= 24h                               pass
+    PREFLIGHT  deployment-web-egress  new rules in the last 1h: 0                     pass
+    PREFLIGHT  deployment-web-egress  uncovered: 2 (External api.example.com 443/TCP [ujr958z], Unanswered db 9999/TCP [uv1v9c5])  FAIL  (allow them with kubectl netenf allow ID or as kubectl netenf diff shows, or accept that they are denied with --accept-uncovered ID,… or all)
+    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 0    pass
     PREFLIGHT  deployment-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
-    PREFLIGHT  deployment-web-egress  DNS is allowed                                pass
+    PREFLIGHT  deployment-web-egress  DNS is allowed                                  pass
+    PREFLIGHT  deployment-web-egress  other policies that allow more for its pods: 1  warn  (narrow or delete them after the promotion, or accept with --accept open)
+      - ClusterNetworkPolicy guard allows 443/TCP to addresses outside the cluster
     ----- stderr -----
     error: not promoted: 1 check failed (deployment-web-egress)
-    hint: each FAIL line shows what to do; without --protect the policy only monitors
+    hint: each FAIL comes with what to do; without --protect the policy only monitors
     ");
 }
 
@@ -481,7 +487,8 @@ fn ignores_only_network_policies_that_the_agent_created() {
     environment.write("foreign.yaml", network_policy(""));
     let traffic = |state: &str| {
         let of = "deployment-web-egress -n shop --dir policies --cluster-state";
-        let promote = environment.run(&format!("promote {of} {state} --protect --dry-run"));
+        let promote =
+            environment.run(&format!("promote {of} {state} --protect --all-checks --dry-run"));
         let check = promote.stdout.lines().find(|line| line.contains("would be denied")).unwrap();
         let diff = environment.run(&format!("diff {of} {state} --against-traffic"));
         let last = diff.stdout.lines().last().unwrap();

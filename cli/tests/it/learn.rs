@@ -419,6 +419,7 @@ fn external_addresses_become_rules_when_asked() {
     + allow     -> kube-system/dns      53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api  8080/TCP  40x  last 3h ago
     ? uncovered -> shop/statefulset/db  9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
+        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5
     ");
 }
 
@@ -445,7 +446,7 @@ fn a_promoted_workload_gets_violations_instead_of_rules() {
     deployment-api-egress      stable     3       0           0     3h          28h   deployment/api     egress      kubernetes   <none>       0
     deployment-api-ingress     stable     2       0           0     27m         28h   deployment/api     ingress     kubernetes   <none>       0
     deployment-cache-ingress   learning   1       0           +1    28m         30m   deployment/cache   ingress     kubernetes   <none>       0
-    deployment-web-egress      monitor    3       2           0     3h          28h   deployment/web     egress      kubernetes   1            0
+    deployment-web-egress      monitor    3       2           0     27m         28h   deployment/web     egress      kubernetes   1            0
     deployment-web-ingress     learning   0       1           0     8h          28h   deployment/web     ingress     kubernetes   <none>       0
     statefulset-db-ingress     stable     2       1           0     3h          28h   statefulset/db     ingress     kubernetes   <none>       0
     ");

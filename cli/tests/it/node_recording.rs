@@ -21,7 +21,7 @@ status: {podIP: 10.244.1.77, startTime: '2026-09-01T09:00:00Z'}
 ";
 
 /// Answered connections, written as `CLIENT SERVER PORT [SERVICE_ADDRESS]`.
-fn flow(text: &str) -> Value {
+pub(crate) fn flow(text: &str) -> Value {
     let words: Vec<&str> = text.split(' ').collect();
     json!({"time": "2026-09-01T10:00:00Z", "observation": {
         "provider": "Node", "node": "n1", "event": "Connection", "verdict": "Forwarded",
@@ -31,7 +31,7 @@ fn flow(text: &str) -> Value {
     }})
 }
 
-fn with_recording(flow: &Value) -> Environment {
+pub(crate) fn with_recording(flow: &Value) -> Environment {
     let environment = Environment::new();
     environment.write("state.yaml", environment.read("state.yaml") + OBJECTS);
     environment.write("node.jsonl", flow.to_string());

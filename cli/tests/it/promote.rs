@@ -3,7 +3,8 @@ use serde_json::Value;
 use crate::environment::Environment;
 use crate::recording::{self, Pod, connection, denied_connection};
 
-const PROTECT: &str = "promote deployment/web -n shop --direction egress --protect --dir policies";
+const PROTECT: &str =
+    "promote deployment/web -n shop --direction egress --protect --all-checks --dir policies";
 
 #[test]
 fn monitors_by_default() {
@@ -69,13 +70,13 @@ fn protects_only_if_every_check_passes_or_is_accepted() {
     ----- stdout -----
     PREFLIGHT  deployment-web-egress  window 25h >= 24h                                            pass
     PREFLIGHT  deployment-web-egress  new rules in the last 1h: 0                                  pass
-    PREFLIGHT  deployment-web-egress  uncovered: 2 (External api.example.com 443/TCP [ujr958z], Unanswered db 9999/TCP [uv1v9c5])  FAIL  (allow them with kubectl netenf allow ID, or accept that they are denied with --accept-uncovered ID,… or all)
+    PREFLIGHT  deployment-web-egress  uncovered: 2 (External api.example.com 443/TCP [ujr958z], Unanswered db 9999/TCP [uv1v9c5])  FAIL  (allow them with kubectl netenf allow ID or as kubectl netenf diff shows, or accept that they are denied with --accept-uncovered ID,… or all)
     PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 8, listed as uncovered: 8  FAIL  (allow or accept what is listed as uncovered)
     PREFLIGHT  deployment-web-egress  enforcer: unknown, because --cluster-state is not specified  warn
     PREFLIGHT  deployment-web-egress  DNS is allowed                                               pass
     ----- stderr -----
     error: not promoted: 2 checks failed (deployment-web-egress)
-    hint: each FAIL line shows what to do; without --protect the policy only monitors
+    hint: each FAIL comes with what to do; without --protect the policy only monitors
     ");
     insta::assert_snapshot!(environment.run(&format!("{PROTECT} --min-window 30h --quiet-period 48h --accept-uncovered all")), @"
     exit 1
@@ -93,7 +94,7 @@ fn protects_only_if_every_check_passes_or_is_accepted() {
     PREFLIGHT  deployment-web-egress  DNS is allowed                                               pass
     ----- stderr -----
     error: not promoted: 2 checks failed (deployment-web-egress)
-    hint: each FAIL line shows what to do; without --protect the policy only monitors
+    hint: each FAIL comes with what to do; without --protect the policy only monitors
     ");
     assert_eq!(environment.files("policies/shop"), before, "nothing is changed");
     insta::assert_snapshot!(environment.run(&format!("{PROTECT} --min-window 30h --quiet-period 48h --accept window,quiet --accept-uncovered all")), @"
@@ -156,8 +157,8 @@ fn preflight_and_diff_report_the_same_count() {
     let environment = Environment::with_proposals();
     for name in ["deployment-web-egress", "statefulset-db-ingress", "statefulset-prometheus-egress"]
     {
-        let preflight =
-            environment.run(&format!("promote {name} --protect --dry-run --dir policies"));
+        let preflight = environment
+            .run(&format!("promote {name} --protect --all-checks --dry-run --dir policies"));
         let diff = environment.run(&format!("diff --against-traffic {name} --dir policies"));
         let number = |run: &crate::environment::Run| {
             let text = run.stdout.split("would be denied: ").nth(1).unwrap().to_owned();
@@ -233,7 +234,7 @@ fn json_has_the_preflight() {
 fn a_dry_run_writes_nothing() {
     let environment = Environment::with_proposals();
     let before = environment.files("policies");
-    insta::assert_snapshot!(environment.run("promote statefulset/prometheus -n monitoring --protect --dry-run --dir policies"), @"
+    insta::assert_snapshot!(environment.run("promote statefulset/prometheus -n monitoring --protect --all-checks --dry-run --dir policies"), @"
     exit 0
     ----- stdout -----
     PREFLIGHT  statefulset-prometheus-egress  window 25h >= 24h                                            pass
@@ -267,7 +268,7 @@ fn time_without_a_recording_does_not_count() {
                 .run_ok("learn --input-file day.jsonl --cluster-state state.yaml --dir policies");
         }
         let preflight = environment
-            .run("promote deployment-web-egress --protect --dry-run --dir policies")
+            .run("promote deployment-web-egress --protect --all-checks --dry-run --dir policies")
             .stdout;
         let status = environment.run_ok("status --dir policies");
         let lines = preflight.lines().take(2).chain(status.lines().skip(1).take(1));
@@ -303,7 +304,9 @@ fn a_copied_proposal_has_no_evidence_of_its_own() {
     ];
     for (namespace, name, copy) in copies {
         environment.write(&format!("policies/{namespace}/{name}.proposal.yaml"), copy);
-        let promote = format!("promote {name} -n {namespace} --protect --dry-run --dir policies");
+        let promote = format!(
+            "promote {name} -n {namespace} --protect --all-checks --dry-run --dir policies"
+        );
         let run = environment.run(&promote);
         let line = run.stdout.lines().find(|line| line.contains("FAIL")).unwrap_or_default();
         let workload = name.trim_start_matches("deployment-").trim_end_matches("-egress");
@@ -321,7 +324,7 @@ fn a_copied_proposal_has_no_evidence_of_its_own() {
 fn one_failed_preflight_prevents_all_changes() {
     let environment = Environment::with_proposals();
     let before = environment.files("policies/shop");
-    insta::assert_snapshot!(environment.run("promote deployment/web -n shop --protect --accept-uncovered all --dir policies"), @"
+    insta::assert_snapshot!(environment.run("promote deployment/web -n shop --protect --all-checks --accept-uncovered all --dir policies"), @"
     exit 1
     ----- stdout -----
     PREFLIGHT  deployment-web-egress   window 25h >= 24h                                            pass
@@ -344,10 +347,10 @@ fn one_failed_preflight_prevents_all_changes() {
     PREFLIGHT  deployment-web-ingress  no rules: everything would be denied                         FAIL  (learn longer, allow uncovered items, or accept with --deny-all)
     ----- stderr -----
     error: not promoted: 1 check failed (deployment-web-ingress)
-    hint: each FAIL line shows what to do; without --protect the policy only monitors
+    hint: each FAIL comes with what to do; without --protect the policy only monitors
     ");
     assert_eq!(environment.files("policies/shop"), before);
-    insta::assert_snapshot!(environment.run("promote deployment/web --direction ingress -n shop --protect --deny-all --accept-uncovered all --dir policies"), @"
+    insta::assert_snapshot!(environment.run("promote deployment/web --direction ingress -n shop --protect --all-checks --deny-all --accept-uncovered all --dir policies"), @"
     exit 0
     ----- stdout -----
     PREFLIGHT  deployment-web-ingress  window 25h >= 24h                                            pass
@@ -445,7 +448,9 @@ fn requires_a_workload_or_all() {
     exit 2
     ----- stderr -----
     error: invalid value 'uncovered' for '--accept <ITEM>'
-      [possible values: window, quiet, traffic, enforcer, dns, ambient, selectors]
+      [possible values: window, quiet, traffic, enforcer, dns, ambient, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed]
+
+      tip: a similar value exists: 'unseen'
 
     For more information, try '--help'.
     ");
@@ -490,14 +495,14 @@ fn selectors_must_match_the_present_pods() {
     let environment = with_shared_labels();
     let relabelled = environment.read("shared.yaml").replace("app: db", "app: postgres");
     environment.write("shared.yaml", relabelled);
-    let promote = "promote --protect --accept window,quiet,dns statefulset/web -n shop --dir policies --cluster-state shared.yaml --dry-run";
+    let promote = "promote --protect --all-checks --accept window,quiet,dns statefulset/web -n shop --dir policies --cluster-state shared.yaml --dry-run";
     insta::assert_snapshot!(environment.run(promote), @"
     exit 1
     ----- stdout -----
     PREFLIGHT  statefulset-web-egress  window 0s < 24h                                 accepted
     PREFLIGHT  statefulset-web-egress  new rules in the last 1h: 1                     accepted
     PREFLIGHT  statefulset-web-egress  uncovered: 0                                    pass
-    PREFLIGHT  statefulset-web-egress  recorded connections that would be denied: 1, listed as uncovered: 0  FAIL  (promote statefulset-worker-egress together with it, which allows some of them; kubectl netenf diff --against-traffic statefulset-web-egress -n shop --cluster-state shared.yaml lists them; accept with --accept traffic)
+    PREFLIGHT  statefulset-web-egress  recorded connections that would be denied: 1, listed as uncovered: 0  FAIL  (promote statefulset-worker-egress -n shop together with it, which allows some of them; kubectl netenf diff --against-traffic statefulset-web-egress -n shop --cluster-state shared.yaml lists them; accept with --accept traffic)
     PREFLIGHT  statefulset-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
     PREFLIGHT  statefulset-web-egress  DNS is not allowed, so name lookups would fail  accepted
     PREFLIGHT  statefulset-web-egress  workloads whose pods the selectors miss: 1      FAIL  (correct the selectors, learn again with the current pods, or accept with --accept selectors)
@@ -505,7 +510,7 @@ fn selectors_must_match_the_present_pods() {
       - the policy also applies to shop/statefulset/worker
     ----- stderr -----
     error: not promoted: 2 checks failed (statefulset-web-egress)
-    hint: each FAIL line shows what to do; without --protect the policy only monitors
+    hint: each FAIL comes with what to do; without --protect the policy only monitors
     ");
     let run = environment.run(&promote.replace("quiet", "quiet,selectors,traffic"));
     assert_eq!(run.code, 0, "{run}");
@@ -520,7 +525,7 @@ fn the_preflight_ignores_what_monitoring_policies_allow() {
     let run = environment.run(&format!("{PROTECT_SHARED} statefulset-web-egress"));
     let denied = "recorded connections that would be denied: 1, listed as uncovered: 0";
     assert!(run.code == 1 && run.stdout.contains(denied), "{run}");
-    let hint = "(promote statefulset-worker-egress together with it, which allows some of them; ";
+    let hint = "hint: promote statefulset-worker-egress -n shop together with it, which allows some of them; ";
     assert!(run.stdout.contains(hint), "{run}");
     // Together they allow the connections of both workloads.
     let both = format!("{PROTECT_SHARED} statefulset-web-egress statefulset-worker-egress");
@@ -621,7 +626,7 @@ fn refuses_to_protect_pods_of_other_namespaces() {
     let gateway = "{kind: Deployment, metadata: {name: gateway, namespace: istio-system}, spec: {selector: {matchLabels: {app: web}}, \
          template: {metadata: {labels: {app: web, istio: ingress}}}}}\n";
     environment.write("gateway.yaml", gateway);
-    let promote = "promote --all --protect --accept window,quiet --dir policies";
+    let promote = "promote --all --protect --all-checks --accept window,quiet --dir policies";
     for (state, expected) in [
         (
             "",

@@ -11,17 +11,25 @@ use crate::root_policy::Reach;
 mod check_name;
 mod cluster;
 mod dns;
+mod expected;
+mod open;
+mod outlook;
 mod recorded_time;
 mod recorded_workloads;
 mod selectors;
+mod stale;
 mod traffic;
+mod unseen;
 mod window;
 
 pub use check_name::CheckName;
 pub use cluster::ClusterChecks;
+pub use expected::DeclaredConnection;
+pub use outlook::Outlook;
 pub use recorded_time::RecordedTime;
 pub use recorded_workloads::RecordedWorkloads;
 pub use selectors::find_missed_pods;
+pub use stale::find_stale_rules;
 use traffic::{connection, traffic, uncovered};
 pub use traffic::{find_accepted, find_uncovered};
 use window::{quiet, window};
@@ -120,7 +128,7 @@ pub fn accept_failures(items: &mut [Check], requirements: &Requirements) {
     for item in items {
         let is_accepted = requirements.accept.contains(&item.name)
             && CheckName::ACCEPTED_BY_NAME.contains(&item.name);
-        if item.result == CheckResult::Fail && is_accepted {
+        if is_accepted && (item.result == CheckResult::Fail || item.name.only_warns()) {
             item.result = CheckResult::Accepted;
         }
     }

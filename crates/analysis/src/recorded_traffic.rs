@@ -9,7 +9,7 @@ use netenf_policy::Selector;
 use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::render;
 
-use crate::preflight::RecordedTime;
+use crate::preflight::{DeclaredConnection, RecordedTime};
 
 mod evidence;
 
@@ -24,6 +24,8 @@ pub struct RecordedTraffic {
     pub coverage: Coverage,
     /// Whether no connection was dropped at a limit.
     pub is_complete: bool,
+    /// The connections that the cluster's objects declare. Only a preflight reads them.
+    pub declared: Vec<DeclaredConnection>,
 }
 
 /// When flows were recorded.
@@ -48,7 +50,8 @@ impl RecordedTraffic {
             Some(end) => Coverage::AgentUntil(end.as_second()),
             None => Coverage::Recordings(RecordedTime::default()),
         };
-        Self { edges: evidence::edges(objects, &index), index, coverage, is_complete: true }
+        let edges = evidence::edges(objects, &index);
+        Self { edges, index, coverage, is_complete: true, declared: Vec::new() }
     }
 
     /// The time in which flows were recorded for an object.

@@ -70,6 +70,15 @@ impl Connection {
         self.list_resources(listed(ROUTE_CLASSES, false), None, &mut add).map(drop)
     }
 
+    /// Passes the `ConfigMaps` of a namespace, or of all, if the user may list them.
+    pub fn list_config_maps(
+        &self,
+        namespace: Option<&str>,
+        mut add: impl FnMut(&str),
+    ) -> Result<(), ClientError> {
+        self.list_if_allowed(&Collection::new("v1", "configmaps", namespace), &mut add).map(drop)
+    }
+
     /// The names of all namespaces.
     pub fn namespaces(&self) -> Result<Vec<String>, ClientError> {
         let (api, all) = (kube::Api::<Namespace>::all(self.client()), ListParams::default());

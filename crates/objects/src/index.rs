@@ -39,6 +39,7 @@ mod enforcement;
 mod engine_feed;
 mod hidden_client;
 mod istio;
+mod namespace_contents;
 mod native_policy;
 mod node;
 mod pod;

@@ -32,6 +32,7 @@ use crate::{condition, gap, render};
 mod after_promotion;
 mod capacity;
 pub mod declared;
+mod last_use;
 mod rule;
 mod rule_match;
 mod status;
@@ -132,7 +133,8 @@ pub fn merge_uncovered(
     status.gaps = gap::update(known.gaps, fresh);
     let mut new = render::uncovered(fresh);
     new.retain(|item| !is_violation(item));
-    status::remove_allowed(&body, &status.rules, &mut new);
+    let allowed = status::remove_allowed(&body, &status.rules, &mut new);
+    last_use::update(&mut status.rules, fresh, &allowed);
     let mut items = known.uncovered;
     for item in status::remove_allowed(&body, &status.rules, &mut items) {
         status::add_evidence(&mut status.rules, item);

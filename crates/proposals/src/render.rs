@@ -23,6 +23,10 @@ pub use crate::convert::{
 use crate::gap;
 use netenf_objects::time::api_time;
 
+mod node_port;
+
+pub(crate) use node_port::fold_forwarded;
+
 /// The most services and the most notes of an evidence entry. A recording may contain any number,
 /// and an object with many entries must stay below the size limits of the API server and the folder
 /// store.
@@ -72,6 +76,7 @@ fn status(
         ..WorkloadNetworkPolicyProposalStatus::default()
     };
     status.rules.sort_by_cached_key(evidence_key);
+    fold_forwarded(&mut status.uncovered);
     let is_inferred = proposal.selector.origin == learn::SelectorOrigin::Inferred;
     let selector = (status.selector.as_ref(), is_inferred);
     status.conditions =

@@ -4,11 +4,15 @@ use netenf_api::Protocol;
 use netenf_api::{PeerRef, TargetRef};
 
 mod escape;
+mod next_step;
 mod peer_names;
+mod transports;
 
 pub use escape::{escaped, escaped_json, escaped_line, markdown_cell};
 pub use netenf_learn::wording::pluralize;
+pub use next_step::NextStep;
 pub use peer_names::{PeerNames, port_text};
+pub use transports::transports_text;
 
 /// A workload as `KIND/NAME`, such as `deployment/web`.
 pub fn workload(target: &TargetRef) -> String {

@@ -73,6 +73,8 @@ pub struct Model {
     pub(crate) review: Review,
     pub(crate) flows: Flows,
     pub(crate) tab: Tab,
+    /// Whether the first list, or a key of the user, has decided which tab is shown.
+    pub(crate) is_tab_chosen: bool,
     pub(crate) pane: Pane,
     pub(crate) zoom: Zoom,
     pub(crate) overlay: Option<Overlay>,
@@ -125,6 +127,7 @@ impl Model {
             user: None,
             is_forbidden: false,
             tab: Tab::Proposals,
+            is_tab_chosen: false,
             pane: Pane::List,
             zoom: Zoom::Normal,
             overlay: None,

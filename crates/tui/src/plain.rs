@@ -2,6 +2,7 @@
 
 use jiff::Timestamp;
 use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::text::escaped;
 
 use crate::decision::{Decision, Draft};
 use crate::filter::Filter;
@@ -42,14 +43,20 @@ impl Questions {
         let row = self.row()?;
         let cells: Vec<_> = row.cells.iter().map(|cell| cell.format(now)).collect();
         let [state, peer, port, count, last, why] = cells.as_slice() else { return None };
+        let step = rule::next_step(&self.stored, row);
         let answers = match row.item()? {
             Item::Rule(_) if row.is_refused() => "accept, note TEXT",
             Item::Rule(_) => "refuse, edit PORTS or CIDR, note TEXT",
+            Item::Uncovered(_) if step.as_ref().is_some_and(|step| !step.can_allow) => {
+                "allow CIDR, deny"
+            }
             Item::Uncovered(_) => "allow, allow CIDR, deny",
             Item::Suggestion(_) => "allow",
             Item::Manual(_) => "only Enter",
         };
-        Some((format!("{state}: {peer} {port}, {why}, count {count}, last {last}"), answers))
+        let step =
+            step.map(|step| format!("\n  {}", escaped(&step.to_string()))).unwrap_or_default();
+        Some((format!("{state}: {peer} {port}, {why}, count {count}, last {last}{step}"), answers))
     }
 
     /// Answers the current question, or returns why it cannot. The empty answer changes nothing.

@@ -6,7 +6,7 @@ use crate::dialog::Overlay;
 use crate::layout;
 use crate::line::Tone;
 use crate::message::{Effect, FlowEvent, Input, Message, StoreEvent};
-use crate::model::{Link, Model, Pane};
+use crate::model::{Link, Model, Pane, Tab};
 use crate::row::Row;
 
 mod action;
@@ -20,6 +20,7 @@ mod prompt;
 pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
     if matches!(message, Message::Action(_) | Message::Input(_)) {
         model.notices.dismiss();
+        model.is_tab_chosen = true;
     }
     match message {
         Message::Action(action) => action::perform(model, action),
@@ -62,6 +63,7 @@ fn on_store_event(model: &mut Model, event: StoreEvent) {
         StoreEvent::Listed(objects) => {
             model.objects.link = Link::Live;
             model.objects.set_all(objects);
+            show_first_tab(model);
         }
         StoreEvent::Changed(object) => model.objects.set(&object.key(), Some(object)),
         StoreEvent::Deleted(key) => model.objects.set(&key, None),
@@ -74,6 +76,15 @@ fn on_store_event(model: &mut Model, event: StoreEvent) {
             model.is_forbidden = true;
             model.notify(Tone::Plain, "read-only: you may not change proposals or policies here");
         }
+    }
+}
+
+/// Starts with the first tab that has something to decide.
+fn show_first_tab(model: &mut Model) {
+    let tabs = [Tab::Proposals, Tab::Violations, Tab::Policies];
+    let filled = tabs.into_iter().find(|tab| model.tab_list(*tab).total() > 0);
+    if !mem::replace(&mut model.is_tab_chosen, true) {
+        model.tab = filled.unwrap_or(model.tab);
     }
 }
 

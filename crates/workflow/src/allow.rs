@@ -3,10 +3,14 @@
 use ipnet::IpNet;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_analysis::recorded_traffic;
-use netenf_api::PeerRef;
+use netenf_api::{Direction, PeerRef};
 use netenf_learn::PeerKind;
 use netenf_proposals::lifecycle::peer::violation_peer;
-use netenf_proposals::lifecycle::{self, AllowScope, Resource, Stored, Verb, is_id_match};
+use netenf_proposals::lifecycle::{
+    self, AllowScope, Refusal, Resource, ServerBehindPort, Stored, Verb, is_id_match,
+};
+use netenf_proposals::render;
+use netenf_proposals::text::NextStep;
 
 use crate::decide::record_cleared_entries;
 use crate::identifier;
@@ -67,7 +71,8 @@ pub fn allow<S: StoreView>(
             plan.add_result(object.key(), format!("allows {known}"));
             continue;
         }
-        let allowed = lifecycle::allow(object, id, &scope(store, object, id, by)?)?;
+        let allowed = lifecycle::allow(object, id, &scope(store, object, id, by)?)
+            .map_err(|refusal| with_next_step(refusal, object, id, by))?;
         for warning in &allowed.warnings {
             plan.warnings.push(Level::Warning.message(format!("{}: {warning}", allowed.id)));
         }
@@ -86,6 +91,15 @@ pub fn allow<S: StoreView>(
         plan.replace(store, stored, object, Verb::Allow, format!("allowed {}", ids.join(", ")));
     }
     Ok(plan)
+}
+
+/// The error for an uncovered item has its next step as the hint, unless that is what was tried.
+fn with_next_step(refusal: Refusal, object: &Resource, id: &str, by: AllowBy<'_>) -> RequestError {
+    let mut items = object.uncovered().iter().filter(|item| is_id_match(&item.id, id));
+    let (Some(item), None) = (items.next(), items.next()) else { return refusal.into() };
+    let step = NextStep::of(object, item);
+    let is_other = by == AllowBy::Narrowest && step.command != format!("allow {}", item.id);
+    if is_other { RequestError::new(refusal.to_string(), step.to_string()) } else { refusal.into() }
 }
 
 /// Finds the object that contains this ID, which may be a unique prefix.
@@ -132,6 +146,10 @@ fn scope<S: StoreView>(
             AllowScope::Any { except: not_external.chain(except.iter().copied()).collect() }
         }
         (_, AllowScope::Range) => AllowScope::Range,
+        (AllowBy::Narrowest | AllowBy::Peer, AllowScope::NodePort(_)) => {
+            let client = peer(object, id).filter(|_| object.direction() == Some(Direction::Egress));
+            AllowScope::NodePort(client.map_or(Ok(Vec::new()), |peer| servers_behind(store, peer))?)
+        }
         (AllowBy::Addresses, _) | (AllowBy::Narrowest, AllowScope::Addresses) => {
             AllowScope::Addresses
         }
@@ -140,6 +158,23 @@ fn scope<S: StoreView>(
             AllowScope::Peer { selector }
         }
     })
+}
+
+/// The pods to which a node port was seen to forward.
+fn servers_behind<S: StoreView>(
+    store: &S,
+    node_port: &PeerRef,
+) -> Result<Vec<ServerBehindPort>, S::Error> {
+    let mut servers = Vec::new();
+    for edge in store.edges()?.iter().filter(|edge| render::peer(&edge.source.peer) == *node_port) {
+        let (peer, port) = (render::peer(&edge.destination.peer), edge.port);
+        servers.extend(peer_selector(store, &peer)?.map(|selector| ServerBehindPort {
+            peer,
+            selector,
+            port,
+        }));
+    }
+    Ok(servers)
 }
 
 /// The peer of the uncovered item or violation with this ID.
@@ -153,7 +188,7 @@ fn peer<'a>(object: &'a Resource, id: &str) -> Option<&'a PeerRef> {
 
 /// The selector of the peer's own proposal or policy, else one from the labels of recorded
 /// connections.
-fn peer_selector<S: StoreView>(
+pub(crate) fn peer_selector<S: StoreView>(
     store: &S,
     peer: &PeerRef,
 ) -> Result<Option<LabelSelector>, S::Error> {

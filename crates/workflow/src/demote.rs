@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use netenf_analysis::denied_traffic::{count_newly_denied, monitored_policies};
-use netenf_api::Mode;
+use netenf_api::{Mode, UncoveredReason};
 use netenf_proposals::lifecycle::{
-    self, Demoted, DemotionTarget, Refusal, Resource, ResourceKey, Stored, Verb,
+    self, Demoted, DemotionTarget, Resource, ResourceKey, Stored, Verb,
 };
 use netenf_proposals::merge::merge_leftover_proposal;
 use netenf_proposals::text::pluralize;
 
+use crate::allow::peer_selector;
 use crate::message::{Level, RequestError};
 use crate::plan::{Plan, UndoCommands};
 use crate::store_view::StoreView;
@@ -35,13 +36,13 @@ pub fn demote<S: StoreView>(
     Ok(plan)
 }
 
-fn demote_policy(
-    store: &impl StoreView,
+fn demote_policy<S: StoreView>(
+    store: &S,
     stored: &Stored,
     target: Option<DemotionTarget>,
     plan: &mut Plan,
     undo: &mut UndoCommands,
-) -> Result<(), Refusal> {
+) -> Result<(), S::Error> {
     let Some(policy) = stored.object.as_policy() else { return Ok(()) };
     let key = stored.object.key();
     let other = store.find(&key.counterpart());
@@ -61,7 +62,17 @@ fn demote_policy(
             plan.replace(store, stored, object, Verb::Demote, "protect to monitor");
             "monitor"
         }
-        Demoted::Proposal(proposal) => {
+        Demoted::Proposal(mut proposal) => {
+            // Violations have no selectors, and the review needs one to allow an item.
+            let items = proposal.status.iter_mut().flat_map(|status| &mut status.uncovered);
+            for item in items.filter(|item| item.reason == UncoveredReason::Late) {
+                if item.selector.is_none()
+                    && item.peer.namespace.is_some()
+                    && item.peer.identity.is_none()
+                {
+                    item.selector = peer_selector(store, &item.peer)?;
+                }
+            }
             // A leftover proposal is replaced first, so its policy is only deleted after that.
             let replaced = other.unwrap_or(stored);
             plan.replace(store, replaced, proposal.into(), Verb::Demote, "policy to proposal");

@@ -42,7 +42,7 @@ impl Learning<'_> {
 
     /// The part of `learned` that [`Self::policy`] reads: a policy gets no rules from learning.
     pub fn for_policy(learned: Proposal) -> Proposal {
-        Proposal { rules: BTreeMap::new(), evidence: Vec::new(), ..learned }
+        Proposal { rules: BTreeMap::new(), ..learned }
     }
 
     /// The `stored` policy with new violations and uncovered items. Its rules belong to the user.

@@ -2,7 +2,7 @@
 
 use netenf_analysis::denied_traffic::find_denied;
 use netenf_analysis::preflight::{
-    self, Check, CheckName, CheckResult, ClusterChecks, PreflightInput, RecordedWorkloads,
+    self, Check, CheckName, CheckResult, ClusterChecks, Outlook, PreflightInput, RecordedWorkloads,
     Requirements,
 };
 use netenf_analysis::recorded_traffic::RecordedTraffic;
@@ -195,6 +195,7 @@ impl PromoteRequest {
             promotions.iter().map(|promotion| promotion.policy.clone()).collect();
         let policies: Vec<&Resource> = policies.iter().collect();
         let (denied, conflicts) = find_denied(store.objects(), &policies, traffic);
+        let outlook = Outlook::new(store.objects(), &policies, index, (edges, &traffic.declared));
         for Promotion { object, policy, checks, .. } in promotions {
             let key = policy.key();
             let name = (key.namespace, key.name);
@@ -216,6 +217,7 @@ impl PromoteRequest {
             let mut found = preflight::run_checks(&input, &self.requirements);
             found.extend(unevaluated_violations(object).filter(|_| store.is_cluster()));
             found.extend(cluster.run(object));
+            found.extend(outlook.checks(object, &denied));
             preflight::accept_failures(&mut found, &self.requirements);
             checks.splice(0..0, found);
         }

@@ -33,6 +33,9 @@ pub(super) fn text(compared: &[(&Pair<'_>, Vec<Line>)]) -> String {
             );
             text.push_str(&line.change.colored(&escaped(row.trim_end())));
             text.push('\n');
+            text.extend(
+                line.evidence.next_step.iter().map(|step| format!("    {}\n", escaped(step))),
+            );
         }
     }
     text
@@ -75,6 +78,7 @@ pub(super) fn json(compared: &[(&Pair<'_>, Vec<Line>)]) -> Result<String, Comman
             "provenance": line.evidence.provenance,
             "declaredBy": line.evidence.declared_by,
             "notes": line.evidence.notes,
+            "nextStep": line.evidence.next_step,
         })
     };
     let items: Vec<serde_json::Value> = compared

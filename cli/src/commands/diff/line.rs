@@ -55,6 +55,8 @@ pub(super) struct Evidence {
     /// Whether manifests were read for its object.
     pub(super) is_derived: bool,
     pub(super) notes: Vec<String>,
+    /// What to do about an open uncovered item.
+    pub(super) next_step: Option<String>,
 }
 
 // === impl Change ===

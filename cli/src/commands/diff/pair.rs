@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use netenf_api::UncoveredPeer;
 use netenf_store::{Resource, ResourceKey, ResourceKind, Stored};
 
 use super::compare::{compare, compare_state};
@@ -30,8 +31,12 @@ impl Pair<'_> {
 }
 
 /// Pairs each proposal with the policy that it would replace, and each policy that has violations
-/// with itself.
-pub(super) fn pair_with_policies<'a>(session: &'a Session, found: &[&'a Stored]) -> Vec<Pair<'a>> {
+/// or an uncovered item to show with itself.
+pub(super) fn pair_with_policies<'a>(
+    session: &'a Session,
+    found: &[&'a Stored],
+    is_shown: fn(&UncoveredPeer) -> bool,
+) -> Vec<Pair<'a>> {
     let pair = |stored: &&'a Stored| {
         let key = stored.object.key();
         let new = Some(&stored.object);
@@ -42,7 +47,9 @@ pub(super) fn pair_with_policies<'a>(session: &'a Session, found: &[&'a Stored])
             }
             Resource::Policy(policy) => {
                 let status = policy.status.as_ref()?;
-                (!status.violations.is_empty()).then_some(Pair { key, old: new, new })
+                let is_open =
+                    !status.violations.is_empty() || status.uncovered.iter().any(is_shown);
+                is_open.then_some(Pair { key, old: new, new })
             }
         }
     };

@@ -1,8 +1,10 @@
 //! Lines for items without a rule: uncovered traffic, violations, refused rules and suggestions.
 
-use netenf_api::{Direction, PeerRef, RuleEvidence, Suggestion, UncoveredPeer, Violation};
+use netenf_api::{
+    Direction, PeerRef, RuleEvidence, Suggestion, UncoveredPeer, UncoveredReason, Violation,
+};
 use netenf_proposals::lifecycle::peer::violation_peer;
-use netenf_proposals::text::port_name;
+use netenf_proposals::text::{NextStep, port_name};
 use netenf_store::Resource;
 
 use super::line::{Change, Evidence, Line};
@@ -10,13 +12,17 @@ use crate::output;
 
 /// The items of `object` that have no rule. Uncovered items that `old` also lists are unchanged.
 pub(super) fn lines(old: Option<&Resource>, object: &Resource, direction: Direction) -> Vec<Line> {
+    let is_alone = old.is_some_and(|old| std::ptr::eq(old, object));
     let is_in_old = |item: &UncoveredPeer| {
         let mut items = old.iter().flat_map(|old| old.uncovered());
         items.any(|other| other.id == item.id && !other.accepted)
     };
     let uncovered = object.uncovered().iter().map(|item| {
-        let is_known = item.accepted || is_in_old(item);
-        uncovered(item, direction, if is_known { Change::Same } else { Change::Uncovered })
+        let is_known = item.accepted || (is_in_old(item) && !(is_alone && is_unreviewed(item)));
+        let mut line =
+            uncovered(item, direction, if is_known { Change::Same } else { Change::Uncovered });
+        line.evidence.next_step = (!item.accepted).then(|| NextStep::of(object, item).to_string());
+        line
     });
     uncovered
         .chain(object.violations().iter().map(violation))
@@ -29,6 +35,11 @@ pub(super) fn lines(old: Option<&Resource>, object: &Resource, direction: Direct
         )
         .chain(object.suggestions().iter().map(|suggestion| suggested(suggestion, direction)))
         .collect()
+}
+
+/// Whether a policy got the open item after its promotion, from `derive` or from late learning.
+pub(super) fn is_unreviewed(item: &UncoveredPeer) -> bool {
+    !item.accepted && (item.reason == UncoveredReason::Late || item.count == 0)
 }
 
 fn uncovered(item: &UncoveredPeer, direction: Direction, change: Change) -> Line {

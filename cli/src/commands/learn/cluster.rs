@@ -171,15 +171,20 @@ impl Learned<'_> {
             None => String::new(),
         })?;
         report(&escaped(&agent.lines().join("\n")));
-        report(&LearningWindow::of(self.objects.values()).line());
+        report(&LearningWindow::of(self.objects.values()).line(self.global.selected_namespace()));
         agent.report_missing();
         let count = proposals().count();
         let uncovered = proposals().map(|proposal| size(proposal).1).sum();
-        report_totals(LearnTotals {
-            proposals: count,
-            policies: self.objects.len() - count,
-            uncovered,
-        });
+        let totals =
+            LearnTotals { proposals: count, policies: self.objects.len() - count, uncovered };
+        let outcomes = agent.flows.as_ref().and_then(|flows| flows.outcomes.as_ref());
+        let has_uncovered = outcomes.is_some_and(|outcomes| outcomes.uncovered > 0);
+        report_totals(
+            totals,
+            has_uncovered.then_some(
+                "above are counted for the whole cluster, and are in none of these proposals",
+            ),
+        );
         report(&escaped(&format!("hint: {}", self.next_step(count))));
         Ok(())
     }

@@ -64,15 +64,21 @@ fn result_name(result: CheckResult) -> &'static str {
     }
 }
 
-/// Formats a check of the preflight: its message, its result, and a hint if it failed.
-fn line(name: &str, item: &Check, width: usize) -> String {
-    let result = match item.result {
-        CheckResult::Pass => colored(32, "pass"),
-        CheckResult::Warn => colored(33, "warn"),
-        CheckResult::Fail => colored(31, "FAIL"),
-        CheckResult::Accepted => colored(33, "accepted"),
+/// The result as a word in its colour, filled to `width`.
+pub(super) fn result_text(result: CheckResult, width: usize) -> String {
+    let (color, word) = match result {
+        CheckResult::Pass => (32, "pass"),
+        CheckResult::Warn => (33, "warn"),
+        CheckResult::Fail => (31, "FAIL"),
+        CheckResult::Accepted => (33, "accepted"),
     };
-    let hint = item.hint.as_deref().filter(|_| item.result == CheckResult::Fail).map(escaped);
+    colored(color, &format!("{word:<width$}"))
+}
+
+/// Formats a check of the preflight: its message, its result, and a hint unless it is accepted.
+fn line(name: &str, item: &Check, width: usize) -> String {
+    let result = result_text(item.result, 0);
+    let hint = item.hint.as_deref().filter(|_| item.result != CheckResult::Accepted).map(escaped);
     let message = escaped(&item.message);
     let beside = hint.as_ref().map(|hint| format!("  ({hint})")).unwrap_or_default();
     let length = format!("PREFLIGHT  {name}  {message:<width$}  accepted{beside}").chars().count();

@@ -1,15 +1,14 @@
 //! Converts the agent's observations to the flows of the review.
 
-use netenf_api::{Direction, Protocol};
+use netenf_api::Direction;
 use netenf_proto::netenf::v1;
 use netenf_tui::{Flow, Verdict};
 
-/// Reasons of observations that repeat a connection. `flows` hides them too.
-const REPEATS: [&str; 4] = ["Reply", "Socket", "PolicyLog", "Opened"];
+use crate::wiring::live_flows::{is_new_connection, protocol};
 
 /// The flow of an observation; `None` if it is not the start of a connection.
 pub(super) fn convert(observation: &v1::Observation) -> Option<Flow> {
-    let edge = observation.edge.as_ref().filter(|_| !REPEATS.contains(&&*observation.reason))?;
+    let edge = observation.edge.as_ref().filter(|_| is_new_connection(observation))?;
     Some(Flow {
         time: observation.time.and_then(|time| jiff::Timestamp::from_second(time.seconds).ok()),
         source: edge.source.as_ref().map(peer_name).unwrap_or_default(),
@@ -26,21 +25,14 @@ fn peer_name(peer: &v1::Peer) -> String {
     if let Some(v1::Workload { namespace, kind, name }) = &peer.workload {
         return format!("{namespace}/{}/{name}", kind.to_lowercase());
     }
+    if peer.kind() == v1::PeerKind::KubeApiserver {
+        return "apiserver".to_owned();
+    }
     if !peer.node.is_empty() {
         return format!("node/{}", peer.node);
     }
     let mut names = peer.names.iter().chain([&peer.identity, &peer.address]);
     names.find(|name| !name.is_empty()).map_or("unknown", String::as_str).to_owned()
-}
-
-fn protocol(protocol: v1::Protocol) -> Protocol {
-    match protocol {
-        v1::Protocol::Tcp => Protocol::Tcp,
-        v1::Protocol::Udp => Protocol::Udp,
-        v1::Protocol::Sctp => Protocol::Sctp,
-        v1::Protocol::Icmp | v1::Protocol::Icmpv6 => Protocol::Icmp,
-        v1::Protocol::Other | v1::Protocol::Unspecified => Protocol::Other,
-    }
 }
 
 fn direction(direction: v1::Direction) -> Option<Direction> {

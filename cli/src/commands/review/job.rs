@@ -133,7 +133,11 @@ fn check_lines(check: &Check) -> impl Iterator<Item = Line> {
         CheckResult::Accepted => ("accepted", Tone::Accent),
     };
     let details = check.details.iter().map(|detail| Tone::Plain.line(format!("  - {detail}")));
+    // The review has keys instead of the flags that hints end with.
+    let change = check.hint.as_deref().and_then(|hint| hint.split_once("; or accept with"));
+    let change = change.map(|(change, _)| Tone::Plain.line(format!("  {change}")));
     [tone.line(format!("{result:<8} {:<9} {}", check.name, check.message))]
         .into_iter()
         .chain(details)
+        .chain(change)
 }

@@ -14,6 +14,19 @@ use crate::error::{CommandError, Exit};
 use crate::output::{escaped, report};
 use crate::wiring::session::Session;
 
+/// The answer to `?`.
+const HELP: &str = "  Enter        keep it as it is
+  accept       allow a refused rule again
+  refuse       remove the rule; learning does not add it again
+  edit VALUE   change the rule to other ports or to a CIDR
+  note TEXT    add a note to the rule
+  allow        add a rule for an uncovered item, or take a suggested range
+  allow CIDR   add a rule for a network that contains the peer
+  deny         leave an uncovered item without a rule
+  next, done   go to the next object, or to the diff
+  yes, no      after the diff: write the decisions, or keep them for the next review
+  discard      after the diff: forget the decisions";
+
 pub(super) fn run(global: &GlobalArgs, settings: &Settings) -> Result<Exit, CommandError> {
     if settings.config.read_only || store::is_forbidden(global) {
         return Err(CommandError::negative(
@@ -30,7 +43,9 @@ pub(super) fn run(global: &GlobalArgs, settings: &Settings) -> Result<Exit, Comm
         report("no proposal or policy is selected; kubectl netenf get -A lists all");
         return Ok(Exit::Done);
     }
-    report("Enter keeps a rule as it is, next skips to the next object, done shows the diff.");
+    report(
+        "Enter keeps a rule as it is, next skips to the next object, done shows the diff, ? helps.",
+    );
     for object in &objects {
         if review(object, &mut saved)?.is_break() {
             break;
@@ -103,11 +118,16 @@ fn confirm_and_write(
     session.map_or(Ok(Exit::Done), |session| session.await_agent(global, Exit::Done))
 }
 
-/// The answer; `None` at the end of the input.
+/// The answer; `None` at the end of the input. After the help it asks again.
 fn ask(question: &str) -> Result<Option<String>, CommandError> {
-    report(question);
-    let line = std::io::stdin().lines().next().transpose();
-    let line =
-        line.map_err(|error| CommandError::failed("cannot read the answer").with_cause(error))?;
-    Ok(line.map(|line| line.trim().to_owned()))
+    loop {
+        report(question);
+        let line = std::io::stdin().lines().next().transpose();
+        let line =
+            line.map_err(|error| CommandError::failed("cannot read the answer").with_cause(error))?;
+        match line.as_deref().map(str::trim) {
+            Some("?" | "help") => report(HELP),
+            answer => return Ok(answer.map(str::to_owned)),
+        }
+    }
 }

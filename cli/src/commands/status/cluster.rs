@@ -141,7 +141,10 @@ impl Status<'_> {
         lines.extend(self.agent.lines());
         if let Some(session) = &self.session {
             let gaps = self.gaps();
-            lines.extend([objects(session), LearningWindow::of(self.objects()).line()]);
+            lines.extend([
+                objects(session),
+                LearningWindow::of(self.objects()).line(self.namespace),
+            ]);
             lines.push(format!("gaps        {}", gaps.len()));
             lines.extend(gaps.into_iter().take(SHOWN).map(gap_text));
         }

@@ -37,3 +37,11 @@ fn marks_ports_that_only_some_pods_may_use(
     let allowed = AllowedTransports { any_pair: some, every_pair: all };
     assert_eq!((ports_text(&allowed).as_str(), Value::from(ports_json(&allowed))), (text, json));
 }
+
+#[test]
+fn a_range_of_some_pods_is_not_split_at_the_ports_of_all() {
+    let mut every_port = TransportSet::default();
+    every_port.insert(Protocol::Tcp, 1..=u16::MAX);
+    let allowed = AllowedTransports { any_pair: every_port, every_pair: tcp(&[5432]) };
+    assert_eq!(ports_text(&allowed), "5432/TCP,all-TCP (some pods)");
+}

@@ -7,6 +7,7 @@ use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::violation_list;
 use netenf_api::Violation;
+use netenf_client::ClusterStore;
 use netenf_learn::proposal::{LearningResult, ObservedEdge};
 use netenf_objects::Index;
 use netenf_store::ResourceKey;
@@ -16,7 +17,7 @@ use super::{Session, parse_state};
 use crate::args::GlobalArgs;
 use crate::error::CommandError;
 use crate::wiring::agent_status::warn_unseen_denials;
-use crate::wiring::cluster_state::{fetch_cluster_state, read_cluster_state};
+use crate::wiring::cluster_state::{fetch_cluster_state, read_cluster_state, read_with_declared};
 use crate::wiring::learned_state::LearnedState;
 
 impl Session {
@@ -64,7 +65,10 @@ impl Session {
         cluster_state: &[PathBuf],
         global: &GlobalArgs,
     ) -> Result<RecordedTraffic, CommandError> {
-        let index = self.index(cluster_state, global)?;
+        self.traffic_with(self.index(cluster_state, global)?)
+    }
+
+    fn traffic_with(&self, index: Index) -> Result<RecordedTraffic, CommandError> {
         if let Some(store) = self.cluster() {
             let last_flow = store.connection().last_flow();
             return Ok(RecordedTraffic::of_cluster(&self.listing.objects, index, last_flow));
@@ -74,12 +78,22 @@ impl Session {
         Ok(state.traffic(index))
     }
 
-    /// The recorded traffic for a preflight, with a warning if its source hides denials.
+    /// The recorded and the declared traffic for a preflight, with a warning if the source hides
+    /// denials.
     pub(crate) fn preflight_traffic(
         &self,
         cluster_state: &[PathBuf],
         global: &GlobalArgs,
     ) -> Result<RecordedTraffic, CommandError> {
-        self.recorded_traffic(cluster_state, global).inspect(|_| warn_unseen_denials(global))
+        let cluster = self.cluster().map(ClusterStore::connection);
+        let (index, declared) = read_with_declared(
+            cluster_state,
+            cluster,
+            global.selected_namespace(),
+            &self.reporter,
+        )?;
+        let traffic = RecordedTraffic { declared, ..self.traffic_with(index)? };
+        warn_unseen_denials(global);
+        Ok(traffic)
     }
 }

@@ -9,16 +9,24 @@ pub enum CheckName {
     Addresses,
     /// The port of Istio's tunnel is allowed.
     Ambient,
+    /// Connections of the workload that other policies deny.
+    Blocked,
     /// Services that hide the addresses of clients.
     Clients,
+    /// Connections that manifests declare and that would be denied.
+    Declared,
     /// DNS is allowed.
     Dns,
+    /// The current endpoints of Services, nodes and the API server are allowed.
+    Endpoints,
     /// The cluster enforces policies.
     Enforcer,
     /// Selected workloads on the host's network.
     HostNetwork,
     /// A policy in the root namespace of Istio applies to its own pods only.
     Namespaces,
+    /// Other policies that allow more than this one.
+    Open,
     /// Policies of other APIs that are not evaluated.
     Policies,
     /// No rule is new.
@@ -27,10 +35,18 @@ pub enum CheckName {
     Rules,
     /// The selectors match the intended pods.
     Selectors,
+    /// The proxy of a mesh can reach its control plane.
+    Sidecar,
+    /// Selectors that match no pod.
+    Stale,
     /// No recorded connection would be denied.
     Traffic,
+    /// Connections of pods whose workload is unknown.
+    Unattributed,
     /// No uncovered item is open.
     Uncovered,
+    /// Workloads that did not run while flows were recorded.
+    Unseen,
     /// Waypoints that no rule allows.
     Waypoint,
     /// Flows were recorded for long enough.
@@ -40,7 +56,7 @@ pub enum CheckName {
 impl CheckName {
     /// The checks that `--accept` accepts if they fail. The others have flags of their own, or
     /// cannot be accepted.
-    pub const ACCEPTED_BY_NAME: [Self; 7] = [
+    pub const ACCEPTED_BY_NAME: [Self; 15] = [
         Self::Window,
         Self::Quiet,
         Self::Traffic,
@@ -48,24 +64,53 @@ impl CheckName {
         Self::Dns,
         Self::Ambient,
         Self::Selectors,
+        Self::Endpoints,
+        Self::Sidecar,
+        Self::Declared,
+        Self::Unseen,
+        Self::Stale,
+        Self::Open,
+        Self::Blocked,
+        Self::Unattributed,
     ];
+
+    /// Whether the check never fails, so that `--accept` accepts its warning.
+    pub(super) const fn only_warns(self) -> bool {
+        matches!(
+            self,
+            Self::Declared
+                | Self::Unseen
+                | Self::Stale
+                | Self::Open
+                | Self::Blocked
+                | Self::Unattributed
+        )
+    }
 
     /// The name in flags and in the output.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Addresses => "addresses",
             Self::Ambient => "ambient",
+            Self::Blocked => "blocked",
             Self::Clients => "clients",
+            Self::Declared => "declared",
             Self::Dns => "dns",
+            Self::Endpoints => "endpoints",
             Self::Enforcer => "enforcer",
             Self::HostNetwork => "host-network",
             Self::Namespaces => "namespaces",
+            Self::Open => "open",
             Self::Policies => "policies",
             Self::Quiet => "quiet",
             Self::Rules => "rules",
             Self::Selectors => "selectors",
+            Self::Sidecar => "sidecar",
+            Self::Stale => "stale",
             Self::Traffic => "traffic",
+            Self::Unattributed => "unattributed",
             Self::Uncovered => "uncovered",
+            Self::Unseen => "unseen",
             Self::Waypoint => "waypoint",
             Self::Window => "window",
         }

@@ -22,7 +22,7 @@ mod workload;
 use workload::{KnownWorkload, Workloads};
 
 /// How many details of a warning are listed.
-const MAX_DETAILS: usize = 10;
+pub(super) const MAX_DETAILS: usize = 10;
 
 /// Checks policies with the cluster's objects.
 #[derive(Debug)]
@@ -317,7 +317,7 @@ fn direction_name(direction: Direction) -> &'static str {
 }
 
 /// A warning with its details, of which only the first are listed; `None` without any.
-fn warning(name: CheckName, message: &str, mut details: Vec<String>) -> Option<Check> {
+pub(super) fn warning(name: CheckName, message: &str, mut details: Vec<String>) -> Option<Check> {
     let message = format!("{message}: {}", details.len());
     let more = details.len().saturating_sub(MAX_DETAILS);
     if more > 0 {

@@ -44,7 +44,7 @@ pub(super) fn uncovered(input: &PreflightInput<'_>) -> Check {
                     ""
                 };
             let hint = format!(
-                "allow them with kubectl netenf allow ID{any}, or accept that they are denied with --accept-uncovered ID,… or all"
+                "allow them with kubectl netenf allow ID{any} or as kubectl netenf diff shows, or accept that they are denied with --accept-uncovered ID,… or all"
             );
             let message = format!("uncovered: {} ({shown}{rest}){also}", open.len());
             failure(CheckName::Uncovered, message, hint)
@@ -105,11 +105,14 @@ pub(super) fn traffic(input: &PreflightInput<'_>) -> Check {
     };
     let allowing = denied.iter().flat_map(|(traffic, _)| &traffic.allowed_by);
     let names: BTreeSet<&str> = allowing.map(|policy| &*policy.name).collect();
+    let namespace = input.object.key().namespace;
     if names.is_empty() {
         return failure(CheckName::Traffic, message, hint);
     }
-    let names = Vec::from_iter(names).join(" and ");
-    let hint = format!("promote {names} together with it, which allows some of them; {hint}");
+    let names = Vec::from_iter(names).join(" ");
+    let hint = format!(
+        "promote {names} -n {namespace} together with it, which allows some of them; {hint}"
+    );
     failure(CheckName::Traffic, message, hint)
 }
 
@@ -166,7 +169,15 @@ fn is_listed_peer(item: &PeerRef, seen: &PeerRef) -> bool {
         == (&seen.kind, &seen.namespace, &seen.name)
         && item.name.is_some();
     let is_api_server = |peer: &PeerRef| peer.kind.as_deref() == Some("ApiServer");
-    has_address || has_name || (is_api_server(item) && is_api_server(seen))
+    // A node forwards what arrives at a node port, and one item lists both.
+    let is_forwarded =
+        (item.kind.as_deref(), seen.kind.as_deref()) == (Some("NodePort"), Some("Node"));
+    let is_node_port = item.kind.as_deref() == Some("NodePort") && item == seen;
+    has_address
+        || has_name
+        || is_forwarded
+        || is_node_port
+        || (is_api_server(item) && is_api_server(seen))
 }
 
 /// A connection on one line.

@@ -12,6 +12,7 @@ use super::{QueryContext, network_note, unknown_address};
 use crate::endpoint::EndpointPattern;
 use crate::error::QueryError;
 use crate::reachability::{Answer, Reachability};
+use crate::sidecar::ControlPlanes;
 
 /// A parsed query.
 #[derive(Debug, Clone, PartialEq)]
@@ -122,6 +123,11 @@ impl Query {
         }
         if let Some(name) = self.name.as_ref().filter(|_| answer.verdict != Verdict::Denied) {
             let denial = context.name_resolution_denial(reach, &sources.endpoints, name);
+            answer.remarks.extend(denial);
+        }
+        if answer.verdict != Verdict::Denied {
+            let (source, destination) = answer.endpoints.clone();
+            let denial = ControlPlanes::new(context.index).denial(reach, &[source, destination]);
             answer.remarks.extend(denial);
         }
         Ok(answer)

@@ -35,7 +35,7 @@ pub fn trust_domain<'a>(policies: impl IntoIterator<Item = &'a Arc<Policy>>) -> 
 impl QueryContext<'_> {
     /// Gives each pod the identity of its service account, if a mesh has policies. A pod whose
     /// account is unknown has none.
-    pub(super) fn with_identities(&self, mut endpoints: Vec<Endpoint>) -> Vec<Endpoint> {
+    pub(crate) fn with_identities(&self, mut endpoints: Vec<Endpoint>) -> Vec<Endpoint> {
         let Some(domain) = self.trust_domain else { return endpoints };
         for endpoint in &mut endpoints {
             let Endpoint::Pod(pod) = endpoint else { continue };

@@ -2,7 +2,7 @@
 
 use ipnet::IpNet;
 use k8s_openapi::api::networking::v1::NetworkPolicyPort;
-use netenf_api::{Protocol, Provenance, RuleEvidence};
+use netenf_api::{Direction, Protocol, Provenance, RuleEvidence};
 use netenf_learn::{AMBIENT_TUNNEL_NOTE, AMBIENT_TUNNEL_PORT, PeerKind};
 
 use super::allow_scope::{self, AllowScope, NewPeer};
@@ -10,6 +10,7 @@ use super::allowed::{Allowed, Warning};
 use super::body;
 use super::candidate::{self, Candidate};
 use super::clear::{self, RemovedEntry};
+use super::node_port::{self, ServerBehindPort};
 use super::peer::is_same_peer;
 use super::refusal::{Refusal, RefusalReason};
 use super::resource::Resource;
@@ -37,6 +38,9 @@ fn add(
     match (scope, candidate.is_suggestion(), resource.capabilities().peers) {
         (AllowScope::Range, true, _) => suggested_range::accept(resource, candidate),
         (_, true, _) => Err(RefusalReason::IsSuggestion { id: candidate.id.clone() }),
+        (AllowScope::NodePort(servers), false, PeerKind::Network) => {
+            add_node_port(resource, candidate, servers)
+        }
         (_, false, PeerKind::Network) => add_peer(resource, candidate, scope),
         (_, false, PeerKind::Identity) => add_principal(resource, candidate, scope),
     }
@@ -50,6 +54,9 @@ fn add_peer(
     let port = candidate.port()?;
     let direction = candidate.direction.or_else(|| resource.direction());
     let direction = direction.ok_or(RefusalReason::NoDirection)?;
+    if candidate.is_node_port() && direction == Direction::Egress {
+        return Err(RefusalReason::NodePort);
+    }
     let peers = allow_scope::new_peers(scope, candidate)?;
     let mut object = resource.clone();
     let mut additions = Vec::new();
@@ -80,6 +87,23 @@ fn add_peer(
     Ok(allowed)
 }
 
+fn add_node_port(
+    resource: &Resource,
+    candidate: &Candidate,
+    servers: &[ServerBehindPort],
+) -> Result<Allowed, RefusalReason> {
+    let direction = candidate.direction.or_else(|| resource.direction());
+    let direction = direction.ok_or(RefusalReason::NoDirection)?;
+    let (mut object, port) = (resource.clone(), candidate.port()?);
+    let additions = node_port::add_rules(&mut object, candidate, direction, servers)?;
+    let mut allowed = finish(object, candidate, &[NewPeer::everyone(&candidate.peer)], &additions);
+    allowed.warnings.push(match direction {
+        Direction::Ingress => Warning::OpenPort { port },
+        Direction::Egress => Warning::AnyAddress { port },
+    });
+    Ok(allowed)
+}
+
 /// Whether the rules allow the port of Istio's tunnel for the peer.
 fn has_tunnel(rules: &[Rule], peer: &NewPeer) -> bool {
     rules.iter().any(|rule| rule.peers.contains(&peer.rule_peer) && has_tunnel_port(rule))
@@ -104,7 +128,10 @@ fn add_principal(
         AllowScope::Any { except } if except.is_empty() => {
             return add_everyone(resource, candidate);
         }
-        AllowScope::Addresses | AllowScope::Networks(_) | AllowScope::Any { .. } => {
+        AllowScope::Addresses
+        | AllowScope::Networks(_)
+        | AllowScope::Any { .. }
+        | AllowScope::NodePort(_) => {
             return Err(RefusalReason::NamesIdentities);
         }
     }
@@ -228,6 +255,9 @@ fn warnings(candidate: &Candidate, peers: &[NewPeer]) -> Vec<Warning> {
     }
     if candidate.is_node() && peers.iter().any(|peer| peer.block.is_some()) {
         warnings.push(Warning::Node);
+    }
+    if candidate.is_node_port() && peers.iter().any(|peer| peer.block.is_some()) {
+        warnings.push(Warning::HiddenClients);
     }
     let networks: Vec<IpNet> = peers.iter().filter_map(|peer| peer.block).collect();
     let is_any = networks.iter().any(|network| network.prefix_len() == 0);

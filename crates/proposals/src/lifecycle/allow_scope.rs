@@ -8,7 +8,8 @@ use netenf_learn::PeerKind;
 
 use super::body;
 use super::candidate::{self, Candidate};
-use super::peer::{address_blocks, is_private_network, private_blocks};
+use super::node_port::ServerBehindPort;
+use super::peer::{address_blocks, has_pods, is_private_network, private_blocks};
 use super::refusal::RefusalReason;
 use super::resource::Resource;
 use crate::backend::network_policy::pod_peer;
@@ -31,6 +32,8 @@ pub enum AllowScope {
         /// Labels of the pods, if the entry has none.
         selector: Option<LabelSelector>,
     },
+    /// By the port alone, for a connection through a node port. Its client also needs the servers.
+    NodePort(Vec<ServerBehindPort>),
     /// By the port range of a suggestion, which replaces the listed ports.
     Range,
 }
@@ -61,6 +64,7 @@ pub(super) fn new_peers(
             pods(candidate.selector.as_ref().or(selector.as_ref()), candidate)
                 .map(|peer| vec![peer])
         }
+        AllowScope::NodePort(_) => Ok(vec![NewPeer::everyone(&candidate.peer)]),
         AllowScope::Range => Err(RefusalReason::NoSuggestion { id: candidate.id.clone() }),
     }
 }
@@ -158,8 +162,6 @@ impl AllowScope {
     /// The narrowest scope for the entry `id`. Pods are allowed by their labels or identity, as
     /// their addresses change.
     pub fn narrowest(object: &Resource, id: &str) -> Self {
-        let has_pods =
-            |peer: &PeerRef| peer.namespace.is_some() && peer.kind.as_deref() != Some("NetworkSet");
         match candidate::find(object, id) {
             Ok(entry) if entry.is_suggestion() => Self::Range,
             Ok(entry)
@@ -167,6 +169,7 @@ impl AllowScope {
             {
                 Self::Peer { selector: None }
             }
+            Ok(entry) if entry.is_node_port() => Self::NodePort(Vec::new()),
             Ok(_) | Err(_) => Self::Addresses,
         }
     }

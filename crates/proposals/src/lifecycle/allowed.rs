@@ -59,6 +59,23 @@ pub enum Warning {
         /// The port.
         port: u16,
     },
+    /// The rule for the server behind a node port allows every client.
+    #[error("the rule allows port {port} from everyone, in and outside the cluster")]
+    OpenPort {
+        /// The port.
+        port: u16,
+    },
+    /// The rule for the client of a node port allows it at every address.
+    #[error("the rules allow port {port} at every address, and the pods behind the node port")]
+    AnyAddress {
+        /// The node port.
+        port: u16,
+    },
+    /// A node may replace the address of the client.
+    #[error(
+        "unless the Service has externalTrafficPolicy: Local, the pods see a node as the client; allow the network of the nodes too"
+    )]
+    HiddenClients,
     /// The spec already allowed the traffic.
     #[error("a rule of the spec already allowed it")]
     AllowedBefore,

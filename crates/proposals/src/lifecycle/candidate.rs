@@ -108,6 +108,11 @@ impl Candidate {
         self.origin == Origin::Suggestion
     }
 
+    pub(super) fn is_node_port(&self) -> bool {
+        self.origin == Origin::Uncovered(UncoveredReason::NodePort)
+            || self.peer.kind.as_deref() == Some("NodePort")
+    }
+
     /// Whether the peer is a node, which some network plugins do not match by address.
     pub(super) fn is_node(&self) -> bool {
         matches!(
@@ -121,7 +126,6 @@ impl Candidate {
         let protocol = self.protocol;
         port_protocol(protocol).ok_or(RefusalReason::ProtocolWithoutRule { protocol })?;
         match &self.origin {
-            Origin::Uncovered(UncoveredReason::NodePort) => return Err(RefusalReason::NodePort),
             Origin::Violation(ViolationReason::DeniedByPolicy, by) => {
                 return Err(RefusalReason::DeniedElsewhere { by: policy_name(by.as_ref()) });
             }

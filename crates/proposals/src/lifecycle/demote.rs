@@ -6,7 +6,7 @@ use netenf_api::{
     WorkloadNetworkPolicyProposalStatus, WorkloadNetworkPolicyStatus,
 };
 
-use super::peer::{is_same_peer, violation_peer};
+use super::peer::{has_pods, is_same_peer, violation_peer};
 use super::promote::{DenyAll, carried_metadata, set_mode};
 use super::refusal::{Refusal, RefusalReason};
 use super::resource::{Resource, ResourceKey};
@@ -164,10 +164,14 @@ fn add_refused(rules: &mut Vec<RuleEvidence>, acknowledged: &AcknowledgedViolati
 
 fn reason(peer: &PeerRef) -> UncoveredReason {
     match peer.kind.as_deref() {
+        Some("Node") if peer.namespace.is_some() => UncoveredReason::HostNetwork,
         Some("Node") => UncoveredReason::Node,
+        Some("NodePort") => UncoveredReason::NodePort,
+        Some("Unmanaged") => UncoveredReason::Unmanaged,
         Some("ApiServer") => UncoveredReason::ApiServer,
         Some("Dns") => UncoveredReason::Dns,
-        _ if peer.namespace.is_some() || peer.identity.is_some() => UncoveredReason::NoSelector,
+        // A rule can name it, but it was seen after the rules were reviewed.
+        _ if has_pods(peer) || peer.identity.is_some() => UncoveredReason::Late,
         _ if peer.address.is_some() => UncoveredReason::External,
         _ => UncoveredReason::NoAddress,
     }

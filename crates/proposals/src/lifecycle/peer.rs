@@ -52,10 +52,17 @@ pub fn address_blocks(peer: &PeerRef) -> Vec<IpNet> {
 
 /// Whether a person added the rule for `network`, a peer whose addresses no flow source reports.
 pub fn is_added_for_network(rule: &RuleEvidence, network: &PeerRef) -> bool {
-    network.kind.as_deref() == Some("Network")
+    matches!(network.kind.as_deref(), Some("Network" | "NodePort"))
         && rule.provenance == Provenance::Manual
         && !rule.refused
         && (is_same_peer(&rule.peer, network) || rule.notes.contains(&seen_note(network)))
+}
+
+/// Whether a selector could match the peer. Pods on a node's network or in another cluster have a
+/// namespace too.
+pub(crate) fn has_pods(peer: &PeerRef) -> bool {
+    peer.namespace.is_some()
+        && !matches!(peer.kind.as_deref(), Some("NetworkSet" | "Node" | "Remote"))
 }
 
 /// Whether the peer is Calico's `pvt`: some address of the [`private_blocks`].

@@ -90,9 +90,8 @@ pub enum RefusalReason {
         /// Protocol of the entry.
         protocol: Protocol,
     },
-    /// The connection came through a node port, and the network plugin decides which address the
-    /// policy sees.
-    #[error("it came through a node port, which a rule cannot name")]
+    /// The client of a node port needs rules for the pods behind it.
+    #[error("it goes to a node port, and needs a rule for the pods behind it")]
     NodePort,
     /// The source did not report the port.
     #[error("the port of {id} is not known")]
@@ -301,12 +300,12 @@ impl RefusalReason {
                 "leave it denied with promote --accept-uncovered, or allow it in a policy of the network plugin"
             }
             Self::NodePort => {
-                "allow the peer of the connection in the policy of the pods behind it"
+                "let the client call the Service by its name, or add a rule for the pods of the Service to the spec"
             }
             Self::NoPort { .. } => "write the rule into the spec by hand, with its port",
-            Self::NoAddress { .. } => "find out its address and allow it as a CIDR",
+            Self::NoAddress { .. } => "find out its network, and allow that with --cidr",
             Self::NoSelector { .. } => {
-                "give the pods a label that does not change, learn a recording with --cluster-state, or write the rule by hand"
+                "give the pods a label that does not change and let them connect again, or write the rule by hand"
             }
             Self::NoIdentity { .. } => {
                 "bring the peer into the mesh and learn again, or allow its port for everyone with --any"

@@ -329,11 +329,13 @@ impl Resource {
         self.body_mut()?.edit_network_rules(direction, edit)
     }
 
-    pub(super) fn evidence_mut(&mut self) -> &mut Vec<RuleEvidence> {
+    /// The evidence, to change it.
+    pub fn evidence_mut(&mut self) -> &mut Vec<RuleEvidence> {
         either!(self, object => &mut Arc::make_mut(object).status.get_or_insert_default().rules)
     }
 
-    pub(super) fn uncovered_mut(&mut self) -> &mut Vec<UncoveredPeer> {
+    /// The uncovered items, to change them.
+    pub fn uncovered_mut(&mut self) -> &mut Vec<UncoveredPeer> {
         either!(self, object => &mut Arc::make_mut(object).status.get_or_insert_default().uncovered)
     }
 

@@ -118,6 +118,7 @@ pub(super) fn merge_uncovered(
     let free = limit.saturating_sub(merged.len()).min(new.len());
     let over = new.split_off(free);
     merged.extend(new);
+    render::fold_forwarded(&mut merged);
     let message = (!over.is_empty()).then(|| LimitKind::Uncovered.message(over.len(), limit));
     if !over.is_empty() {
         let item = unlisted(over, identity);
@@ -195,6 +196,15 @@ pub(super) fn remove_allowed(
             && matches!(item.reason, UncoveredReason::Dns | UncoveredReason::ApiServer)
             && rules.iter().any(|rule| rule.peer.kind == item.peer.kind)
     };
+    // Its pods have got labels since, and with them a rule.
+    uncovered.retain(|item| {
+        let has_rule = |rule: &RuleEvidence| {
+            (rule.port, rule.protocol, rule.refused) == (item.port, item.protocol, false)
+                && rule.selector.is_some()
+                && is_same_peer(&rule.peer, &item.peer)
+        };
+        item.reason != UncoveredReason::NoSelector || !rules.iter().any(has_rule)
+    });
     let removed =
         uncovered.extract_if(.., |item| is_allowed(body, item) || is_added(item) || is_found(item));
     removed.filter(|item| !is_declared(item)).collect()
@@ -228,6 +238,9 @@ fn endpoints(item: &UncoveredPeer) -> Vec<Endpoint> {
         let selector = translation::selector(selector).0;
         let namespace = Arc::from(namespace.as_str());
         return policy_body::sample_endpoints(&RulePeer::Pods { namespace, selector });
+    }
+    if item.reason == UncoveredReason::NodePort {
+        return vec![Endpoint::Unknown];
     }
     let addresses = item.peer.address.iter().chain(&item.peer.addresses);
     addresses.filter_map(|text| text.parse::<IpAddr>().ok()).map(Endpoint::Address).collect()

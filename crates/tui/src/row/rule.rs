@@ -8,7 +8,7 @@ use netenf_proposals::lifecycle::peer::address_blocks;
 use netenf_proposals::lifecycle::{
     MatchedEvidence, Resource, RuleKey, RuleWithEvidence, rules_with_evidence,
 };
-use netenf_proposals::text::{PeerNames, port_text};
+use netenf_proposals::text::{NextStep, PeerNames, port_text};
 
 use super::{
     Cell, Columns, Item, Row, RowId, detail, direction_name, peer_name, port_name, port_range,
@@ -51,13 +51,19 @@ pub(crate) fn rows(object: &Resource, baseline: &Baseline) -> Vec<Row> {
     });
     let mut rows: Vec<Row> = learned.collect();
     rows.extend(manual_rows(&spec, &object.key().namespace));
-    rows.extend(object.uncovered().iter().map(uncovered_row));
+    rows.extend(object.uncovered().iter().map(|item| uncovered_row(object, item)));
     rows.extend(object.suggestions().iter().map(suggestion_row));
     for (row, rank) in rows.iter_mut().zip(0..) {
         row.rank = rank;
         row.fields.direction = direction_name(object.direction());
     }
     rows
+}
+
+/// The next step for the row, if it is an uncovered item of `object`.
+pub(crate) fn next_step(object: &Resource, row: &Row) -> Option<NextStep> {
+    let Item::Uncovered(id) = row.item()? else { return None };
+    Some(NextStep::of(object, object.uncovered().iter().find(|item| item.id == *id)?))
 }
 
 // === impl Baseline ===
@@ -140,7 +146,7 @@ fn is_exactly(entry: &RuleEvidence, peer: &str, port: &str) -> bool {
             || address_blocks(&entry.peer).iter().any(|block| block.to_string() == peer))
 }
 
-fn uncovered_row(item: &UncoveredPeer) -> Row {
+fn uncovered_row(object: &Resource, item: &UncoveredPeer) -> Row {
     let (state, tone) =
         if item.accepted { ("denied", Tone::Faint) } else { ("uncovered", Tone::Warning) };
     let cells = [
@@ -154,6 +160,7 @@ fn uncovered_row(item: &UncoveredPeer) -> Row {
     row.details.push(detail("ID", &item.id));
     row.details.extend(address_blocks(&item.peer).iter().map(|it| detail("ADDRESS", it)));
     row.details.extend(item.notes.iter().map(|note| detail("NOTE", note)));
+    row.details.extend((!item.accepted).then(|| detail("NEXT", NextStep::of(object, item))));
     row
 }
 

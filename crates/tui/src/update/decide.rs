@@ -50,7 +50,11 @@ pub(super) fn resolve(model: &mut Model) {
     let for_all = |decision: fn(String) -> Decision| {
         Step::Decide(key.clone(), ids.iter().cloned().map(decision).collect())
     };
-    let mut choices = vec![('a', "Allow", for_all(Decision::Allow))];
+    let step = |row: &&Row| rule::next_step(model.objects.stored(key)?, row);
+    let mut choices = Vec::new();
+    if rows.iter().filter_map(step).all(|step| step.can_allow) {
+        choices.push(('a', "Allow", for_all(Decision::Allow)));
+    }
     if rows.iter().all(|row| matches!(row.item(), Some(Item::Uncovered(_)))) {
         choices.push(('d', "Deny", for_all(Decision::Deny)));
         if let [id] = ids.as_slice() {
@@ -60,6 +64,9 @@ pub(super) fn resolve(model: &mut Model) {
                 Step::Ask(Question::Networks(key.clone(), id.clone()).into()),
             ));
         }
+    }
+    if choices.is_empty() {
+        return model.notify(Tone::Warning, "resolve these items one by one");
     }
     model.open_dialog("Resolve", body, Control::buttons(choices));
 }

@@ -105,3 +105,15 @@ fn the_mouse_works_once_it_is_on() {
     review.mouse(CLICK, 5, 5).shows("[ rules of shop/deployment-cart-egress ]");
     review.mouse(MouseEventKind::ScrollUp, 5, 5).shows("> deployment/api");
 }
+
+#[test]
+fn without_proposals_the_review_starts_with_the_violations() {
+    let listed = |keys: &str| {
+        let mut driver = Driver::loading(crate::driver::settings(""), netenf_tui::Pending::new());
+        let policies = vec![netenf_proposals::fixture::policy().into()];
+        driver.press(keys).store(netenf_tui::StoreEvent::Listed(policies));
+        driver
+    };
+    listed("").shows("REASON");
+    listed("1").hides("REASON");
+}

@@ -49,7 +49,7 @@ fn turns_violations_into_uncovered_items() {
     // The violation k7m2side is the uncovered item u3f9k.
     let expected = [
         ("u3f9k", UncoveredReason::External),
-        ("k7m2q9x4", UncoveredReason::NoSelector),
+        ("k7m2q9x4", UncoveredReason::Late),
         ("m1admin", UncoveredReason::External),
     ];
     assert_eq!(seen, expected);

@@ -1,0 +1,145 @@
+//! Brings counts and times up to the present with the agent's latest flows. The agent writes them to
+//! the objects only seldom.
+
+use std::collections::{HashMap, HashSet};
+use std::net::IpAddr;
+use std::time::{Duration, Instant};
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_api::{Direction, PeerRef, Protocol};
+use netenf_client::{FlowEvent, FlowStream};
+use netenf_proposals::lifecycle::peer::address_blocks;
+use netenf_proto::netenf::v1;
+use netenf_store::Resource;
+
+use super::Session;
+use crate::args::GlobalArgs;
+use crate::output::report;
+use crate::wiring::live_flows;
+
+/// How long a listing waits for the agent.
+const TIME_LIMIT: Duration = Duration::from_secs(2);
+
+/// The flows of one workload in one direction, each with its peer.
+type Flows<'a> = Vec<(&'a v1::Peer, &'a v1::Observation)>;
+
+impl Session {
+    /// Updates the listing of a cluster for display, or notes its age if the agent cannot be asked.
+    /// Nothing may be written afterwards.
+    pub(crate) fn add_recent_use(&mut self, global: &GlobalArgs) {
+        if self.cluster().is_none() || self.listing.objects.is_empty() {
+            return;
+        }
+        let Some(flows) = read_flows(global) else {
+            return report(
+                "note: the agent cannot be asked, so counts and times may be ten minutes behind, those of policies an hour",
+            );
+        };
+        let mut by_workload: HashMap<_, Flows<'_>> = HashMap::new();
+        for flow in flows.iter().filter(|flow| flow.verdict() != v1::Verdict::Deny) {
+            let Some(v1::Edge { source: Some(client), destination: Some(server), .. }) = &flow.edge
+            else {
+                continue;
+            };
+            for (direction, own, peer) in
+                [(Direction::Egress, client, server), (Direction::Ingress, server, client)]
+            {
+                if let Some(v1::Workload { namespace, kind, name }) = own.workload.clone() {
+                    by_workload
+                        .entry((direction, namespace, kind, name))
+                        .or_default()
+                        .push((peer, flow));
+                }
+            }
+        }
+        for stored in &mut self.listing.objects {
+            let object = &mut stored.object;
+            let (Some(direction), Some(target)) = (object.direction(), object.target_ref()) else {
+                continue;
+            };
+            let key =
+                (direction, object.key().namespace, target.kind.to_string(), target.name.clone());
+            if let Some(flows) = by_workload.get(&key) {
+                update(object, flows);
+            }
+        }
+    }
+}
+
+fn read_flows(global: &GlobalArgs) -> Option<Vec<v1::Observation>> {
+    let request = live_flows::request(global.selected_namespace());
+    let (start, mut flows) = (Instant::now(), Vec::new());
+    for event in FlowStream::start(live_flows::agent(global).ok()?, request) {
+        if let FlowEvent::Flow(flow) = event.ok().filter(|_| start.elapsed() < TIME_LIMIT)? {
+            flows.extend(live_flows::is_new_connection(&flow).then_some(*flow));
+        }
+    }
+    Some(flows)
+}
+
+fn update(object: &mut Resource, flows: &Flows<'_>) {
+    // The counts of a policy's rules end with its promotion.
+    let counts_rules = object.as_proposal().is_some();
+    for rule in object.evidence_mut() {
+        let count = advance(&mut rule.last_seen, (&rule.peer, rule.protocol, rule.port), flows);
+        if counts_rules {
+            rule.count = rule.count.saturating_add(count);
+        }
+    }
+    for item in object.uncovered_mut() {
+        let count = advance(&mut item.last_seen, (&item.peer, item.protocol, item.port), flows);
+        item.count = item.count.saturating_add(count);
+    }
+}
+
+/// Moves `last_seen` to the newest flow of an entry, and returns the number of connections since.
+fn advance(
+    last_seen: &mut Option<Time>,
+    (peer, protocol, port): (&PeerRef, Protocol, Option<u16>),
+    flows: &Flows<'_>,
+) -> i64 {
+    let known = last_seen.as_ref().map(|time| time.0.as_second());
+    // Both nodes may report a connection, and Hubble several of its packets.
+    let mut client_ports = HashSet::new();
+    let mut sums: HashMap<i32, u64> = HashMap::new();
+    for (seen, flow) in flows {
+        let (Some(edge), Some(time)) = (&flow.edge, flow.time) else { continue };
+        let is_own = port.map(u32::from) == Some(edge.port)
+            && live_flows::protocol(edge.protocol()) == protocol
+            && is_peer(peer, seen);
+        if !is_own || known >= Some(time.seconds) {
+            continue;
+        }
+        if flow.source_port == 0 {
+            *sums.entry(edge.direction).or_default() += flow.count.max(1);
+        } else {
+            client_ports.insert(flow.source_port);
+        }
+        let time = jiff::Timestamp::from_second(time.seconds).ok();
+        *last_seen = time.max(last_seen.take().map(|time| time.0)).map(Time);
+    }
+    let count = sums.into_values().max().unwrap_or_default() + client_ports.len() as u64;
+    i64::try_from(count).unwrap_or(i64::MAX)
+}
+
+fn is_peer(listed: &PeerRef, seen: &v1::Peer) -> bool {
+    let has_address = || {
+        let address = seen.address.parse::<IpAddr>();
+        address.is_ok_and(|address| {
+            address_blocks(listed).iter().any(|block| block.contains(&address))
+        })
+    };
+    match (listed.kind.as_deref(), &seen.workload) {
+        (Some("ApiServer"), _) => seen.kind() == v1::PeerKind::KubeApiserver,
+        (Some("NodePort"), _) => listed.service.as_ref() == Some(&seen.service),
+        (Some("ServiceAccount"), _) => {
+            listed.identity.as_deref() == seen.identity.strip_prefix("spiffe://")
+        }
+        (Some("Dns"), Some(workload)) => listed.namespace.as_ref() == Some(&workload.namespace),
+        (Some(kind), Some(workload)) if kind == workload.kind => {
+            (listed.namespace.as_ref(), listed.name.as_ref())
+                == (Some(&workload.namespace), Some(&workload.name))
+        }
+        _ => has_address(),
+    }
+}

@@ -1,0 +1,287 @@
+//! The connections that are expected from now on, between the endpoints that exist now.
+//!
+//! A recording shows the pods and addresses of its own time. Since then pods may have got other
+//! labels, Services other endpoints, and the API server other addresses.
+
+use std::collections::BTreeMap;
+
+use netenf_api::{Direction, PeerRef, RuleEvidence};
+use netenf_learn::proposal::ObservedEdge;
+use netenf_learn::{ClusterLookup as _, Workload};
+use netenf_objects::Index;
+use netenf_objects::index::Server;
+use netenf_policy::{Endpoint, Protocol};
+use netenf_proposals::lifecycle::{Resource, is_rule_for_api_server};
+use netenf_proposals::{render, text};
+
+use super::selectors::target;
+use crate::endpoint::{EndpointPattern, endpoint_name};
+use crate::query::qualified_name;
+
+const API_SERVER: &str = "apiserver";
+
+/// A connection that the objects of the cluster declare.
+#[derive(Debug, Clone, PartialEq)]
+pub struct DeclaredConnection {
+    /// The client.
+    pub client: EndpointPattern,
+    /// The server.
+    pub server: EndpointPattern,
+    /// The protocol, and the port of the server's pods.
+    pub transport: (Protocol, u16),
+    /// The object and the field that declare it.
+    pub place: String,
+}
+
+/// A connection that is expected to work.
+#[derive(Debug, Clone)]
+pub(super) struct ExpectedConnection {
+    pub(super) client: Party,
+    pub(super) server: Party,
+    pub(super) transport: (Protocol, u16),
+    pub(super) cause: Cause,
+    /// The recorded connection that it stands for; else it is its own key.
+    pub(super) recorded: Option<ConnectionKey>,
+}
+
+/// The names of client and server, the protocol and the port.
+pub(super) type ConnectionKey = (String, String, (Protocol, u16));
+
+/// One end of a connection.
+#[derive(Debug, Clone)]
+pub(super) struct Party {
+    pub(super) name: String,
+    pub(super) workload: Option<Workload>,
+    pub(super) endpoints: Vec<Endpoint>,
+    /// Whether it is unknown which of the endpoints is meant, so that one allowed is enough.
+    pub(super) is_any: bool,
+}
+
+/// Why a connection is expected.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Cause {
+    /// It was seen between these workloads.
+    Seen,
+    /// It was seen with a node or the API server.
+    SeenAddress,
+    /// The client called this Service.
+    Service(String),
+    /// The client has a proxy that needs its control plane.
+    Sidecar,
+    /// This field declares it.
+    Declared(String),
+}
+
+/// The connection of a recorded edge; `None` if one of its ends is gone, or cannot change.
+pub(super) fn seen(index: &Index, edge: &ObservedEdge) -> Option<ExpectedConnection> {
+    let client = Party::of_peer(index, &render::peer(&edge.source.peer))?;
+    let server = Party::of_peer(index, &render::peer(&edge.destination.peer))?;
+    let cause = match (&client.workload, &server.workload) {
+        (Some(_), Some(_)) => Cause::Seen,
+        (None, _) | (_, None) => Cause::SeenAddress,
+    };
+    Some(ExpectedConnection {
+        transport: (edge.protocol, edge.port),
+        recorded: Some(key_of(edge)),
+        client,
+        server,
+        cause,
+    })
+}
+
+/// The key of a recorded edge.
+pub(super) fn key_of(edge: &ObservedEdge) -> ConnectionKey {
+    let name = |peer| peer_name(&render::peer(peer));
+    (name(&edge.source.peer), name(&edge.destination.peer), (edge.protocol, edge.port))
+}
+
+/// The connections to the current endpoints of the Services in the evidence of a rule. The API
+/// server is behind one too.
+pub(super) fn through_services(
+    index: &Index,
+    object: &Resource,
+    rule: &RuleEvidence,
+) -> Option<Vec<ExpectedConnection>> {
+    // DNS has a check of its own, and the port of a node is no port of its Service.
+    if rule.refused || matches!(rule.peer.kind.as_deref(), Some("Dns" | "NodePort")) {
+        return None;
+    }
+    let (own, transport) = (target(object)?, (render::port_protocol(rule.protocol)?, rule.port?));
+    if is_rule_for_api_server(object, rule) {
+        let (client, server) = (Party::of_workload(index, &own)?, Party::api_server(index)?);
+        return Some(vec![ExpectedConnection {
+            recorded: Some((client.name.clone(), server.name.clone(), transport)),
+            transport: (transport.0, index.api_server()?.port),
+            client,
+            server,
+            cause: Cause::SeenAddress,
+        }]);
+    }
+    let (client, seen_server, namespace) = match object.direction()? {
+        Direction::Egress => {
+            let namespace = rule.peer.namespace.as_deref().unwrap_or(&own.namespace);
+            (Party::of_workload(index, &own)?, peer_name(&rule.peer), namespace)
+        }
+        Direction::Ingress => {
+            (Party::of_peer(index, &rule.peer)?, qualified_name(&own), &*own.namespace)
+        }
+    };
+    let mut found = Vec::new();
+    for service in rule.services.iter().filter_map(|service| service.strip_prefix("svc/")) {
+        let (name, port) = service.split_once(':').unwrap_or((service, ""));
+        let servers = servers(index, (namespace, name), port.parse().ok(), transport);
+        found.extend(by_workload(servers).map(|(server, port)| ExpectedConnection {
+            recorded: Some((client.name.clone(), seen_server.clone(), transport)),
+            client: client.clone(),
+            server,
+            transport: (transport.0, port),
+            cause: Cause::Service(format!("{namespace}/{name}")),
+        }));
+    }
+    Some(found)
+}
+
+/// The endpoints behind a port of a Service. If the source did not report that port, it is the one
+/// that still leads to the `seen` port of the pods, or else any.
+fn servers(
+    index: &Index,
+    service: (&str, &str),
+    port: Option<u16>,
+    (protocol, seen): (Protocol, u16),
+) -> Vec<Server> {
+    let behind = |port| Some(index.route_to_service(service, (protocol, port))?.ok()?.servers);
+    if let Some(port) = port {
+        return behind(port).unwrap_or_default();
+    }
+    let ports = index.ports_of_service(service, protocol).into_iter();
+    let (same, others): (Vec<_>, Vec<_>) = ports
+        .filter_map(behind)
+        .partition(|servers| servers.iter().any(|server| server.port == seen));
+    if same.is_empty() { others.concat() } else { same.concat() }
+}
+
+fn by_workload(servers: Vec<Server>) -> impl Iterator<Item = (Party, u16)> {
+    let mut parties: BTreeMap<(String, u16), Party> = BTreeMap::new();
+    for Server { workload, endpoint, port } in servers {
+        let name = workload.as_ref().map_or_else(|| endpoint_name(&endpoint), qualified_name);
+        let party = || Party { name: name.clone(), workload, endpoints: Vec::new(), is_any: false };
+        parties.entry((name.clone(), port)).or_insert_with(party).endpoints.push(endpoint);
+    }
+    parties.into_iter().map(|((_, port), party)| (party, port))
+}
+
+/// The connection of a rule that `derive` has added to the object.
+pub(super) fn derived(
+    index: &Index,
+    object: &Resource,
+    rule: &RuleEvidence,
+) -> Option<ExpectedConnection> {
+    let cause = Cause::Declared(rule.declared_by.first()?.clone());
+    let own = Party::of_workload(index, &target(object)?)?;
+    let peer = Party::of_peer(index, &rule.peer)?;
+    let (client, server) =
+        render::learned_direction(object.direction()?).subject_and_peer(own, peer);
+    let transport = (render::port_protocol(rule.protocol)?, rule.port?);
+    Some(ExpectedConnection { client, server, transport, cause, recorded: None })
+}
+
+/// The connection of a declaration. `outside` stands for all addresses outside the cluster.
+pub(super) fn declared(
+    index: &Index,
+    declared: &DeclaredConnection,
+    outside: &[Endpoint],
+) -> Option<ExpectedConnection> {
+    let client = Party::of_pattern(index, &declared.client, outside)?;
+    let server = Party::of_pattern(index, &declared.server, outside)?;
+    let api_server = index.api_server().filter(|_| server.name == API_SERVER);
+    let (protocol, port) = declared.transport;
+    Some(ExpectedConnection {
+        client,
+        server,
+        transport: (protocol, api_server.map_or(port, |target| target.port)),
+        cause: Cause::Declared(declared.place.clone()),
+        recorded: None,
+    })
+}
+
+fn peer_name(peer: &PeerRef) -> String {
+    match peer.kind.as_deref() {
+        Some("ApiServer") => API_SERVER.to_owned(),
+        Some(_) | None => text::peer(peer),
+    }
+}
+
+// === impl ExpectedConnection ===
+
+impl ExpectedConnection {
+    pub(super) fn key(&self) -> ConnectionKey {
+        (self.client.name.clone(), self.server.name.clone(), self.transport)
+    }
+
+    /// The connection and its cause on one line.
+    pub(super) fn describe(&self) -> String {
+        let cause = match &self.cause {
+            Cause::Seen => ", with the labels that the pods have now".to_owned(),
+            Cause::SeenAddress => ", at its current addresses".to_owned(),
+            Cause::Service(service) => format!(", behind the Service {service}"),
+            Cause::Sidecar => ", without which its proxy does not start".to_owned(),
+            Cause::Declared(place) => format!(", declared in {place}"),
+        };
+        let (protocol, port) = self.transport;
+        format!("{} -> {} {port}/{}{cause}", self.client.name, self.server.name, protocol.name())
+    }
+}
+
+// === impl Party ===
+
+impl Party {
+    /// The current pods of a workload; `None` if it is gone.
+    pub(super) fn of_workload(index: &Index, workload: &Workload) -> Option<Self> {
+        let party = Self::new(qualified_name(workload), index.endpoints_of(workload)?)?;
+        Some(Self { workload: Some(workload.clone()), ..party })
+    }
+
+    pub(super) fn new(name: String, endpoints: Vec<Endpoint>) -> Option<Self> {
+        (!endpoints.is_empty()).then_some(Self { name, workload: None, endpoints, is_any: false })
+    }
+
+    pub(super) fn api_server(index: &Index) -> Option<Self> {
+        Self::new(API_SERVER.to_owned(), index.api_server_endpoints())
+    }
+
+    fn any(name: String, endpoints: Vec<Endpoint>) -> Option<Self> {
+        Some(Self { is_any: true, ..Self::new(name, endpoints)? })
+    }
+
+    fn of_peer(index: &Index, peer: &PeerRef) -> Option<Self> {
+        match (peer.kind.as_deref()?, peer.namespace.as_deref(), peer.name.as_deref()) {
+            ("ApiServer", ..) => Self::api_server(index),
+            // A node has an address in each family, and a rule may be for one of them.
+            ("Node", _, name) => Self::any(peer_name(peer), vec![index.endpoint_of_node(name?)?]),
+            (kind, namespace, name) => {
+                Self::of_workload(index, &Workload::new(namespace?, kind, name?))
+            }
+        }
+    }
+
+    fn of_pattern(index: &Index, pattern: &EndpointPattern, outside: &[Endpoint]) -> Option<Self> {
+        match pattern {
+            EndpointPattern::Workload { namespace, kind, name } => {
+                let workload = Workload::new(namespace.as_deref()?, kind.as_str(), name.as_str());
+                Self::of_workload(index, &workload)
+            }
+            EndpointPattern::ApiServer => Self::api_server(index),
+            EndpointPattern::IpBlock(block) => {
+                Self::new(format!("external/{pattern}"), vec![index.endpoint_at(block.addr())])
+            }
+            EndpointPattern::DomainName(name) => {
+                Self::any(format!("external/{name}"), outside.to_vec())
+            }
+            EndpointPattern::World => Self::any(pattern.to_string(), outside.to_vec()),
+            EndpointPattern::Pod { .. }
+            | EndpointPattern::Namespace(_)
+            | EndpointPattern::Node(_)
+            | EndpointPattern::AnyNode => None,
+        }
+    }
+}

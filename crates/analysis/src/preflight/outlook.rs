@@ -1,0 +1,322 @@
+//! Checks whether the workloads will still work, which the recording alone does not show.
+//!
+//! The [expected connections](super::expected) are evaluated as `check --assume-protect` evaluates
+//! them. Each check is only listed if it finds something.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::sync::Arc;
+
+use netenf_api::Mode;
+use netenf_learn::ClusterLookup as _;
+use netenf_learn::proposal::ObservedEdge;
+use netenf_objects::{Index, NAMESPACE_NAME};
+use netenf_policy::{Direction, Endpoint, Layer, Policy, Protocol, Selector};
+use netenf_proposals::lifecycle::{Resource, Stored};
+use netenf_proposals::render;
+use serde_json::{Value, json};
+
+use super::cluster::{MAX_DETAILS, warning};
+use super::expected::{self, Cause, ConnectionKey, DeclaredConnection, ExpectedConnection, Party};
+use super::unseen::RecordedEnds;
+use super::{Check, CheckName, CheckResult, find_missed_pods, open, stale};
+use crate::monitor::DeniedTraffic;
+use crate::query::{NoRecordedSelectors, QueryContext, trust_domain};
+use crate::reachability::Reachability;
+use crate::sidecar::{ControlPlane, ControlPlanes};
+
+/// What policies that are promoted together do to the connections that are expected.
+#[derive(Debug)]
+pub struct Outlook<'a> {
+    index: &'a Index,
+    /// The policies that are promoted, by namespace.
+    promoted: BTreeMap<String, Vec<Arc<Policy>>>,
+    /// The policies that decide beside them.
+    others: Reachability,
+    recorded: RecordedEnds<'a>,
+    /// What each promoted policy has to do with denied connections, by its namespace and name.
+    findings: BTreeMap<(String, String), Vec<Finding>>,
+}
+
+/// An expected connection of a policy's pods that is denied.
+#[derive(Debug)]
+struct Finding {
+    connection: ExpectedConnection,
+    /// The direction in which the policy denies it; `None` if only other policies do.
+    direction: Option<Direction>,
+}
+
+/// All policies in force after the promotion, for one direction only.
+struct Side {
+    direction: Direction,
+    reach: Reachability,
+}
+
+impl<'a> Outlook<'a> {
+    /// Evaluates `promoted` together with the policies in force, for the recorded and the declared
+    /// `traffic`.
+    pub fn new(
+        stored: &[Stored],
+        promoted: &[&Resource],
+        index: &'a Index,
+        traffic: (&'a [ObservedEdge], &[DeclaredConnection]),
+    ) -> Self {
+        let model = |object: &Resource| Some(Arc::new(object.translate()?.0));
+        let new: Vec<Arc<Policy>> = promoted.iter().copied().filter_map(model).collect();
+        let objects = stored.iter().map(|stored| &stored.object);
+        let protecting = objects.filter(|object| object.mode() == Some(Mode::Protect));
+        let ours: Vec<Arc<Policy>> = protecting.filter_map(model).chain(new.clone()).collect();
+        let all = index.policies_with(&ours);
+        let is_new: HashSet<_> = new.iter().map(|policy| &policy.object).collect();
+        let mut outlook = Self {
+            index,
+            promoted: BTreeMap::new(),
+            others: Reachability::new(all.iter().filter(|policy| !is_new.contains(&policy.object))),
+            recorded: RecordedEnds::new(index, traffic.0),
+            findings: BTreeMap::new(),
+        };
+        for policy in &new {
+            let namespace = policy.object.key().0.to_owned();
+            outlook.promoted.entry(namespace).or_default().push(Arc::clone(policy));
+        }
+        let sides = Direction::BOTH.map(|direction| Side::new(direction, &all));
+        let context = QueryContext {
+            index,
+            resources: &[],
+            namespace: None,
+            recorded_selectors: &NoRecordedSelectors,
+            trust_domain: trust_domain(&all),
+        };
+        let outside: Vec<Endpoint> =
+            sides.iter().flat_map(|side| side.reach.external_endpoints(index)).collect();
+        let mut known = HashSet::new();
+        for mut connection in expected_connections(stored, index, traffic, &outside) {
+            if known.insert(connection.key()) {
+                let clients = &mut connection.client.endpoints;
+                *clients = context.with_identities(std::mem::take(clients));
+                outlook.evaluate(&connection, &sides);
+            }
+        }
+        outlook
+    }
+
+    /// The checks of one of the promoted policies. `denied` is the recorded traffic that it denies,
+    /// which another check reports.
+    pub fn checks(&self, object: &Resource, denied: &[DeniedTraffic]) -> Vec<Check> {
+        let key = object.key();
+        let mut policies = self.promoted.get(&key.namespace).into_iter().flatten();
+        let Some(policy) = policies.find(|policy| *policy.object.name == *key.name) else {
+            return Vec::new();
+        };
+        let reported: HashSet<ConnectionKey> =
+            denied.iter().map(|denied| expected::key_of(&denied.edge)).collect();
+        let mut groups: BTreeMap<CheckName, Vec<&Finding>> = BTreeMap::new();
+        for finding in self.findings.get(&(key.namespace, key.name)).into_iter().flatten() {
+            let connection = &finding.connection;
+            if !reported.contains(&connection.recorded.clone().unwrap_or_else(|| connection.key()))
+            {
+                groups.entry(finding.check_name()).or_default().push(finding);
+            }
+        }
+        // The check of the selectors names the same pods.
+        if groups.contains_key(&CheckName::Selectors)
+            && !find_missed_pods(self.index, object).is_empty()
+        {
+            groups.remove(&CheckName::Selectors);
+        }
+        let denials =
+            groups.into_iter().map(|(name, findings)| self.check(policy, name, &findings));
+        let others = [
+            self.recorded.unseen(policy),
+            self.recorded.unattributed(policy),
+            stale::check(self.index, object),
+            open::check(self.index, &self.others, policy),
+        ];
+        denials.chain(others).flatten().collect()
+    }
+
+    /// Adds a finding to each promoted policy that denies the connection. If only others deny it,
+    /// the promoted policies of its ends get one.
+    fn evaluate(&mut self, connection: &ExpectedConnection, sides: &[Side; 2]) {
+        let mut selecting = Vec::new();
+        for side in sides {
+            let (subject, _) =
+                side.direction.subject_and_peer(&connection.client, &connection.server);
+            let pods = subject.endpoints.iter().filter_map(Endpoint::as_pod);
+            let namespaces: BTreeSet<&str> = pods.map(|pod| &*pod.namespace).collect();
+            let policies = namespaces.into_iter().filter_map(|name| self.promoted.get(name));
+            for policy in policies.flatten().filter(|policy| policy.rules(side.direction).is_some())
+            {
+                let own = subject.endpoints.iter().filter(|endpoint| policy.selects(endpoint));
+                let own: Vec<Endpoint> = own.cloned().collect();
+                if !own.is_empty() {
+                    selecting
+                        .push((policy, side.denies(connection, &own).then_some(side.direction)));
+                }
+            }
+        }
+        let is_denied = |side: &Side| {
+            let (subject, _) =
+                side.direction.subject_and_peer(&connection.client, &connection.server);
+            side.denies(connection, &subject.endpoints)
+        };
+        if selecting.iter().any(|(_, direction)| direction.is_some()) {
+            selecting.retain(|(_, direction)| direction.is_some());
+        } else if selecting.is_empty() || !sides.iter().any(is_denied) {
+            return;
+        }
+        for (policy, direction) in selecting {
+            let (namespace, name) = policy.object.key();
+            let findings =
+                self.findings.entry((namespace.to_owned(), name.to_owned())).or_default();
+            findings.push(Finding { connection: connection.clone(), direction });
+        }
+    }
+
+    fn check(&self, policy: &Policy, name: CheckName, findings: &[&Finding]) -> Option<Check> {
+        let message = match name {
+            CheckName::Blocked => "connections of its pods that other policies deny",
+            CheckName::Declared => "declared connections that would be denied",
+            CheckName::Endpoints => "current endpoints that would be denied",
+            CheckName::Sidecar => "connections of sidecars that would be denied",
+            _ => "connections that would be denied to the current pods",
+        };
+        let details = findings.iter().map(|finding| finding.connection.describe());
+        let check = warning(name, message, details.collect())?;
+        let rules = findings.iter().take(MAX_DETAILS).filter_map(|finding| self.rule(finding));
+        let rules: BTreeSet<String> = rules.map(|rule| rule.to_string()).collect();
+        let direction = findings.first()?.direction.map(Direction::name);
+        let next =
+            match direction.filter(|_| policy.tier.layer == Layer::Network && !rules.is_empty()) {
+                Some(direction) => format!(
+                    "add to spec.kubernetes.{} of the policy: {}",
+                    direction.to_lowercase(),
+                    Vec::from_iter(rules).join(", ")
+                ),
+                None if name == CheckName::Blocked => {
+                    "kubectl netenf check names these policies".to_owned()
+                }
+                None => "add rules for them to the policy".to_owned(),
+            };
+        let result = if name.only_warns() { CheckResult::Warn } else { CheckResult::Fail };
+        Some(Check {
+            result,
+            hint: Some(format!("{next}; or accept with --accept {name}")),
+            ..check
+        })
+    }
+
+    /// The rule of a `NetworkPolicy` that allows the connection; `None` if its peer is not known
+    /// well enough.
+    fn rule(&self, finding: &Finding) -> Option<Value> {
+        let ExpectedConnection { client, server, transport: (protocol, port), .. } =
+            &finding.connection;
+        let (field, peer) = match finding.direction? {
+            Direction::Ingress => ("from", client),
+            Direction::Egress => ("to", server),
+        };
+        let peers = self.rule_peers(peer);
+        let ports = [json!({"port": port, "protocol": protocol.name()})];
+        (!peers.is_empty()).then(|| json!({field: peers, "ports": ports}))
+    }
+
+    fn rule_peers(&self, party: &Party) -> Vec<Value> {
+        let pods = || party.endpoints.iter().filter_map(Endpoint::as_pod);
+        let Some(pod) = pods().next() else {
+            let endpoints = party.endpoints.iter().filter(|_| !party.is_any);
+            let blocks = endpoints.flat_map(Endpoint::addresses).copied().map(ipnet::IpNet::from);
+            return blocks.map(|block| json!({"ipBlock": {"cidr": block.to_string()}})).collect();
+        };
+        let selector = party.workload.as_ref().and_then(|workload| self.index.selector(workload));
+        let selector = selector.unwrap_or_else(|| {
+            let labels =
+                pods().fold(pod.labels.clone(), |common, pod| common.intersection(&pod.labels));
+            Selector::of_labels(netenf_learn::label::stable(&labels))
+        });
+        if selector.is_empty() {
+            return Vec::new();
+        }
+        let namespace = json!({"matchLabels": {NAMESPACE_NAME: &*pod.namespace}});
+        vec![json!({"namespaceSelector": namespace, "podSelector": render::selector(&selector)})]
+    }
+}
+
+/// All expected connections. Of several with the same key, the first has the most certain cause.
+fn expected_connections(
+    stored: &[Stored],
+    index: &Index,
+    (edges, declared): (&[ObservedEdge], &[DeclaredConnection]),
+    outside: &[Endpoint],
+) -> Vec<ExpectedConnection> {
+    let rules = || {
+        stored
+            .iter()
+            .map(|stored| &stored.object)
+            .flat_map(|object| object.evidence().iter().map(move |rule| (object, rule)))
+    };
+    let mut all: Vec<ExpectedConnection> =
+        edges.iter().filter_map(|edge| expected::seen(index, edge)).collect();
+    all.extend(
+        rules()
+            .filter_map(|(object, rule)| expected::through_services(index, object, rule))
+            .flatten(),
+    );
+    let control_planes = ControlPlanes::new(index);
+    for client in index.top_workloads().filter_map(|workload| Party::of_workload(index, workload)) {
+        let pods = client.endpoints.iter().filter_map(Endpoint::as_pod);
+        let needed =
+            pods.map(|pod| control_planes.needed_by(pod)).find(|needed| !needed.is_empty());
+        all.extend(needed.into_iter().flatten().filter_map(
+            |ControlPlane { name, endpoints, port }| {
+                let (client, server) = (client.clone(), Party::new(name.to_owned(), endpoints)?);
+                let transport = (Protocol::Tcp, port);
+                Some(ExpectedConnection {
+                    client,
+                    server,
+                    transport,
+                    cause: Cause::Sidecar,
+                    recorded: None,
+                })
+            },
+        ));
+    }
+    all.extend(rules().filter_map(|(object, rule)| expected::derived(index, object, rule)));
+    all.extend(declared.iter().filter_map(|declared| expected::declared(index, declared, outside)));
+    all
+}
+
+// === impl Finding ===
+
+impl Finding {
+    fn check_name(&self) -> CheckName {
+        match (self.direction, &self.connection.cause) {
+            (None, _) => CheckName::Blocked,
+            (Some(_), Cause::Seen) => CheckName::Selectors,
+            (Some(_), Cause::SeenAddress | Cause::Service(_)) => CheckName::Endpoints,
+            (Some(_), Cause::Sidecar) => CheckName::Sidecar,
+            (Some(_), Cause::Declared(_)) => CheckName::Declared,
+        }
+    }
+}
+
+// === impl Side ===
+
+impl Side {
+    fn new(direction: Direction, policies: &[Arc<Policy>]) -> Self {
+        let own = policies.iter().filter_map(|policy| open::in_direction(policy, direction));
+        Self { direction, reach: Reachability::new(&own.collect::<Vec<_>>()) }
+    }
+
+    /// Whether this side denies the connection for `subjects`, which are endpoints of its own end.
+    fn denies(&self, connection: &ExpectedConnection, subjects: &[Endpoint]) -> bool {
+        let ExpectedConnection { client, server, transport, .. } = connection;
+        let (_, peer) = self.direction.subject_and_peer(client, server);
+        let (sources, destinations) = self.direction.subject_and_peer(subjects, &peer.endpoints);
+        self.reach.check(sources, destinations, *transport).is_some_and(|answer| {
+            if client.is_any || server.is_any {
+                answer.denied == answer.pairs
+            } else {
+                answer.denied > 0
+            }
+        })
+    }
+}

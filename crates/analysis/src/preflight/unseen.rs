@@ -1,0 +1,118 @@
+//! Finds what the recording says nothing about: workloads that did not run, and pods whose workload
+//! is unknown.
+
+use std::collections::HashSet;
+
+use netenf_learn::Workload;
+use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
+use netenf_objects::Index;
+use netenf_policy::{Direction, Endpoint, Layer, PodEndpoint, Policy, Transport};
+
+use super::cluster::warning;
+use super::expected::key_of;
+use super::stale::is_peer;
+use super::{Check, CheckName};
+use crate::query::qualified_name;
+
+/// The ends of all recorded connections.
+#[derive(Debug)]
+pub(super) struct RecordedEnds<'a> {
+    index: &'a Index,
+    workloads: HashSet<Workload>,
+    /// The connections with an end that is a pod without known labels, each with the direction that
+    /// a policy of that pod has.
+    unattributed: Vec<(Direction, &'a ObservedEdge)>,
+}
+
+impl<'a> RecordedEnds<'a> {
+    pub(super) fn new(index: &'a Index, edges: &'a [ObservedEdge]) -> Self {
+        let mut ends = Self { index, workloads: HashSet::new(), unattributed: Vec::new() };
+        for edge in edges {
+            for direction in Direction::BOTH {
+                let (end, _) = direction.subject_and_peer(&edge.source, &edge.destination);
+                let peer = &end.peer;
+                if let (Some(namespace), Some(kind), Some(name)) =
+                    (&peer.namespace, &peer.kind, &peer.name)
+                {
+                    ends.workloads.insert(Workload::new(
+                        namespace.clone(),
+                        kind.clone(),
+                        name.clone(),
+                    ));
+                }
+                if is_unknown_pod(index, end) {
+                    ends.unattributed.push((direction, edge));
+                }
+            }
+        }
+        ends
+    }
+
+    /// Warns about workloads of the namespace that may be clients, but had no pod to show it.
+    pub(super) fn unseen(&self, policy: &Policy) -> Option<Check> {
+        let namespace = policy.object.namespace.as_ref()?;
+        policy.rules(Direction::Ingress).filter(|_| policy.tier.layer == Layer::Network)?;
+        let workloads = self.index.workload_labels(namespace);
+        let unseen = workloads.filter(|(workload, _)| !self.workloads.contains(*workload));
+        let details = unseen.filter_map(|(workload, _)| {
+            let endpoints = self.index.endpoints_of(workload)?;
+            let pod = endpoints.first()?.as_pod()?;
+            let reason = match (&*workload.kind, &pod.name) {
+                ("CronJob", _) => "did not run in the window, or made no connection",
+                (_, None) => "has no pod, and was not seen in the window",
+                (_, Some(_)) => return None,
+            };
+            (!is_peer(policy, pod)).then(|| format!("{} {reason}", qualified_name(workload)))
+        });
+        let check =
+            warning(CheckName::Unseen, "possible clients that were not seen", details.collect())?;
+        let hint = "if they call this workload, run them while you learn (for a CronJob: kubectl create \
+                    job --from); or accept with --accept unseen";
+        Some(Check { hint: Some(hint.to_owned()), ..check })
+    }
+
+    /// Warns about connections that the policy would deny if their unknown pods were its own.
+    pub(super) fn unattributed(&self, policy: &Policy) -> Option<Check> {
+        let details = self.unattributed.iter().filter_map(|(direction, edge)| {
+            let (own, peer) = direction.subject_and_peer(&edge.source, &edge.destination);
+            let may_be_own =
+                own.peer.namespace.is_none() || own.peer.namespace == policy.object.namespace;
+            policy.rules(*direction).filter(|_| may_be_own)?;
+            let transport = Transport::Port(edge.protocol, edge.port);
+            if policy.allows(*direction, &self.endpoint(peer), transport) {
+                return None;
+            }
+            let (client, server, (protocol, port)) = key_of(edge);
+            Some(format!("{client} -> {server} {port}/{} {}x", protocol.name(), edge.count))
+        });
+        let message = "connections of unknown pods, denied if these are its own";
+        let check = warning(CheckName::Unattributed, message, details.collect())?;
+        let hint = "learn these flows with objects from the time when the pods existed, or accept with \
+                    --accept unattributed";
+        Some(Check { hint: Some(hint.to_owned()), ..check })
+    }
+
+    fn endpoint(&self, end: &ObservedEndpoint) -> Endpoint {
+        match (&end.peer.namespace, &end.labels, end.peer.address) {
+            (Some(namespace), Some(labels), _) => Endpoint::Pod(PodEndpoint {
+                labels: labels.clone(),
+                identity: end.peer.identity.clone(),
+                ..self.index.any_pod_in(namespace)
+            }),
+            (.., Some(address)) => Endpoint::Address(address),
+            (.., None) => Endpoint::Unknown,
+        }
+    }
+}
+
+/// Whether the end is a pod for which no policy could be evaluated.
+fn is_unknown_pod(index: &Index, end: &ObservedEndpoint) -> bool {
+    end.labels.is_none()
+        && match end.peer.kind.as_deref() {
+            Some("External" | "Unmanaged") => {
+                end.peer.address.is_some_and(|address| index.is_in_pod_range(address))
+            }
+            Some("Pod" | "Pods") => true,
+            Some(_) | None => false,
+        }
+}

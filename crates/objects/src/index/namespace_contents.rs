@@ -1,0 +1,44 @@
+//! What exists in a namespace now, to compare it with what policies were learned from.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use netenf_learn::Workload;
+use netenf_policy::{Labels, Protocol};
+
+use super::Index;
+use crate::object::Kind;
+
+impl Index {
+    /// The workloads of a namespace with the labels of their next pods.
+    pub fn workload_labels(
+        &self,
+        namespace: &Arc<str>,
+    ) -> impl Iterator<Item = (&Workload, &Labels)> {
+        self.top_workloads_in(namespace).map(|(workload, entry)| (workload, &entry.labels))
+    }
+
+    /// The workload and the labels of each pod of a namespace that has not finished.
+    pub fn pod_labels(&self, namespace: &Arc<str>) -> impl Iterator<Item = (Workload, &Labels)> {
+        let objects = self.objects_by_namespace.get(namespace).into_iter().flatten();
+        let names = objects.filter(|(kind, _)| *kind == Kind::Pod).map(|(_, name)| name);
+        let pods = names.filter_map(|name| self.pods.get(&(namespace.clone(), name.clone())));
+        pods.filter(|pod| pod.end.is_none()).map(|pod| (self.top_owner(&pod.owner), &pod.labels))
+    }
+
+    /// The ports of a Service for one protocol.
+    pub fn ports_of_service(
+        &self,
+        (namespace, name): (&str, &str),
+        protocol: Protocol,
+    ) -> Vec<u16> {
+        let service = self.services.get(&(namespace.into(), name.into()));
+        let ports = service.into_iter().flat_map(|service| &service.ports);
+        ports.filter(|port| port.protocol == protocol).map(|port| port.port).collect()
+    }
+
+    /// Whether the address is in a range from which a node gives addresses to pods.
+    pub fn is_in_pod_range(&self, address: IpAddr) -> bool {
+        self.nodes.values().flat_map(|node| &node.pod_ranges).any(|range| range.contains(&address))
+    }
+}

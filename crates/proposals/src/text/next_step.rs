@@ -1,0 +1,170 @@
+//! What a person can do about an uncovered item: a command that works, or the exact change to make.
+
+use std::fmt;
+
+use netenf_api::{Direction, PeerRef, UncoveredPeer, UncoveredReason};
+use netenf_learn::PeerKind;
+
+use crate::convert::port_protocol;
+use crate::lifecycle::Resource;
+use crate::lifecycle::peer::{address_blocks, has_pods};
+
+/// The label that is suggested for pods without one.
+const NAME_LABEL: &str = "app.kubernetes.io/name";
+
+/// The next step for an uncovered item.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NextStep {
+    /// What to do, in plain words. It leads to the command.
+    pub advice: String,
+    /// The arguments after `kubectl netenf`. A word in capitals is for the person to fill in.
+    pub command: String,
+    /// Whether the object alone has all that a rule for the item needs.
+    pub can_allow: bool,
+}
+
+impl NextStep {
+    /// The step for an item of `object`.
+    pub fn of(object: &Resource, item: &UncoveredPeer) -> Self {
+        let allow = |advice: &str, flags: &str| Self {
+            advice: advice.to_owned(),
+            command: format!("allow {}{flags}", item.id),
+            can_allow: flags.is_empty(),
+        };
+        if let Some(change) = required_change(object, item) {
+            let key = object.key();
+            return Self {
+                advice: format!("{change}. To protect without a rule for it"),
+                command: format!(
+                    "promote {} -n {} --protect --accept-uncovered {}",
+                    key.name, key.namespace, item.id
+                ),
+                can_allow: false,
+            };
+        }
+        let peer = &item.peer;
+        if object.capabilities().peers == PeerKind::Identity {
+            return match peer.identity {
+                Some(_) => allow("if it is needed, allow its mesh identity", ""),
+                None => {
+                    allow("add the caller to the mesh, or open the port to every caller", " --any")
+                }
+            };
+        }
+        if item.reason == UncoveredReason::NodePort {
+            return match object.direction() {
+                Some(Direction::Egress) => Self {
+                    can_allow: false,
+                    ..allow("allow the node port and the pods behind it", "")
+                },
+                Some(Direction::Ingress) | None => {
+                    allow("a node port hides its clients, so open the port to everyone", "")
+                }
+            };
+        }
+        if has_pods(peer) {
+            return Self {
+                can_allow: item.selector.is_some(),
+                ..allow(pods_advice(item.reason), "")
+            };
+        }
+        if peer.kind.as_deref() != Some("Network") && !address_blocks(peer).is_empty() {
+            return allow(address_advice(item.reason), "");
+        }
+        match (peer.kind.as_deref(), peer.name.as_deref()) {
+            (Some("Network"), Some("pub")) => {
+                allow("the source hides the address, so allow all public ones", " --any")
+            }
+            _ => allow(
+                "its address is not known, so allow the network that it is in",
+                " --cidr NETWORK",
+            ),
+        }
+    }
+}
+
+impl fmt::Display for NextStep {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{}: kubectl netenf {}", self.advice, self.command)
+    }
+}
+
+/// What has to change elsewhere, if `allow` cannot write a rule that works.
+fn required_change(object: &Resource, item: &UncoveredPeer) -> Option<String> {
+    let direction = object.direction().map_or("ingress", |direction| match direction {
+        Direction::Ingress => "ingress",
+        Direction::Egress => "egress",
+    });
+    let rules = format!("spec.{}.{direction}", object.backend());
+    if item.reason == UncoveredReason::Truncated
+        && (item.port.is_none() || item.peer == PeerRef::default())
+    {
+        return Some(format!(
+            "it is over a limit: raise --max-rules or --max-ports and learn again, or add a wider rule to {rules}"
+        ));
+    }
+    if port_protocol(item.protocol).is_none() {
+        return Some(format!(
+            "no NetworkPolicy can allow {}: if it is needed, allow it in a policy of the network plugin",
+            item.protocol
+        ));
+    }
+    if item.port.is_none() {
+        return Some(format!("its port is not known: add a rule with the port to {rules}"));
+    }
+    if item.notes.iter().any(|note| note.contains("CiliumNetworkPolicy")) {
+        return Some("write the CiliumNetworkPolicy that the note names".to_owned());
+    }
+    let names_pods = object.capabilities().peers == PeerKind::Network && has_pods(&item.peer);
+    let lacks_labels =
+        matches!(item.reason, UncoveredReason::NoSelector | UncoveredReason::UnknownOwner);
+    (names_pods && lacks_labels && item.selector.is_none()).then(|| label_change(&item.peer))
+}
+
+fn label_change(peer: &PeerRef) -> String {
+    let name = peer.name.as_deref().unwrap_or("NAME");
+    let (field, value, object) = match peer.kind.as_deref() {
+        Some("CronJob") => {
+            ("spec.jobTemplate.spec.template.metadata.labels", name, super::peer(peer))
+        }
+        Some("Pod" | "Pods") | None => {
+            ("metadata.labels", "NAME", format!("{}, in whatever creates it,", super::peer(peer)))
+        }
+        Some(_) => ("spec.template.metadata.labels", name, super::peer(peer)),
+    };
+    format!(
+        "no label selects only its pods: add {NAME_LABEL}: {value} to {field} of {object} and let it connect again, which gives it a rule"
+    )
+}
+
+const fn pods_advice(reason: UncoveredReason) -> &'static str {
+    match reason {
+        UncoveredReason::Unanswered => "the server never answered; if it should, allow the pods",
+        UncoveredReason::Ambiguous => {
+            "it is not certain that this side needs a rule; if so, allow the pods"
+        }
+        UncoveredReason::Late => "it came after the review; if it is needed, allow the pods",
+        _ => "if it is needed, allow the pods",
+    }
+}
+
+const fn address_advice(reason: UncoveredReason) -> &'static str {
+    match reason {
+        UncoveredReason::Node | UncoveredReason::HostNetwork => {
+            "no selector matches a node, so allow its addresses, or all nodes with --cidr"
+        }
+        UncoveredReason::LinkLocal => {
+            "if the pods should reach this service of their node, allow its address"
+        }
+        UncoveredReason::Unmanaged => {
+            "restart the pod so that the network plugin manages it, or allow its address"
+        }
+        UncoveredReason::Unanswered => {
+            "the server never answered; if it should, allow its addresses"
+        }
+        _ => "if it is needed, allow its addresses",
+    }
+}
+
+#[cfg(test)]
+mod tests;
