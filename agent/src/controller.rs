@@ -12,12 +12,13 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError, RwLock, RwLockWriteGuard};
 use std::time::Duration;
 
+use netenf_api::Mode;
 use netenf_cluster::Kind;
 use netenf_cluster::lease::Leadership;
 use netenf_cluster::queue::Queue;
 use netenf_cluster::watch::Change;
 use netenf_learn::Timestamp;
-use netenf_objects::Index;
+use netenf_objects::{Index, Object};
 use netenf_reconcile::reconcile_revert;
 use tokio::sync::{mpsc, watch};
 use tokio::time::interval;
@@ -34,7 +35,7 @@ const CLEANUP_INTERVAL: Duration = Duration::from_mins(1);
 const RESYNC_INTERVAL: Duration = Duration::from_mins(10);
 
 /// The kinds that reconciling depends on.
-const RECONCILED_KINDS: [Kind; 8] = [
+const RECONCILED_KINDS: [Kind; 10] = [
     Kind::Proposal,
     Kind::Policy,
     Kind::NetworkPolicy,
@@ -44,10 +45,16 @@ const RECONCILED_KINDS: [Kind; 8] = [
     Kind::Deployment,
     Kind::Node,
     Kind::Pod,
+    // These show whether rules are stale.
+    Kind::Service,
+    Kind::EndpointSlice,
 ];
 
 /// How often time limits of protect mode are checked.
 const DEADLINE_INTERVAL: Duration = Duration::from_secs(1);
+
+/// How often protecting policies are compared with the namespaces that changed.
+const STALE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The state of the loop.
 pub(crate) struct Controller {
@@ -59,6 +66,8 @@ pub(crate) struct Controller {
     leadership: Leadership,
     /// Kinds that are not indexed yet.
     pending_kinds: watch::Sender<BTreeSet<Kind>>,
+    /// The namespaces whose pods or endpoints changed since policies were compared with them.
+    changed_namespaces: BTreeSet<String>,
 }
 
 // === impl Controller ===
@@ -71,7 +80,17 @@ impl Controller {
         leadership: Leadership,
     ) -> Self {
         let pending_kinds = watch::Sender::new(Kind::all().collect());
-        Self { changes, index, enforcement, cache, queue, leadership, pending_kinds }
+        let changed_namespaces = BTreeSet::new();
+        Self {
+            changes,
+            index,
+            enforcement,
+            cache,
+            queue,
+            leadership,
+            pending_kinds,
+            changed_namespaces,
+        }
     }
 
     /// The kinds that are not indexed yet.
@@ -83,7 +102,7 @@ impl Controller {
     pub(crate) async fn run(&mut self, shutdown: impl Future<Output = ()>) {
         tokio::pin!(shutdown);
         let (mut cleanup, mut resync) = (interval(CLEANUP_INTERVAL), interval(RESYNC_INTERVAL));
-        let mut deadlines = interval(DEADLINE_INTERVAL);
+        let (mut deadlines, mut stale) = (interval(DEADLINE_INTERVAL), interval(STALE_INTERVAL));
         let mut leads = false;
         loop {
             tokio::select! {
@@ -93,6 +112,7 @@ impl Controller {
                 },
                 _ = cleanup.tick() => self.index_mut().remove_expired(now()),
                 _ = deadlines.tick() => self.enqueue_expired(),
+                _ = stale.tick() => self.enqueue_possibly_stale(),
                 _ = resync.tick() => {
                     self.cache.lock().pending.retry_given_up();
                     self.enqueue_all();
@@ -120,6 +140,9 @@ impl Controller {
         }
         let keys = self.cache.lock().apply(&change);
         self.enqueue(keys);
+        if let Change::Applied(object) | Change::Deleted(object) = &change {
+            self.changed_namespaces.extend(namespace_of_endpoints(object).cloned());
+        }
         let could_reconcile = self.can_reconcile();
         self.update_index(change, time);
         let is_complete = !could_reconcile && self.can_reconcile();
@@ -158,6 +181,21 @@ impl Controller {
         self.enqueue(keys);
     }
 
+    /// Queues the protecting policies that have their pods or a peer in a namespace that changed.
+    fn enqueue_possibly_stale(&mut self) {
+        let changed = std::mem::take(&mut self.changed_namespaces);
+        let cache = self.cache.lock();
+        let affected = cache.policies.iter().filter(|(key, policy)| {
+            let rules = policy.status.iter().flat_map(|status| &status.rules);
+            let peers = rules.filter_map(|rule| rule.peer.namespace.as_ref());
+            policy.spec.mode == Mode::Protect
+                && peers.chain([&key.namespace]).any(|namespace| changed.contains(namespace))
+        });
+        let keys = affected.map(|(key, _)| key.clone()).collect();
+        drop(cache);
+        self.enqueue(keys);
+    }
+
     fn enqueue_all(&self) {
         let keys = self.cache.lock().keys();
         self.enqueue(keys);
@@ -183,6 +221,19 @@ impl Controller {
     /// Locks the index. A reader that panicked did not change it.
     fn index_mut(&self) -> RwLockWriteGuard<'_, Index> {
         self.index.write().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The namespace of an object that decides which pods rules select, or where Services lead.
+fn namespace_of_endpoints(object: &Object) -> Option<&String> {
+    match object {
+        Object::Pod(pod) => pod.metadata.namespace.as_ref(),
+        Object::Deployment(deployment) => deployment.metadata.namespace.as_ref(),
+        Object::StatefulSet(set) => set.metadata.namespace.as_ref(),
+        Object::CronJob(job) => job.metadata.namespace.as_ref(),
+        Object::Service(service) => service.metadata.namespace.as_ref(),
+        Object::EndpointSlice(slice) => slice.metadata.namespace.as_ref(),
+        _ => None,
     }
 }
 

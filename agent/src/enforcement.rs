@@ -1,11 +1,12 @@
 //! Finds out what enforces policies in the cluster, and how.
 
+use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
-use netenf_analysis::preflight::find_missed_pods;
+use netenf_analysis::preflight::{find_missed_pods, find_stale_rules};
 use netenf_analysis::root_policy::{Reach, find_reach};
-use netenf_api::{Backend, WorkloadNetworkPolicy};
-use netenf_learn::Provider;
+use netenf_api::{Backend, Mode, WorkloadNetworkPolicy};
+use netenf_learn::{ClusterLookup as _, Provider};
 use netenf_objects::Index;
 use netenf_objects::enforcer::Enforcer;
 use netenf_objects::istio::DryRunSupport;
@@ -17,7 +18,7 @@ pub(crate) struct Enforcement {
     index: Arc<RwLock<Index>>,
     provider: Option<Provider>,
     backend: Backend,
-    last: Mutex<(Enforcer, DryRunSupport)>,
+    last: Mutex<(Enforcer, DryRunSupport, Vec<IpAddr>)>,
 }
 
 // === impl Enforcement ===
@@ -49,17 +50,29 @@ impl Enforcement {
         find_reach(&index, &Resource::from(policy.clone()), &[])
     }
 
-    /// Describes the pods that the policy's selectors miss.
+    /// Describes the pods that the policy's selectors miss, and in protect mode all stale rules.
     pub(crate) fn missed_pods(&self, policy: &WorkloadNetworkPolicy) -> Vec<String> {
         let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
-        find_missed_pods(&index, &Resource::from(policy.clone()))
+        let object = Resource::from(policy.clone());
+        match policy.spec.mode {
+            Mode::Monitor => find_missed_pods(&index, &object),
+            Mode::Protect => find_stale_rules(&index, &object),
+        }
     }
 
-    /// Whether the enforcer, or the support of dry runs, changed since the last call.
+    /// The current addresses of the API server.
+    pub(crate) fn api_server_addresses(&self) -> Vec<IpAddr> {
+        let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
+        index.api_server().map(|target| target.addresses).unwrap_or_default()
+    }
+
+    /// Whether the enforcer, the support of dry runs or the API server changed since the last call.
     pub(crate) fn has_changed(&self) -> bool {
-        let new = (self.enforcer(), self.dry_run_support());
+        let new = (self.enforcer(), self.dry_run_support(), self.api_server_addresses());
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
-        std::mem::replace(&mut *last, new) != new
+        let has_changed = *last != new;
+        *last = new;
+        has_changed
     }
 
     /// Returns the steps that remove violations from the policy's status if the policy allows them

@@ -43,6 +43,7 @@ mod retries;
 mod review;
 mod saved_counts;
 mod scale;
+mod stale;
 mod store;
 mod telemetry;
 mod violations;

@@ -1,5 +1,7 @@
 //! Plans the next steps for a key from the cached objects.
 
+use std::net::IpAddr;
+
 use kube::ResourceExt;
 use netenf_analysis::root_policy::{Reach, has_root_namespace};
 use netenf_api::metadata::DECISIONS_ANNOTATION;
@@ -35,6 +37,7 @@ struct ClusterState {
     reach: Option<Reach>,
     /// Pods that the policy's selectors miss.
     missed_pods: Vec<String>,
+    api_server: Vec<IpAddr>,
 }
 
 // === impl Reconciler ===
@@ -133,7 +136,13 @@ impl Reconciler {
         if !steps.is_empty() {
             return steps;
         }
-        self.plan_enforcement(cache, (key, policy), cluster, refusal)
+        let moves = reconcile::reconcile_api_server(policy, &cluster.api_server);
+        // A refused change of the spec must not keep the native policy and the status from theirs.
+        if !moves.is_empty() && refusal.is_none() {
+            return moves;
+        }
+        let steps = self.plan_enforcement(cache, (key, policy), cluster, refusal);
+        if steps.is_empty() { moves } else { steps }
     }
 
     /// Plans the native policy and the conditions.
@@ -159,16 +168,14 @@ impl Reconciler {
 
     /// Reads what the index shows. The index is not locked together with the cache.
     fn cluster_state(&self, key: &ObjectKey) -> ClusterState {
-        let compares_pods = |policy: &WorkloadNetworkPolicy| policy.spec.mode == Mode::Monitor;
-        let is_needed = |policy: &&WorkloadNetworkPolicy| {
-            has_root_namespace(policy.spec.backend) || compares_pods(policy)
-        };
-        let policy = self.cache.lock().policies.get(key).filter(is_needed).cloned();
-        let compared = policy.as_ref().filter(|policy| compares_pods(policy));
+        let policy = self.policy(key);
+        let missed_pods = policy.as_ref().map(|policy| self.enforcement.missed_pods(policy));
+        let policy = policy.filter(|policy| has_root_namespace(policy.spec.backend));
         ClusterState {
             enforcer: self.enforcement.enforcer(),
             dry_run: self.enforcement.dry_run_support(),
-            missed_pods: compared.map_or_else(Vec::new, |it| self.enforcement.missed_pods(it)),
+            missed_pods: missed_pods.unwrap_or_default(),
+            api_server: self.enforcement.api_server_addresses(),
             reach: policy.and_then(|policy| self.enforcement.reach(&policy)),
         }
     }

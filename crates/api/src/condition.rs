@@ -17,6 +17,8 @@ words! {
         Promoted = "Promoted",
         /// On a policy in monitor mode: protect mode would deny observed connections.
         WouldDeny = "WouldDeny",
+        /// On a policy in protect mode: its rules no longer fit the cluster.
+        Stale = "Stale",
     }
 }
 
@@ -62,6 +64,10 @@ words! {
         UncoveredPeers = "UncoveredPeers",
         /// The selectors miss pods of the policy's workload, or of those that its rules are for.
         MissedPods = "MissedPods",
+        /// Rules miss pods or endpoints that they were written for, or select no pod any more.
+        StaleRules = "StaleRules",
+        /// The rules for the API server were moved to its current addresses.
+        ApiServerMoved = "ApiServerMoved",
         /// No connection of the workload was observed.
         NothingObserved = "NothingObserved",
         /// A policy denies connections that were observed before it protected.

@@ -40,6 +40,7 @@ impl EventKind {
             | ConditionReason::ActiveViolations
             | ConditionReason::UncoveredPeers
             | ConditionReason::MissedPods
+            | ConditionReason::ApiServerMoved
             | ConditionReason::NothingObserved
             | ConditionReason::Promoted => Self::Normal,
             ConditionReason::InvalidSpec
@@ -54,6 +55,7 @@ impl EventKind {
             | ConditionReason::NoRules
             | ConditionReason::Reverted
             | ConditionReason::LearnedLate
+            | ConditionReason::StaleRules
             | ConditionReason::DeniesObserved
             | ConditionReason::Unreadable
             | ConditionReason::AcknowledgementRejected => Self::Warning,

@@ -29,6 +29,7 @@ mod revert;
 #[cfg(test)]
 mod sample;
 mod scheduling_gate;
+mod stale;
 
 use condition::{ConditionStatus, ConditionUpdate};
 
@@ -42,6 +43,7 @@ pub use proposal::{ProposalState, reconcile_proposal};
 pub use resolved_violation::{clear_allowed_violations, has_violations};
 pub use revert::reconcile_revert;
 pub use scheduling_gate::may_schedule;
+pub use stale::reconcile_api_server;
 
 /// An object that the agent writes.
 #[derive(Debug, Clone, PartialEq)]

@@ -4,7 +4,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{Backend, ConditionReason, Mode, WorkloadNetworkPolicy};
 
 use crate::condition::{self, ConditionUpdate};
-use crate::{ManagedObject, Step, effect};
+use crate::{ManagedObject, Step, effect, stale};
 use netenf_analysis::root_policy::Reach;
 use netenf_objects::enforcer::Enforcer;
 use netenf_objects::istio::DryRunSupport;
@@ -30,7 +30,8 @@ pub struct PolicyState<'a> {
     pub dry_run: DryRunSupport,
     /// What the policy selects in other namespaces, if it is an Istio policy in the root namespace.
     pub reach: Option<&'a Reach>,
-    /// Sentences about the pods that the selectors of a policy in monitor mode miss.
+    /// Sentences about the pods that the selectors miss. In protect mode they are about all rules
+    /// that no longer fit the cluster.
     pub missed_pods: &'a [String],
     /// The API server's message if it refused the last write of the native policy. Conflicts do not
     /// count.
@@ -168,7 +169,11 @@ impl PolicyState<'_> {
         let is_own = self.policy.spec.backend == self.backend;
         let effect = (is_own && self.policy.spec.mode == Mode::Monitor)
             .then(|| effect::of_protecting(self.policy, self.missed_pods));
+        let protects = is_own && self.policy.spec.mode == Mode::Protect;
+        let stale = stale::condition(self.missed_pods).filter(|_| protects);
         let mut kept = known.conditions.clone();
+        kept.retain(|condition| stale.is_some() || !stale::is_stale(condition));
+        let updates: &[ConditionUpdate] = &updates.iter().cloned().chain(stale).collect::<Vec<_>>();
         kept.retain(|one| effect.is_some() || !effect::is_effect(one));
         let all: Vec<ConditionUpdate> = updates.iter().cloned().chain(effect).collect();
         status.conditions = condition::set(&kept, &all, generation, self.now);
@@ -177,7 +182,7 @@ impl PolicyState<'_> {
         }
         let mut steps = vec![Step::ReplaceStatus(Resource::from(policy))];
         steps.extend(condition::events(&known.conditions, updates, &policy_key(self.policy)));
-        if is_own && self.policy.spec.mode == Mode::Protect {
+        if protects {
             steps.extend(effect::warn(&known.conditions, policy_key(self.policy)));
         }
         steps
