@@ -9,6 +9,7 @@ mod chart;
 mod command_line;
 mod enforcing;
 mod failure;
+mod lasting;
 mod learning;
 mod live_flows;
 mod namespace;
