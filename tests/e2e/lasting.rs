@@ -82,6 +82,7 @@ fn deploy(shop: &Namespace) -> String {
     let port = shop.get("service/web")["spec"]["ports"][0]["nodePort"].take();
 
     shop.add_server("StatefulSet", "db", "node-1");
+    give_to_operator(shop);
     for (name, track) in [("web", "stable"), ("web-canary", "canary")] {
         let labels = json!({"app": "web", "track": track});
         let script = format!("httpd -p 8080; {}; exec /agnhost pause", connect_once("db 8080"));
@@ -106,6 +107,29 @@ fn deploy(shop: &Namespace) -> String {
         &json!({"schedule": "0 3 * * 0", "suspend": true, "jobTemplate": job}),
     );
     format!("{address}:{port}")
+}
+
+/// Makes a custom resource the controller of the `StatefulSet`, as an operator does.
+fn give_to_operator(shop: &Namespace) {
+    let schema = json!({"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}});
+    let definition = json!({
+        "group": "example.com", "scope": "Namespaced", "names": {"kind": "Database", "plural": "databases"},
+        "versions": [{"name": "v1", "served": true, "storage": true, "schema": schema}],
+    });
+    apply(
+        "apiextensions.k8s.io/v1",
+        "CustomResourceDefinition",
+        "databases.example.com",
+        &definition,
+    );
+    Cluster::shared().admin().await_definitions().unwrap();
+    apply("example.com/v1", "Database", "main", &json!({}));
+    let uid = shop.get("databases.example.com/main")["metadata"]["uid"].take();
+    let owner = json!({"apiVersion": "example.com/v1", "kind": "Database", "name": "main", "uid": uid, "controller": true});
+    shop.kubectl(&format!(
+        "patch statefulset/db -p={}",
+        json!({"metadata": {"ownerReferences": [owner]}})
+    ));
 }
 
 fn apply(version: &str, kind: &str, name: &str, spec: &Value) {
