@@ -4,7 +4,6 @@
 
 use std::net::Ipv4Addr;
 use std::ops::Range;
-use std::time::Instant;
 
 use futures_util::{StreamExt as _, stream};
 use k8s_openapi::api::core::v1::Pod;
@@ -32,18 +31,15 @@ fn figures() {
     for (count, limit) in SIZES.map(|(count, limit)| (benchmark::scaled(count), limit)) {
         runtime.block_on(create_pods(&cluster, created..count));
         created = count;
-        let (start, received, processor) =
-            (Instant::now(), received_bytes(&cluster), processor_time(&cluster));
+        let (received, processor) = (received_bytes(&cluster), processor_time(&cluster));
         let agent = cluster.start_agent("--log-level=info");
-        let (seconds, processor) =
-            (start.elapsed().as_secs_f64(), processor_time(&cluster) - processor);
+        let processor = processor_time(&cluster) - processor;
         let received = (received_bytes(&cluster) - received) / 1e6;
         let (count, memory) = (grouped(count), agent.process.peak_memory() as f64 / 1e6);
-        rows.push(format!("{count} | {memory:.0} | {seconds:.1} | {received:.0} | {processor:.1}"));
+        rows.push(format!("{count} | {memory:.0} | {received:.0} | {processor:.1}"));
         limits.push(at_most(&format!("{count} pods: peak MB"), memory, limit));
     }
-    let header =
-        "pods | peak MB | seconds until it enforces | MB received | CPU seconds of the API server";
+    let header = "pods | peak MB | MB received | CPU seconds of the API server";
     benchmark::publish(&(table(header, rows) + &targets(limits)));
 }
 
