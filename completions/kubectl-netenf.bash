@@ -994,7 +994,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__apply)
-            opts="-f -n -A -s -v -h --filename --enforcer --default-deny --unknown-clients --accept-hints --namespaces --cluster-domain --dns --api-server --webhook-clients --nodes --monitoring --ingress-controller --node-port-clients --internal-clients --form --accept --settle --wait --scheduling-gates --force-conflicts --dry-run --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
+            opts="-f -k -n -A -s -v -h --filename --kustomize --chart --release --chart-version --values --set --enforcer --default-deny --unknown-clients --accept-hints --namespaces --cluster-domain --dns --api-server --webhook-clients --nodes --monitoring --ingress-controller --node-port-clients --internal-clients --form --accept --settle --wait --scheduling-gates --force-conflicts --dry-run --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1005,6 +1005,34 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 -f)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --kustomize)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -k)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --chart)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --release)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --chart-version)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --values)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --set)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1065,7 +1093,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "running replaced isolated uncovered" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "running replaced isolated uncovered unrendered" -- "${cur}"))
                     return 0
                     ;;
                 --settle)
@@ -2251,7 +2279,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__derive)
-            opts="-f -o -n -A -s -v -h --filename --enforcer --default-deny --unknown-clients --accept-hints --namespaces --cluster-domain --dns --api-server --webhook-clients --nodes --monitoring --ingress-controller --node-port-clients --internal-clients --cluster-state --from-cluster --save --explain --against --fail-on --form --order-for --strict --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
+            opts="-f -k -o -n -A -s -v -h --filename --kustomize --chart --release --chart-version --values --set --enforcer --default-deny --unknown-clients --accept-hints --namespaces --cluster-domain --dns --api-server --webhook-clients --nodes --monitoring --ingress-controller --node-port-clients --internal-clients --running --read-secrets --cluster-state --from-cluster --save --explain --against --fail-on --form --order-for --strict --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2262,6 +2290,34 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 -f)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --kustomize)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -k)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --chart)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --release)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --chart-version)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --values)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --set)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -2330,7 +2386,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --form)
-                    COMPREPLY=($(compgen -W "native monitor protect proposal" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "native monitor protect proposal intent" -- "${cur}"))
                     return 0
                     ;;
                 --order-for)
@@ -4724,7 +4780,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__learn)
-            opts="-w -o -n -A -s -v -h --input-file --provider --strict --cluster-state --backend --cluster-domain --compat --watch --for --exclude-namespace --exclude-workload --subjects --external --peer-scope --max-rules --max-ports --ambient-probe-prefix --fresh --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
+            opts="-w -o -n -A -s -v -h --input-file --provider --strict --cluster-state --backend --cluster-domain --compat --ignore-labels --selector-labels --watch --for --exclude-namespace --exclude-workload --subjects --external --peer-scope --max-rules --max-ports --ambient-probe-prefix --fresh --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -4752,6 +4808,14 @@ _kubectl__netenf() {
                     ;;
                 --compat)
                     COMPREPLY=($(compgen -W "none aws-vpc-cni kube-router kindnet" -- "${cur}"))
+                    return 0
+                    ;;
+                --ignore-labels)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --selector-labels)
+                    COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
                 --for)
@@ -5382,7 +5446,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "window quiet traffic enforcer dns ambient selectors endpoints sidecar declared unseen stale open blocked unattributed" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed" -- "${cur}"))
                     return 0
                     ;;
                 --accept-uncovered)
@@ -6943,7 +7007,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__violations)
-            opts="-l -w -o -n -A -s -v -h --selector --direction --input-file --provider --strict --cluster-state --backend --cluster-domain --compat --since --from --to --acknowledged --exit-code --watch --watch-only --no-headers --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
+            opts="-l -w -o -n -A -s -v -h --selector --direction --input-file --provider --strict --cluster-state --backend --cluster-domain --compat --ignore-labels --selector-labels --since --from --to --acknowledged --exit-code --watch --watch-only --no-headers --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6983,6 +7047,14 @@ _kubectl__netenf() {
                     ;;
                 --compat)
                     COMPREPLY=($(compgen -W "none aws-vpc-cni kube-router kindnet" -- "${cur}"))
+                    return 0
+                    ;;
+                --ignore-labels)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --selector-labels)
+                    COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
                 --since)

@@ -103,11 +103,13 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l 
 aws-vpc-cni\t'Also checks the port of the service, before address translation'
 kube-router\t'Denies connections from the pod\'s own node'
 kindnet\t'Denies connections from the pod\'s own node'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l ignore-labels -d 'More labels to leave out of selectors because they change; a key may end with *' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l selector-labels -d 'Labels to keep in selectors although they seem to change; a key may end with *' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l for -d 'Follow what the agent learns for a time, such as 10m, then print the summary' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l exclude-namespace -d 'Namespace that gets no proposals (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l exclude-workload -d 'Workload that gets no proposals, as [NAMESPACE/]KIND/NAME (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l subjects -d 'Kinds of workloads that get proposals' -r -f -a "standard\t'Deployment, StatefulSet and DaemonSet'
-all\t'Also ReplicaSet, Job, CronJob and Pod'"
+all\t'Also Job, CronJob, Pod, and any other kind that controls pods, such as Rollout'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l external -d 'How to treat addresses outside the cluster' -r -f -a "uncovered\t'List them as uncovered, so that you can allow them'
 addresses\t'Add a rule for each address'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l peer-scope -d 'Which pods the rule for a peer allows' -r -f -a "workload\t'Those of its workload'
@@ -298,7 +300,7 @@ replaced\t'A policy of the same name has rules that the derived one lacks'
 isolated\t'Default-deny blocks pods that get no rules'
 uncovered\t'Declared or guessed connections have no rule, a port has no client, or a peer is unknown'
 unrendered\t'A controller installs workloads that are not rendered; their namespace gets no default-deny'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l settle -d 'Time that nodes get to program the policies, which no API reports' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l settle -d 'Time that nodes get to program the policies, unless netenf\'s node agents enforce them' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
@@ -616,12 +618,13 @@ egress\t'Out of the workload'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l cluster-state -d 'The cluster\'s objects, whose policies count in the preflight: a file, a folder or - (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l min-window -d 'Minimum recorded time for --protect' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l quiet-period -d 'Time without new rules that --protect requires' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept -d 'Preflight checks to accept if they fail or warn: window, quiet, traffic, enforcer, dns, ambient, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed' -r -f -a "window\t''
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept -d 'Preflight checks to accept if they fail or warn: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed' -r -f -a "window\t''
 quiet\t''
 traffic\t''
 enforcer\t''
 dns\t''
 ambient\t''
+linkerd\t''
 selectors\t''
 endpoints\t''
 sidecar\t''
@@ -779,6 +782,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations
 aws-vpc-cni\t'Also checks the port of the service, before address translation'
 kube-router\t'Denies connections from the pod\'s own node'
 kindnet\t'Denies connections from the pod\'s own node'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l ignore-labels -d 'More labels to leave out of selectors because they change; a key may end with *' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l selector-labels -d 'Labels to keep in selectors although they seem to change; a key may end with *' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l since -d 'Only violations since a time (RFC 3339) or within an age (5m, 2h, 3d)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l from -d 'Select connections from this endpoint: KIND/NAME, pod/NAME, node/NAME, namespace/NAME, an address, CIDR or DNS name, world, host or apiserver (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l to -d 'Select connections to this endpoint, written as for --from (repeatable)' -r

@@ -77,11 +77,13 @@ istio\:"Istio AuthorizationPolicy"))' \
 aws-vpc-cni\:"Also checks the port of the service, before address translation"
 kube-router\:"Denies connections from the pod'\''s own node"
 kindnet\:"Denies connections from the pod'\''s own node"))' \
+'*--ignore-labels=[More labels to leave out of selectors because they change; a key may end with *]:KEY,...:_default' \
+'*--selector-labels=[Labels to keep in selectors although they seem to change; a key may end with *]:KEY,...:_default' \
 '(--input-file)--for=[Follow what the agent learns for a time, such as 10m, then print the summary]:DURATION:_default' \
 '*--exclude-namespace=[Namespace that gets no proposals (repeatable)]:NAMESPACE:_default' \
 '*--exclude-workload=[Workload that gets no proposals, as \[NAMESPACE/\]KIND/NAME (repeatable)]:WORKLOAD:_default' \
 '--subjects=[Kinds of workloads that get proposals]:KINDS:((standard\:"Deployment, StatefulSet and DaemonSet"
-all\:"Also ReplicaSet, Job, CronJob and Pod"))' \
+all\:"Also Job, CronJob, Pod, and any other kind that controls pods, such as Rollout"))' \
 '--external=[How to treat addresses outside the cluster]:HOW:((uncovered\:"List them as uncovered, so that you can allow them"
 addresses\:"Add a rule for each address"))' \
 '--peer-scope=[Which pods the rule for a peer allows]:SCOPE:((workload\:"Those of its workload"
@@ -263,7 +265,7 @@ replaced\:"A policy of the same name has rules that the derived one lacks"
 isolated\:"Default-deny blocks pods that get no rules"
 uncovered\:"Declared or guessed connections have no rule, a port has no client, or a peer is unknown"
 unrendered\:"A controller installs workloads that are not rendered; their namespace gets no default-deny"))' \
-'--settle=[Time that nodes get to program the policies, which no API reports]:TIME:_default' \
+'--settle=[Time that nodes get to program the policies, unless netenf'\''s node agents enforce them]:TIME:_default' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
@@ -623,7 +625,7 @@ egress\:"Out of the workload"))' \
 '*--cluster-state=[The cluster'\''s objects, whose policies count in the preflight\: a file, a folder or - (repeatable)]:PLACE:_files' \
 '--min-window=[Minimum recorded time for --protect]:TIME:_default' \
 '--quiet-period=[Time without new rules that --protect requires]:TIME:_default' \
-'*--accept=[Preflight checks to accept if they fail or warn\: window, quiet, traffic, enforcer, dns, ambient, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed]:ITEM:(window quiet traffic enforcer dns ambient selectors endpoints sidecar declared unseen stale open blocked unattributed)' \
+'*--accept=[Preflight checks to accept if they fail or warn\: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed]:ITEM:(window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed)' \
 '*--accept-uncovered=[Uncovered items that may be denied\: their IDs, or all]:ID:_default' \
 '--revert-after=[Let the agent return to monitor mode after this time, unless you run confirm]:TIME:_default' \
 '(--revert-after --dry-run)--gitops=[Write the policies as manifests to this folder, and leave it to you to apply them]:DIR:_files' \
@@ -798,6 +800,8 @@ istio\:"Istio AuthorizationPolicy"))' \
 aws-vpc-cni\:"Also checks the port of the service, before address translation"
 kube-router\:"Denies connections from the pod'\''s own node"
 kindnet\:"Denies connections from the pod'\''s own node"))' \
+'*--ignore-labels=[More labels to leave out of selectors because they change; a key may end with *]:KEY,...:_default' \
+'*--selector-labels=[Labels to keep in selectors although they seem to change; a key may end with *]:KEY,...:_default' \
 '--since=[Only violations since a time (RFC 3339) or within an age (5m, 2h, 3d)]:TIME:_default' \
 '*--from=[Select connections from this endpoint\: KIND/NAME, pod/NAME, node/NAME, namespace/NAME, an address, CIDR or DNS name, world, host or apiserver (repeatable)]:ENDPOINT:_default' \
 '*--to=[Select connections to this endpoint, written as for --from (repeatable)]:ENDPOINT:_default' \

@@ -64,7 +64,7 @@ fn with_files_of(release: &str) -> Environment {
 
 #[rstest]
 #[case("8909e62", &INTENDED)]
-#[case("42a0bf9a", &[LAST_USE, CORRECTED])]
+#[case("42a0bf9a", &[CORRECTED, LAST_USE])]
 fn a_released_folder_and_its_commands_still_work(#[case] release: &str, #[case] intended: &[&str]) {
     let environment = with_files_of(release);
     let commands = environment.read("commands.txt");

@@ -211,6 +211,14 @@ impl ControlPlane {
         self.api_server.await_ready(|_| self.admin.is_server_ready())
     }
 
+    /// Writes keys and objects in JSON to etcd, which costs far less than requests to the API server.
+    ///
+    /// # Errors
+    /// If etcd refuses them.
+    pub fn store(&self, entries: impl Iterator<Item = [String; 2]>) -> anyhow::Result<()> {
+        self.base.etcd.put(entries)
+    }
+
     /// Deletes all old versions of objects from etcd and the API server. A client that resumes an
     /// old watch then gets the error that its resource version is too old.
     ///

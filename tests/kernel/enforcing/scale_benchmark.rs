@@ -5,31 +5,25 @@
 use std::net::Ipv4Addr;
 use std::ops::Range;
 
-use futures_util::{StreamExt as _, stream};
-use k8s_openapi::api::core::v1::Pod;
-use kube::api::{Patch, PatchParams, PostParams};
-use kube::config::{KubeConfigOptions, Kubeconfig};
-use kube::{Api, Client, Config};
 use netenf_testkit::benchmark::{self, at_most, grouped, table, targets};
 use serde_json::{Value, json};
 
-use super::cluster::{Cluster, WEB_TO_DB};
+use super::cluster::{Cluster, PODS, WEB_TO_DB};
+use crate::wait;
 
 /// The number of pods, and the limit of memory in MB.
 const SIZES: [(usize, f64); 2] = [(10_000, 50.0), (100_000, 200.0)];
 const PODS_PER_NODE: usize = 100;
 const REPLICAS: usize = 10;
-const REQUESTS_AT_ONCE: usize = 32;
 
 #[test]
 #[ignore = "a benchmark"]
 fn figures() {
     let cluster = Cluster::create().expect("run make bench-node as root");
-    let runtime = tokio::runtime::Runtime::new().unwrap();
     cluster.set_policy("db", WEB_TO_DB);
     let (mut rows, mut limits, mut created) = (Vec::new(), Vec::new(), 0);
     for (count, limit) in SIZES.map(|(count, limit)| (benchmark::scaled(count), limit)) {
-        runtime.block_on(create_pods(&cluster, created..count));
+        create_pods(&cluster, created..count);
         created = count;
         let (received, processor) = (received_bytes(&cluster), processor_time(&cluster));
         let agent = cluster.start_agent("--log-level=info");
@@ -43,33 +37,33 @@ fn figures() {
     benchmark::publish(&(table(header, rows) + &targets(limits)));
 }
 
-async fn create_pods(cluster: &Cluster, numbers: Range<usize>) {
+/// Stores copies of the pod `web`, and their nodes.
+fn create_pods(cluster: &Cluster, numbers: Range<usize>) {
     for node in numbers.clone().step_by(PODS_PER_NODE) {
         let spec = json!({"podCIDR": format!("{}/25", address(node, 0))});
         let metadata = json!({"name": format!("other-{}", node / PODS_PER_NODE)});
         cluster.request("POST", "/api/v1/nodes", &json!({"metadata": metadata, "spec": spec}));
     }
-    let kubeconfig = Kubeconfig::read_from(cluster.admin.kubeconfig()).unwrap();
-    let config = Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await;
-    let pods = Api::<Pod>::namespaced(Client::try_from(config.unwrap()).unwrap(), "shop");
-    stream::iter(numbers)
-        .for_each_concurrent(REQUESTS_AT_ONCE, |number| create_pod(&pods, number))
-        .await;
-}
-
-async fn create_pod(pods: &Api<Pod>, number: usize) {
-    let app = format!("app-{}", number / REPLICAS);
-    let name = format!("{app}-5d8f7c9b4-{number}");
-    let container = json!({"name": "main", "image": "main", "ports": [{"name": "http", "containerPort": 8080}]});
-    let pod = json!({
-        "metadata": {"name": name, "labels": {"app": app, "pod-template-hash": "5d8f7c9b4"}},
-        "spec": {"nodeName": format!("other-{}", number / PODS_PER_NODE), "containers": [container]},
+    let mut pod = cluster.request("GET", &format!("{PODS}/web"), &Value::Null);
+    pod["metadata"]["resourceVersion"].take();
+    pod["spec"]["containers"][0]["ports"] = json!([{"name": "http", "containerPort": 8080}]);
+    let name = |number: usize| format!("app-{}-5d8f7c9b4-{number}", number / REPLICAS);
+    let copy = |number: usize| {
+        let (app, address) =
+            (format!("app-{}", number / REPLICAS), address(number, 2 + number % PODS_PER_NODE));
+        pod["metadata"]["name"] = json!(name(number));
+        pod["metadata"]["uid"] = json!(format!("{number:036}"));
+        pod["metadata"]["labels"] = json!({"app": app, "pod-template-hash": "5d8f7c9b4"});
+        pod["spec"]["nodeName"] = json!(format!("other-{}", number / PODS_PER_NODE));
+        pod["status"]["podIP"] = json!(address);
+        pod["status"]["podIPs"] = json!([{"ip": address}]);
+        [format!("/registry/pods/shop/{}", name(number)), pod.to_string()]
+    };
+    cluster.plane.as_ref().unwrap().store(numbers.clone().map(copy)).unwrap();
+    let last = format!("{PODS}/{}?resourceVersion=0", name(numbers.end - 1));
+    wait("the API server has read the pods", || {
+        !cluster.request("GET", &last, &Value::Null).is_null()
     });
-    pods.create(&PostParams::default(), &serde_json::from_value(pod).unwrap()).await.unwrap();
-    let address = address(number, 2 + number % PODS_PER_NODE);
-    let status =
-        json!({"status": {"phase": "Running", "podIP": address, "podIPs": [{"ip": address}]}});
-    pods.patch_status(&name, &PatchParams::default(), &Patch::Merge(status)).await.unwrap();
 }
 
 /// An address in the range of the node of a pod.

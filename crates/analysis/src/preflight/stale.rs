@@ -72,7 +72,7 @@ fn without_pods(index: &Index, object: &Resource, policy: &Policy) -> Vec<String
     };
     let peers: BTreeSet<&PodSet> = pod_peers(policy).collect();
     let peers = peers.into_iter().map(|set| ("a rule", set, is_short_lived(&set.pods)));
-    let target = object.target_ref().map(|target| target.workload_kind());
+    let target = object.target_ref().map(netenf_api::TargetRef::workload_kind);
     let own =
         ("the policy", &policy.subject, target.is_some_and(|kind| SHORT_LIVED.contains(&kind)));
     let found = [own].into_iter().chain(peers).filter_map(|(what, set, is_short_lived)| {

@@ -33,8 +33,19 @@ impl Etcd {
 
     pub(super) fn delete<'a>(&self, keys: impl Iterator<Item = &'a String>) -> anyhow::Result<()> {
         let deletion = |key| json!({"request_delete_range": {"key": BASE64_STANDARD.encode(key)}});
-        let deletions: Vec<Value> = keys.map(deletion).collect();
-        for operations in deletions.chunks(MAX_OPERATIONS) {
+        self.run(&keys.map(deletion).collect::<Vec<_>>())
+    }
+
+    pub(super) fn put(&self, entries: impl Iterator<Item = [String; 2]>) -> anyhow::Result<()> {
+        let put = |entry: [String; 2]| {
+            let [key, value] = entry.map(|text| BASE64_STANDARD.encode(text));
+            json!({"request_put": {"key": key, "value": value}})
+        };
+        self.run(&entries.map(put).collect::<Vec<_>>())
+    }
+
+    fn run(&self, operations: &[Value]) -> anyhow::Result<()> {
+        for operations in operations.chunks(MAX_OPERATIONS) {
             self.call("/v3/kv/txn", &json!({"success": operations}))?;
         }
         Ok(())
