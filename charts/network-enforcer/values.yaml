@@ -131,6 +131,8 @@ nodeAgent:
   failOpen: true
   # With enforce: the address on each node that serves metrics over HTTP; "0" turns them off.
   metricsAddress: 127.0.0.1:9447
+  # Accept the reports of a node agent only for the node of its token. Turn it off for an image that sends none.
+  requireToken: true
   # Name outside peers by the DNS answers that pods get. This adds the capability NET_RAW.
   dnsNames: false
   # Most distinct edges in five seconds, and while the controller is away. More are counted as lost.

@@ -40,9 +40,12 @@ install_package() {
 # Unpacks the programs in debian.txt and the libraries that this machine lacks. Installing them would start servers.
 unpack_debian() {
   "$peers/../require.sh" apt-get
-  local wanted missing archive program
+  local wanted plan missing archive program
   mapfile -t wanted < <(cut -d' ' -f2 "$peers/$name/debian.txt")
-  mapfile -t missing < <(apt-get install --simulate --no-install-recommends "${wanted[@]}" | awk '$1 == "Inst" {print $2}')
+  ((EUID != 0)) || apt-get update -qq >&2 || echo "note: some package lists are out of date" >&2
+  plan=$(apt-get install --simulate --no-install-recommends "${wanted[@]}") ||
+    fail 3 "cannot find ${wanted[*]}; run apt-get update"
+  mapfile -t missing < <(awk '$1 == "Inst" {print $2}' <<<"$plan")
   mkdir "$part/root" "$part/lib"
   (cd "$part/root" && apt-get download -qq "${wanted[@]}" "${missing[@]}" >&2) ||
     fail 3 "cannot download ${wanted[*]}; run apt-get update"

@@ -97,6 +97,13 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         return Err(CommandError::failed("nothing was applied, since a document cannot be read")
             .with_hint("correct it, and run the command again"));
     }
+    if args.input.has_chart()
+        && inputs.manifests.objects.iter().any(|object| object.kind() == "Secret")
+    {
+        report(
+            "warning: if the chart generates the values of its Secrets, each apply replaces them",
+        );
+    }
     let form = args.form(cluster, &derivation)?;
     let language =
         if form == Form::Native { derivation.enforcer.language } else { Language::NetworkPolicy };

@@ -109,6 +109,11 @@ pub(crate) struct Inputs {
 // === impl DeriveArgs ===
 
 impl DeriveArgs {
+    /// Whether a chart is rendered.
+    pub(crate) fn has_chart(&self) -> bool {
+        self.source.chart.is_some()
+    }
+
     /// Whether files, a kustomization or a chart are named.
     pub(crate) fn has_source(&self) -> bool {
         !self.source.is_empty()

@@ -111,6 +111,7 @@ pub fn run_checks(input: &PreflightInput<'_>, requirements: &Requirements) -> Ve
         traffic(input),
         enforcer(input),
     ];
+    items.extend(unchecked(input));
     items.extend(dns::check(input));
     items.extend(input.reach.map(namespaces));
     let mut failed = items.iter_mut().filter(|item| item.result == CheckResult::Fail);
@@ -148,8 +149,18 @@ fn item(name: CheckName, result: CheckResult, message: String) -> Check {
     Check { name, result, message, hint: None, details: Vec::new() }
 }
 
+fn has_no_objects(input: &PreflightInput<'_>) -> bool {
+    !input.is_live && input.cluster_state.is_empty() && input.index.is_empty()
+}
+
+/// Says which checks did not run, if a folder remembers the enforcer and so nothing else does.
+fn unchecked(input: &PreflightInput<'_>) -> Option<Check> {
+    let message = "selectors, endpoints and other clients were not checked, because --cluster-state is not specified";
+    (has_no_objects(input) && input.enforcer != Enforcer::Unknown)
+        .then(|| item(CheckName::Unseen, CheckResult::Warn, message.to_owned()))
+}
+
 fn enforcer(input: &PreflightInput<'_>) -> Check {
-    let has_no_objects = !input.is_live && input.cluster_state.is_empty() && input.index.is_empty();
     let (result, finding) = match input.enforcer {
         Enforcer::Present { name } => (CheckResult::Pass, name),
         Enforcer::Absent { why } => {
@@ -157,7 +168,7 @@ fn enforcer(input: &PreflightInput<'_>) -> Check {
                  or accept with --accept enforcer";
             return failure(CheckName::Enforcer, format!("no enforcer: {why}"), hint);
         }
-        Enforcer::Unknown if has_no_objects => {
+        Enforcer::Unknown if has_no_objects(input) => {
             (CheckResult::Warn, "unknown, because --cluster-state is not specified")
         }
         Enforcer::Unknown => {

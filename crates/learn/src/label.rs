@@ -102,12 +102,14 @@ impl LabelRules {
         StableLabels { left_out: left_out.map(Arc::from).collect(), labels: stable }
     }
 
-    /// Whether a label of an object's selector belongs to one revision. Roles do not: a pod keeps
+    /// Whether a label of an object's selector belongs to one revision. Roles and shards do not: a pod keeps
     /// the labels that its controller selects it by.
     pub fn selects_one_revision(&self, selector: &Labels, template: &Labels) -> bool {
         let stable = self.split(template, PodOrigin::Unknown).labels;
         selector.iter().any(|(key, value)| {
-            stable.value(key).is_none() && !table::is_state(key, value, template)
+            stable.value(key).is_none()
+                && !table::is_state(key, value, template)
+                && !table::is_one_of(table::last_word(key), &["index", "ordinal"])
         })
     }
 

@@ -160,12 +160,13 @@ fn scope<S: StoreView>(
     })
 }
 
-/// The pods to which a node port was seen to forward.
+/// The pods to which a node port was seen to forward; none if its Service was called on several
+/// ports, of which the flows do not say which belongs to it.
 fn servers_behind<S: StoreView>(
     store: &S,
     node_port: &PeerRef,
 ) -> Result<Vec<ServerBehindPort>, S::Error> {
-    let mut servers = Vec::new();
+    let mut servers: Vec<ServerBehindPort> = Vec::new();
     for edge in store.edges()?.iter().filter(|edge| render::peer(&edge.source.peer) == *node_port) {
         let (peer, port) = (render::peer(&edge.destination.peer), edge.port);
         servers.extend(peer_selector(store, &peer)?.map(|selector| ServerBehindPort {
@@ -174,7 +175,8 @@ fn servers_behind<S: StoreView>(
             port,
         }));
     }
-    Ok(servers)
+    let has_one_port = servers.windows(2).all(|pair| pair[0].port == pair[1].port);
+    Ok(if has_one_port { servers } else { Vec::new() })
 }
 
 /// The peer of the uncovered item or violation with this ID.

@@ -38,8 +38,13 @@ provider-tls-mode: {{ $settings.tlsMode | replace "generated" "existingSecret" |
 {{- if $settings.isIstio }}
 ztunnel-namespace: {{ quote .Values.istio.ztunnelNamespace }}
 {{- end }}
-{{- if and $settings.isNode (ne $settings.tlsMode "insecure") }}
-node-agent-account: {{ print .Release.Namespace "/" (include "netenf.name" (list . "node-agent")) | quote }}
+{{- if and $settings.isNode (ne $settings.tlsMode "insecure") (ne (toString .Values.nodeAgent.requireToken) "false") }}
+{{- $name := include "netenf.name" (list . "node-agent") }}
+{{- /* Node agents that run without a token keep reporting until the DaemonSet has replaced them. */}}
+{{- $running := lookup "apps/v1" "DaemonSet" .Release.Namespace $name }}
+{{- if or (not $running) (contains "netenf-node-reports" (toJson $running.spec)) }}
+node-agent-account: {{ print .Release.Namespace "/" $name | quote }}
+{{- end }}
 {{- end }}
 {{- if $settings.receiver }}
 provider-endpoint: ":{{ $settings.receiver.port }}"

@@ -55,9 +55,6 @@ spec:
         - --daemon-set={{ .Release.Namespace }}/{{ include "netenf.name" $agent }}
         - {{ print "--metrics-bind-address=" ($values.metricsAddress | default "0") | quote }}
         {{- end }}
-        {{- if ne $settings.tlsMode "insecure" }}
-        - --provider-token-file=/var/run/network-enforcer/token
-        {{- end }}
         - --max-edges={{ int64 $values.maxEdges }}
         - --health-probe-bind-address=127.0.0.1:{{ int $values.healthPort }}
         {{- range $values.args }}
@@ -66,6 +63,10 @@ spec:
         env:
         - name: NODE_NAME
           valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+        {{- if ne $settings.tlsMode "insecure" }}
+        # An older image would refuse the flag.
+        - {name: NETENF_PROVIDER_TOKEN_FILE, value: /var/run/network-enforcer/token}
+        {{- end }}
         - {name: NETENF_LOG_LEVEL, value: {{ quote .Values.controller.logLevel }}}
         livenessProbe:
           httpGet: {host: 127.0.0.1, path: /healthz, port: {{ int $values.healthPort }}}

@@ -128,6 +128,8 @@ fn write_native(
     let objects: Vec<Value> = objects
         .chain(backend::default_deny_policies(derivation, Language::NetworkPolicy))
         .collect();
+    // Incomplete input is no reason to remove a default-deny that an earlier run wrote.
+    let is_unrendered = derivation.has_finding(netenf_derive::FindingKind::Unrendered);
     let mut lines = Vec::new();
     for namespace in &derivation.managed_namespaces {
         let folder = PlainFolder::new(root.join(&**namespace))?;
@@ -135,6 +137,9 @@ fn write_native(
             .names()?
             .into_iter()
             .filter(|name| name.ends_with(ENDING))
+            .filter(|name| {
+                !(is_unrendered && name.strip_suffix(ENDING) == Some(backend::DEFAULT_DENY))
+            })
             .map(|name| (name, None))
             .collect();
         for object in objects.iter().filter(|object| object["metadata"]["namespace"] == **namespace)

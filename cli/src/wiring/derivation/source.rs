@@ -1,5 +1,6 @@
 //! Reads manifests from files, and from the programs that render them.
 
+use std::borrow::Cow;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -11,6 +12,9 @@ use serde_json::Value;
 use crate::error::CommandError;
 use crate::output::{escaped, report};
 use crate::wiring::cluster_state::read_files;
+
+/// Kustomize quotes its input after these words.
+const QUOTING_PHRASES: [&str; 2] = ["literal source", "in object"];
 
 /// The names under which kustomize finds its file.
 const KUSTOMIZATIONS: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
@@ -29,7 +33,7 @@ pub(super) struct SourceArgs {
     kustomize: Vec<PathBuf>,
     /// Chart that helm template renders: a folder, an archive or a reference
     #[arg(long, value_name = "CHART", requires = "release")]
-    chart: Option<PathBuf>,
+    pub(super) chart: Option<PathBuf>,
     /// Name of the chart's release, which names and labels depend on
     #[arg(long, value_name = "NAME", requires = "chart")]
     release: Option<String>,
@@ -139,7 +143,7 @@ impl Renderer<'_> {
         for line in
             String::from_utf8_lossy(&output.stderr).lines().filter(|line| !line.trim().is_empty())
         {
-            report(&escaped(&format!("{program}: {line}")));
+            report(&escaped(&format!("{program}: {}", without_values(line))));
         }
         if !output.status.success() {
             return Err(CommandError::failed(format!(
@@ -151,6 +155,13 @@ impl Renderer<'_> {
         }
         Ok(output.stdout)
     }
+}
+
+/// A renderer's message up to where it quotes literals or an object, which may be a Secret.
+fn without_values(line: &str) -> Cow<'_, str> {
+    let ends = QUOTING_PHRASES.iter().filter_map(|phrase| Some(line.find(phrase)? + phrase.len()));
+    ends.min()
+        .map_or(line.into(), |end| format!("{} (the values are left out)", &line[..end]).into())
 }
 
 /// Fails for a chart or a kustomization at or below `path`, whose files are not what gets installed.
@@ -194,4 +205,21 @@ fn is_plain_kustomization(file: &Path, folder: &Path) -> bool {
     let resources = fields.get("resources").and_then(Value::as_array);
     fields.keys().all(|field| PLAIN_FIELDS.contains(&field.as_str()))
         && resources.into_iter().flatten().all(is_beside)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_values_in_a_renderers_message_are_left_out() {
+        for line in [
+            "error: loading KV pairs: literal sources [password=hunter2 oops]: invalid literal source oops",
+            "error: missing metadata.name in object {{v1 Secret} map[password:hunter2]}",
+        ] {
+            let shown = without_values(line);
+            assert!(shown.starts_with("error: ") && !shown.contains("hunter2"), "{shown}");
+        }
+        assert_eq!(without_values("error: no such file"), "error: no such file");
+    }
 }

@@ -59,9 +59,10 @@ impl Compiler<'_, '_> {
     pub(crate) fn take_gaps(&mut self) -> Edges {
         let all = std::mem::take(&mut self.gaps);
         let has_egress = self.options.default_deny.directions().contains(&Direction::Egress);
+        let has_only_egress = self.options.default_deny.directions() == [Direction::Egress];
         let mut edges = Edges::new();
         for gap in &all {
-            if self.is_closed(gap, &all) {
+            if self.is_closed(gap, &all) || (has_only_egress && gap.peer == Unknown::Clients) {
                 continue;
             }
             self.findings.insert(gap.finding.clone());

@@ -63,11 +63,17 @@ impl<'a> Inventory<'a> {
         }
     }
 
-    /// Adds the label with its name to a Job whose labels other workloads have too.
+    /// Adds the label with its name to a Job whose labels other workloads have too. A name that ends
+    /// in a number or a hash changes with the next release.
     fn select_jobs_by_name(&mut self) {
+        let is_lasting = |name: &str| {
+            name.rsplit('-')
+                .next()
+                .is_none_or(|last| !last.contains(|letter: char| letter.is_ascii_digit()))
+        };
         let jobs = self.workloads.values().filter(|workload| {
             workload.document.is("batch", "Job")
-                && workload.document.value.text("metadata.name").is_some()
+                && workload.document.value.text("metadata.name").is_some_and(is_lasting)
                 && workload.document.value.at("spec.manualSelector") != true
                 && self.selects_others(workload)
         });

@@ -103,6 +103,15 @@ impl Installer {
     }
 }
 
+/// Labels that charts and Flux give to what they render.
+const CHART_LABELS: [&str; 5] = [
+    "helm.sh/chart",
+    "chart",
+    "heritage",
+    "app.kubernetes.io/managed-by",
+    "helm.toolkit.fluxcd.io/name",
+];
+
 /// Whether the manifests have workloads with the name of the object's release.
 fn is_rendered(inventory: &Inventory<'_>, document: &Document, target: Option<&str>) -> bool {
     let given =
@@ -113,7 +122,10 @@ fn is_rendered(inventory: &Inventory<'_>, document: &Document, target: Option<&s
     let is_own = |workload: &Workload<'_>| {
         let labels = &workload.document.value["metadata"]["labels"];
         let mut values = RELEASE_LABELS.iter().filter_map(|key| labels[key].as_str());
+        // People give the label of a release also to their own Jobs, such as a backup.
+        let is_charted = CHART_LABELS.iter().any(|key| labels[key].is_string());
         workload.origin == Origin::Manifest
+            && (is_charted || document.kind() != "HelmRelease")
             && target.is_none_or(|namespace| *workload.id.namespace == *namespace)
             && values.any(|value| names.contains(&Some(value)))
     };

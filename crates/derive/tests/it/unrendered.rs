@@ -11,6 +11,7 @@ const FLUX: &str = "kustomize.toolkit.fluxcd.io/v1 Kustomization flux/k";
 #[case::release(RELEASE, "", "bank, !unrendered")]
 #[case::release_elsewhere(RELEASE, "targetNamespace: bank", "shop, !unrendered")]
 #[case::rendered_release(RELEASE, "releaseName: web", "bank shop, ")]
+#[case::label_without_chart(RELEASE, "releaseName: photos", "bank, !unrendered")]
 #[case::application(
     "argoproj.io/v1alpha1 Application argo/a",
     "destination: {namespace: shop}",
@@ -30,7 +31,10 @@ fn a_namespace_with_unknown_workloads_gets_no_default_deny(
     #[case] spec: &str,
     #[case] expected: &str,
 ) {
-    let web = with_metadata(&deployment("web", ""), "labels: {app.kubernetes.io/instance: web}");
+    let labelled =
+        |name, labels| with_metadata(&deployment(name, ""), &format!("labels: {{{labels}}}"));
+    let web = labelled("web", "app.kubernetes.io/instance: web, helm.sh/chart: web-1.0.0")
+        + &labelled("backup", "app.kubernetes.io/instance: photos");
     let manifests = object(head, &format!("spec: {{{spec}}}")) + &web + &deployment("bank/db", "");
     let found = with(&manifests, "", &CALICO, |derivation| {
         let denied: Vec<&str> = derivation.denied_namespaces().map(|name| &**name).collect();

@@ -55,7 +55,8 @@ pub fn follow_api_server(object: &Resource, current: &[IpAddr]) -> Option<ApiSer
     };
     let gone: Vec<&RuleEvidence> = in_spec().filter(|rule| is_gone(rule)).collect();
     if !gone.is_empty() {
-        return Some(remove(object, &gone));
+        // The last rules stay: a person may have removed those for the current addresses.
+        return (gone.len() < in_spec().count()).then(|| remove(object, &gone));
     }
     let mut changed = own().any(is_gone).then(|| object.clone())?;
     changed.evidence_mut().retain(|rule| !is_gone(rule));

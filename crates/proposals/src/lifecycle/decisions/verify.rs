@@ -58,7 +58,16 @@ impl Decisions {
         if rules.iter().all(|own| own.example != rule.example) {
             rule.example = known.and_then(|known| known.example.clone());
         }
-        if matches!(rule.provenance, Provenance::Observed | Provenance::Inferred) {
+        // The agent moves the rules that have such evidence to the addresses of the API server.
+        let is_api_server = |peer: &PeerRef| peer.kind.as_deref() == Some("ApiServer");
+        let is_invented = rule.provenance == Provenance::Infrastructure
+            && is_api_server(&rule.peer)
+            && !candidate::list(object).iter().any(|entry| {
+                is_api_server(&entry.peer)
+                    && entry.port == rule.port
+                    && may_include(&rule.peer, &entry.peer)
+            });
+        if is_invented || matches!(rule.provenance, Provenance::Observed | Provenance::Inferred) {
             rule.provenance = known.map_or(Provenance::Manual, |known| known.provenance);
         }
         rule
