@@ -163,7 +163,8 @@ fn both_reporters_count_as_one_connection() {
     await_eq(|| ["received", "repeated"].map(|name| scenario.counter(name)), &[3, 0]);
 }
 
-/// The pods of the `StatefulSet` `web-db` have names like those of a `ReplicaSet` of `web`.
+/// The pods of the `StatefulSet` `web-db` have names like those of a `ReplicaSet` of `web`. Pods that
+/// are gone keep the labels of their flows.
 #[test]
 fn never_resolves_a_workload_by_a_prefix_of_its_name() {
     let calico = Calico::start();
@@ -180,7 +181,11 @@ fn never_resolves_a_workload_by_a_prefix_of_its_name() {
     let rules = || scenario.rules(&["port", "peer/kind", "peer/name", "selector/matchLabels/app"]);
     await_eq(
         rules,
-        &json!([[80, "Deployment", "web", "web"], [81, "StatefulSet", "web-db", "web-db"]]),
+        &json!([
+            [80, "Deployment", "web", "web"],
+            [81, "StatefulSet", "web-db", "web-db"],
+            [82, "Pods", "app=web-gone", "web-gone"]
+        ]),
     );
 }
 
