@@ -10,7 +10,7 @@ shift
 # Our crates are compiled again with counters, and optimized, since speed finds more. Libraries are shared with
 # the other tests.
 export RUSTC_WORKSPACE_WRAPPER=$PWD/fuzz/rustc.sh CARGO_PROFILE_DEV_OPT_LEVEL=1
-names=(recording objects manifests folder)
+names=(recording objects manifests folder selector)
 cargo build --locked --quiet --workspace "${names[@]/#/--example=}"
 [[ $start != build ]] || exit 0
 target=${CARGO_TARGET_DIR:-target}
@@ -22,6 +22,7 @@ seeds() {
     objects) find crates/objects/tests/testdata docs/demo -name '*.yaml' ;;
     manifests) find docs/demo tests/cluster/derive -name '*.yaml' ;;
     folder) find tests/compat -name '*.yaml' ;;
+  selector) echo fuzz/seeds/selector.txt ;;
   esac
 }
 for name in "${names[@]}"; do

@@ -114,7 +114,7 @@ fetch_peers() {
   if has cluster kernel e2e oldest; then peers+=(control-plane kubectl etcd); fi
   if has cluster e2e oldest; then peers+=(helm hubble otelcol); fi
   if has e2e oldest; then peers+=(node addons agnhost); fi
-  if has interop; then peers+=(kubectl otelcol knp-oracle kube-validate); fi
+  if has interop; then peers+=(kubectl otelcol knp-oracle cilium-oracle kube-validate); fi
   for peer in $(printf '%s\n' "${peers[@]}" | awk '!seen[$0]++'); do
     step "peer $peer" tests/peers/build.sh "$peer"
     [[ ! -e $logs/failed ]] || return 0

@@ -23,7 +23,7 @@ pub(crate) use name::{object_name, policy_name, violation_name};
 pub(crate) use print::{
     BufferedPrinter, ColorChoice, colored, has_template, is_colored, print, set_color, set_template,
 };
-pub(crate) use rule::{peers, ports};
+pub(crate) use rule::{peers, ports, restriction};
 pub(crate) use serialize::{
     YAML_SEPARATOR, json, json_line, spec_difference, yaml, yaml_documents, yaml_value,
 };

@@ -1,7 +1,7 @@
 //! Reads the inputs of the commands, and joins them with the learner, the analysis and the folder.
 
 pub(crate) mod agent_status;
-mod cluster_state;
+pub(crate) mod cluster_state;
 pub(crate) mod derivation;
 pub(crate) mod endpoint_filter;
 mod flow_input;

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use netenf_testkit::control_plane::{Client, ControlPlane, Options};
-use netenf_testkit::foreign_crds::POLICY_KINDS;
+use netenf_testkit::foreign_crds::{POLICY_KINDS, plugin_kinds};
 use serde_json::{Value, json};
 
 use crate::agent::{Agent, RULES, account};
@@ -42,6 +42,9 @@ fn granted() -> BTreeSet<String> {
             }
         }
     }
+    // Calico's kinds are listed in the group that stores them, and watched in the first group that
+    // has them. Here that is the other one.
+    granted.retain(|permission| !permission.starts_with("watch crd.projectcalico.org/"));
     granted
 }
 
@@ -147,7 +150,7 @@ fn the_agent_uses_exactly_its_permissions() {
     let options = Options {
         audit: true,
         admission: vec![PLUGIN],
-        schemaless_kinds: POLICY_KINDS.into(),
+        schemaless_kinds: POLICY_KINDS.into_iter().chain(plugin_kinds()).collect(),
         ..Options::default()
     };
     let plane = new_plane(options);

@@ -25,6 +25,7 @@ use crate::root;
 mod derive;
 mod engine;
 mod folder;
+mod languages;
 mod measure;
 mod objects;
 mod page;
@@ -35,13 +36,14 @@ mod verdicts;
 type Section = (&'static str, Benchmark);
 
 /// The sections of a run that names none.
-const DEFAULT_SECTIONS: [Section; 11] = [
+const DEFAULT_SECTIONS: [Section; 12] = [
     ("recording", Function(recording::compare)),
     ("memory", Function(recording::measure_memory)),
     ("folder", Function(folder::run)),
     ("objects", Function(objects::run)),
     ("derive", Function(derive::run)),
     ("verdicts", Function(verdicts::run)),
+    ("languages", Function(languages::run)),
     ("monitor", Test("cluster", "scale::monitor_benchmark::figures")),
     ("agent", Test("cluster", "scale::benchmark::figures")),
     ("sources", Test("cluster", "live::benchmark::figures")),

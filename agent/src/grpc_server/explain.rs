@@ -7,7 +7,7 @@ use netenf_analysis::error::{Hint, QueryError, QueryErrorKind};
 use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_analysis::query::{
     ApplicablePolicies, NoRecordedSelectors, PolicyScope, Query, QueryAnswer, QueryContext,
-    applicable_policies, trust_domain, without_rules,
+    applicable_policies, in_scope, trust_domain, without_rules,
 };
 use netenf_analysis::reachability::Reachability;
 use netenf_policy::{Direction, Endpoint, ExplainedDecision, Layer, Protocol};
@@ -87,7 +87,7 @@ pub(super) fn response(
     let OwnObjects { resources, applicable, monitored_policies } =
         own_objects(service, query.scope);
     let lock_index = || service.index.read().unwrap_or_else(PoisonError::into_inner);
-    let policies = lock_index().policies_with(&applicable.policies);
+    let policies = in_scope(lock_index().policies_with(&applicable.policies), query.scope);
     // The index is unlocked meanwhile, so that changes of the cluster and learning do not wait.
     let reachability = Reachability::new(&policies);
     let index = lock_index();

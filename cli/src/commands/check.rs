@@ -4,7 +4,7 @@ use netenf_analysis::endpoint::endpoint_name;
 use netenf_analysis::query::{Query, QueryAnswer, Verdict};
 use netenf_api::Tier as ApiTier;
 use netenf_policy::{
-    DecisionReason, ExplainedDecision, Explanation, PolicyObject, Protocol, RuleId,
+    DecisionReason, ExplainedDecision, Explanation, Layer, PolicyObject, Protocol, RuleId, Tier,
 };
 use serde_json::{Value, json};
 
@@ -21,7 +21,7 @@ mod all;
 /// native policies in -f and --cluster-state count, and the policies in --dir that protect;
 /// --assume-protect also counts monitoring policies and proposals. Exits with 0 if the connection
 /// is allowed, with 1 if it is denied, and with 3 if there is no answer: an endpoint is not found,
-/// or the verdict depends on the unknown address of a domain name.
+/// or the verdict depends on something unknown, such as the address of a domain name.
 ///
 /// An endpoint is [NAMESPACE/]KIND/NAME, [NAMESPACE/]pod/NAME, node/NAME, namespace/NAME, an
 /// address, a CIDR outside the cluster, a domain name, world, host or apiserver. The destination
@@ -221,6 +221,13 @@ fn rule_json(rule: &RuleId) -> Value {
     });
     if let Some(name) = &rule.name {
         value["ruleName"] = json!(&**name);
+    }
+    if ![Tier::ADMIN, Tier::NETWORK_POLICY, Tier::BASELINE]
+        .iter()
+        .any(|tier| tier.name == rule.tier.name)
+        && rule.tier.layer == Layer::Network
+    {
+        value["tierName"] = json!(rule.tier.name);
     }
     value
 }

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use netenf_analysis::query::{PolicyScope, QueryContext, applicable_policies, qualified_name};
+use netenf_analysis::query::{
+    PolicyScope, QueryContext, applicable_policies, in_scope, qualified_name,
+};
 use netenf_analysis::reachability::{Link, LinkEndpoint, Reachability};
 use netenf_api::Mode;
 use netenf_learn::Workload;
@@ -123,8 +125,15 @@ impl Args {
         let monitoring: Vec<Resource> =
             context.resources.iter().filter(is_monitoring).cloned().collect();
         let policies = applicable_policies(&monitoring, PolicyScope::AssumeProtect).policies;
-        let policies: Vec<_> =
+        let mut policies: Vec<_> =
             policies.iter().map(|policy| context.index.with_mesh_scope(policy)).collect();
+        // Calico's staged policies only monitor too.
+        let staged = context
+            .index
+            .plugin_policies()
+            .iter()
+            .filter(|policy| policy.is_staged && !self.input.assume_protect);
+        policies.extend(in_scope(staged.cloned().collect(), PolicyScope::AssumeProtect));
         Reachability::new(&policies)
     }
 }

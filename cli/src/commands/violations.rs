@@ -159,7 +159,9 @@ impl Args {
         recording_report::report_funnel(&outcome.funnel, &summary);
         recording_report::warn_missing_owners(&index);
         recording_report::warn_unknown_workloads(&outcome, &index);
-        Ok((entries, violation_list::denials_by_others(&policies, &outcome)))
+        let (denials, differences) = violation_list::denials_by_others(&policies, &outcome, &index);
+        crate::wiring::cluster_state::report_diagnostics(differences.iter());
+        Ok((entries, denials))
     }
 
     /// The message if nothing is listed, with the next command if one helps.

@@ -1,7 +1,8 @@
 //! Peers and ports of policy rules as text.
 
 use netenf_policy::{
-    Entity, Namespaces, Operator, Peer, Port, PortMatch, PortRange, Rule, Selector,
+    Condition, Entity, MeshMode, Namespaces, Operator, Peer, PodSet, Port, PortMatch, PortRange,
+    Property, Rule, Selector, ValueTest,
 };
 
 /// The label with the name of a namespace.
@@ -19,6 +20,7 @@ pub(crate) fn ports(rule: &Rule) -> Vec<String> {
     let text = |port: &Port| match port {
         Port::Protocol(port) => self::port(port),
         Port::Named(name) => format!("port {name}"),
+        Port::Other(protocol) => protocol.to_string(),
         Port::Unknown => UNKNOWN.to_owned(),
     };
     match &rule.ports {
@@ -27,9 +29,19 @@ pub(crate) fn ports(rule: &Rule) -> Vec<String> {
     }
 }
 
+/// What limits a rule besides its peers and ports.
+pub(crate) fn restriction(rule: &Rule) -> Option<String> {
+    let requests = rule.is_for_requests().then(|| "some HTTP requests".to_owned());
+    let parts: Vec<String> = requests
+        .into_iter()
+        .chain(rule.subject_condition().map(|pods| format!("if {}", condition(pods))))
+        .collect();
+    (!parts.is_empty()).then(|| parts.join(", "))
+}
+
 fn peer(peer: &Peer) -> String {
     match peer {
-        Peer::Pods(set) => format!("{} in {}", pods(&set.pods), namespaces(&set.namespaces)),
+        Peer::Pods(set) => pod_set(set),
         Peer::Nodes(selector) if selector.is_empty() => "all nodes".to_owned(),
         Peer::Nodes(selector) => format!("nodes {}", self::selector(selector)),
         Peer::Networks { blocks, except } if except.is_empty() => join(blocks),
@@ -39,7 +51,64 @@ fn peer(peer: &Peer) -> String {
         Peer::Entity(Entity::All) => "everyone".to_owned(),
         Peer::Entity(Entity::Cluster) => "all pods and nodes".to_owned(),
         Peer::Entity(Entity::World) => "everyone outside the cluster".to_owned(),
+        Peer::Matching(matching) => condition(matching),
         Peer::Unknown => UNKNOWN.to_owned(),
+    }
+}
+
+fn pod_set(set: &PodSet) -> String {
+    format!("{} in {}", pods(&set.pods), namespaces(&set.namespaces))
+}
+
+fn condition(whole: &Condition) -> String {
+    let part = |part: &Condition| match part {
+        Condition::All(_) | Condition::Any(_) => format!("({})", condition(part)),
+        _ => condition(part),
+    };
+    match whole {
+        Condition::All(parts) if parts.is_empty() => "everyone".to_owned(),
+        Condition::Any(parts) if parts.is_empty() => "nobody".to_owned(),
+        Condition::All(parts) => parts.iter().map(part).collect::<Vec<_>>().join(" and "),
+        Condition::Any(parts) => parts.iter().map(part).collect::<Vec<_>>().join(" or "),
+        Condition::Not(inner) => format!("not {}", part(inner)),
+        Condition::Pods(set) => pod_set(set),
+        Condition::Property(name, test) => property(name, test),
+        Condition::Nodes(selector) => peer(&Peer::Nodes(selector.clone())),
+        Condition::NodeNamed(name) if **name == *netenf_policy::endpoint::API_SERVER_NODE => {
+            "the API server".to_owned()
+        }
+        Condition::NodeNamed(name) => format!("node/{name}"),
+        Condition::OwnNode => "the own node".to_owned(),
+        Condition::World => "outside the cluster".to_owned(),
+        Condition::Networks(blocks) => join(blocks),
+        Condition::Name(glob) => glob.to_string(),
+        Condition::Mesh(MeshMode::Outside) => "outside the mesh".to_owned(),
+        Condition::Mesh(MeshMode::Ambient) => "in ambient mode".to_owned(),
+        Condition::Mesh(MeshMode::Sidecar) => "with a sidecar".to_owned(),
+        Condition::Identity(principal) if *principal.0 == *"*" => "in the mesh".to_owned(),
+        Condition::Identity(principal) => principal.0.to_string(),
+        Condition::Waypoint(None) => "at a waypoint".to_owned(),
+        Condition::Waypoint(Some(name)) => format!("at the waypoint {name}"),
+        Condition::WaypointService(name) => format!("at the waypoint of Service {name}"),
+        Condition::Unknown(reason) => format!("unknown: {reason}"),
+    }
+}
+
+fn property(property: &Property, test: &ValueTest) -> String {
+    let name = match property {
+        Property::Label(key) => key.to_string(),
+        Property::Namespace | Property::IdentityNamespace => "namespace".to_owned(),
+        Property::NamespaceLabel(key) => format!("namespace label {key}"),
+        Property::Account => "service account".to_owned(),
+        Property::AccountLabel(key) => format!("service account label {key}"),
+    };
+    match test {
+        ValueTest::Exists => format!("has {name}"),
+        ValueTest::In(values) if values.len() == 1 => format!("{name}={}", values[0]),
+        ValueTest::In(values) => format!("{name} in ({})", values.join(",")),
+        ValueTest::Contains(part) => format!("{name}=*{part}*"),
+        ValueTest::StartsWith(prefix) => format!("{name}={prefix}*"),
+        ValueTest::EndsWith(suffix) => format!("{name}=*{suffix}"),
     }
 }
 

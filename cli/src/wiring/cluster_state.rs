@@ -1,5 +1,6 @@
 //! Reads Kubernetes objects from files, folders, standard input and a cluster.
 
+use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -8,7 +9,7 @@ use netenf_client::{Connection, ListedResource};
 use netenf_input::Input;
 use netenf_objects::object::{Detail, Entry, read_objects};
 use netenf_objects::translation::UnsupportedPolicy;
-use netenf_objects::translation::{PolicyKind, Scope};
+use netenf_objects::translation::{PolicyDocument, PolicyKind, Scope};
 use netenf_objects::{Diagnostic, Index, Object};
 use netenf_workflow::UserMessage;
 
@@ -34,6 +35,8 @@ pub(super) struct ClusterObjects {
     /// Whether the user may not list some objects of the cluster.
     pub(super) is_incomplete: bool,
     count: usize,
+    /// The file of each policy of a network plugin or mesh, by the name of the policy.
+    files: BTreeMap<String, String>,
 }
 
 /// Reads the objects of `--cluster-state`, and reports those that are not valid.
@@ -114,13 +117,28 @@ impl ClusterObjects {
         namespace: Option<&str>,
     ) -> Result<(), CommandError> {
         read_files(path, flag, &mut |location, text| {
-            read_objects(location, text, Detail::Used, &mut |entry| self.add(entry, namespace))
+            let known = self.policies.len();
+            read_objects(location, text, Detail::Used, &mut |entry| self.add(entry, namespace))?;
+            let names = self.policies[known..].iter().filter_map(plugin_policy_name);
+            self.files.extend(names.map(|name| (name, location.to_owned())));
+            Ok(())
+        })
+    }
+
+    /// The problems of the policies in the index, each with its file if that is known.
+    pub(super) fn policy_diagnostics(&self) -> impl Iterator<Item = Diagnostic> {
+        self.index.diagnostics().map(|Diagnostic { location, message }| {
+            let file = location.split(": ").next().and_then(|name| self.files.get(name));
+            let location =
+                file.map_or_else(|| location.clone(), |file| format!("{file}: {location}"));
+            Diagnostic { location, message: message.clone() }
         })
     }
 
     /// Reports the problems, and returns the index.
     fn into_index(self, reporter: &Reporter) -> Index {
-        let diagnostics = self.diagnostics.iter().chain(self.index.diagnostics());
+        let of_policies: Vec<Diagnostic> = self.policy_diagnostics().collect();
+        let diagnostics = self.diagnostics.iter().chain(&of_policies);
         reporter.send(UserMessage::of_diagnostics(diagnostics));
         self.index
     }
@@ -162,6 +180,19 @@ impl ClusterObjects {
     }
 }
 
+/// The name of an object of Cilium, Calico or Istio, as diagnostics have it.
+fn plugin_policy_name(object: &Object) -> Option<String> {
+    let (Object::PolicyDocument(PolicyDocument { document, .. }) | Object::Other(document)) =
+        object
+    else {
+        return None;
+    };
+    let kind = PolicyKind::of_document(document)
+        .filter(|kind| PolicyKind::of_kubernetes().all(|own| own != *kind))?;
+    let text = |name: &str| document["metadata"][name].as_str();
+    Some(kind.object(text("namespace").unwrap_or("default"), text("name")?).to_string())
+}
+
 /// Passes the name and the text of each file of `path`, which is the value of `flag`, to `read`.
 pub(super) fn read_files(
     path: &Path,
@@ -184,7 +215,7 @@ pub(super) fn read_files(
 }
 
 /// Prints the first diagnostics as warnings, and the number of the others.
-pub(super) fn report_diagnostics<'a>(diagnostics: impl Iterator<Item = &'a Diagnostic>) {
+pub(crate) fn report_diagnostics<'a>(diagnostics: impl Iterator<Item = &'a Diagnostic>) {
     Reporter::default().send(UserMessage::of_diagnostics(diagnostics));
 }
 
@@ -222,9 +253,7 @@ fn has_objects(path: &Path) -> bool {
 /// The resources of all kinds of policies that other projects define.
 pub(super) fn policy_resources() -> impl Iterator<Item = ListedResource> {
     PolicyKind::all().map(|kind| {
-        let (plural, group) = kind.plural_and_group();
-        let api_versions =
-            kind.versions().iter().map(|version| format!("{group}/{version}")).collect();
+        let (plural, api_versions) = (kind.plural_and_group().0, kind.api_versions().collect());
         ListedResource { plural, api_versions, is_namespaced: kind.scope() == Scope::Namespace }
     })
 }

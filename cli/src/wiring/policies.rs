@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_analysis::query::{
-    PolicyScope, QueryContext, RecordedSelectors, applicable_policies, trust_domain,
+    PolicyScope, QueryContext, RecordedSelectors, applicable_policies, in_scope, trust_domain,
     written_authorization_policy,
 };
 use netenf_analysis::reachability::Reachability;
@@ -151,9 +151,10 @@ impl PolicyInput {
                 "add --dir, -f or --cluster-state, for example with the output of {GET_STATE}"
             )));
         }
-        let ClusterObjects { index, policies, mut diagnostics, is_incomplete, .. } =
-            self.read_objects(global)?;
-        diagnostics.extend(index.diagnostics().cloned());
+        let objects = self.read_objects(global)?;
+        let of_policies: Vec<Diagnostic> = objects.policy_diagnostics().collect();
+        let ClusterObjects { index, policies, mut diagnostics, is_incomplete, .. } = objects;
+        diagnostics.extend(of_policies);
         diagnostics.extend(equal_priorities(&index));
         Ok(Sources {
             index: index.into(),
@@ -193,7 +194,8 @@ impl Sources {
         let applicable = applicable_policies(&resources, scope);
         let mut ours = applicable.policies;
         ours.extend(other_istio_policies(policies, &ours));
-        let ignored = find_ignored(policies, &ours, &mut diagnostics);
+        let mut ignored = find_ignored(policies, &ours, &mut diagnostics);
+        ignored.extend(index.partly_evaluated_policies().iter().map(IgnoredPolicy::in_part));
         diagnostics.extend(applicable.diagnostics);
         diagnostics.extend(index.conflicts(&ours));
         let edges = OnceCell::new();
@@ -203,7 +205,7 @@ impl Sources {
             resources,
             edges,
             accounts: OnceCell::new(),
-            policies: index.policies_with(&ours),
+            policies: in_scope(index.policies_with(&ours), scope),
             diagnostics,
             ignored,
             is_incomplete: self.is_incomplete,
@@ -245,7 +247,7 @@ fn other_istio_policies(objects: &[Object], evaluated: &[Arc<Policy>]) -> Vec<Ar
 
 /// Reports the policies of `--cluster-state` that `--filename` replaces.
 fn report_replaced(state: &[Object], files: &[Object]) {
-    let known: Vec<String> = state.iter().filter_map(policy_name).collect();
+    let known: BTreeSet<String> = state.iter().filter_map(policy_name).collect();
     for name in files.iter().filter_map(policy_name).filter(|name| known.contains(name)) {
         report_note(&format!("{name} of -f replaces the one of --cluster-state"));
     }
@@ -272,10 +274,7 @@ fn policy_name(object: &Object) -> Option<String> {
             let namespace = metadata.namespace.as_deref().unwrap_or("default");
             Some(format!("NetworkPolicy {namespace}/{}", metadata.name.as_deref()?))
         }
-        Object::PolicyDocument(policy) => {
-            let name = policy.document.pointer("/metadata/name")?.as_str()?;
-            Some(format!("{} {name}", policy.kind))
-        }
+        Object::PolicyDocument(policy) => Some(policy.object().to_string()),
         _ => None,
     }
 }

@@ -2,11 +2,12 @@
 //!
 //! - The code of the API server validates our CRDs, proposals, policies and exported objects.
 //! - kubectl runs the plugin.
-//! - kube-network-policies gives the verdicts that we compare ours with.
+//! - kube-network-policies and Cilium give the verdicts that we compare ours with.
 #![expect(clippy::unwrap_used, clippy::panic, reason = "test helpers may panic")]
 
 #[path = "../it/candidates.rs"]
 mod candidates;
+mod cilium;
 mod folder;
 mod invalid_fields;
 mod invalid_objects;

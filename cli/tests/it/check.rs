@@ -388,10 +388,10 @@ fn reports_policies_that_it_cannot_evaluate() {
     let environment = Environment::new();
     let policy = ingress("api", "api", "");
     environment.write(
-        "cilium.yaml",
+        "antrea.yaml",
         policy.replace(
             "networking.k8s.io/v1, kind: NetworkPolicy",
-            "cilium.io/v2, kind: CiliumNetworkPolicy",
+            "crd.antrea.io/v1beta1, kind: NetworkPolicy",
         ),
     );
     environment.write("typing.yaml", policy.replace("kind: NetworkPolicy", "kind: NetworkPolciy"));
@@ -402,7 +402,7 @@ fn reports_policies_that_it_cannot_evaluate() {
             "check --from deploy/web --to deploy/api:8080 -n shop -o json -f {file} -f state.yaml"
         ))
     };
-    insta::assert_snapshot!(check("cilium.yaml"), @r#"
+    insta::assert_snapshot!(check("antrea.yaml"), @r#"
     exit 0
     ----- stdout -----
     {
@@ -418,7 +418,7 @@ fn reports_policies_that_it_cannot_evaluate() {
         "verdict": "allow"
       },
       "leftOut": [
-        "CiliumNetworkPolicy shop/api"
+        "NetworkPolicy shop/api"
       ],
       "pairs": 1,
       "port": 8080,
@@ -428,7 +428,7 @@ fn reports_policies_that_it_cannot_evaluate() {
       "verdict": "allow"
     }
     ----- stderr -----
-    warning: CiliumNetworkPolicy shop/api: ignored: policies of cilium.io/v2 are not supported
+    warning: NetworkPolicy shop/api: ignored: policies of crd.antrea.io/v1beta1 are not supported
     "#);
     for file in ["typing.yaml", "broken.yaml", "no.yaml"] {
         assert_eq!(check(file).code, 3, "{}", check(file));

@@ -63,11 +63,12 @@ fn an_audit_fails_on_the_chosen_differences() {
         |flags| environment.run(&format!("derive -f manifests --against wide.yaml{flags}")).code;
     assert_eq!([code(""), code(" --fail-on blocked")], [1, 0]);
     environment.write("cilium.yaml", environment.run_ok("derive -f manifests --enforcer cilium"));
-    assert_eq!(
-        environment.run("derive -f manifests --against cilium.yaml").code,
-        3,
-        "they are not evaluated"
-    );
+    let audit = environment.run("derive -f manifests --against cilium.yaml");
+    assert_eq!(audit.code, 0, "{audit}");
+    let written = environment.run_ok("derive -f manifests --enforcer cilium");
+    environment.write("cilium.yaml", written.replace("8080", "80"));
+    let audit = environment.run("derive -f manifests --against cilium.yaml --fail-on blocked");
+    assert_eq!(audit.code, 1, "{audit}");
 }
 
 #[rstest]

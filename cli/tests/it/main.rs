@@ -33,6 +33,7 @@ mod get;
 mod help;
 mod history;
 mod installation;
+mod languages;
 mod learn;
 mod manual_edits;
 mod node_recording;

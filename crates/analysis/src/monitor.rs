@@ -14,12 +14,14 @@ use netenf_proposals::lifecycle::peer::{address_blocks, is_added_for_network};
 use netenf_proposals::native_policy::NativePolicyKind;
 use netenf_proposals::render;
 
+mod comparison;
 mod compiled;
 mod denial_by_others;
 mod endpoint;
 mod traffic;
 mod violation;
 
+pub use comparison::{Comparison, compare_with_source};
 pub use compiled::Monitor;
 pub use denial_by_others::denials_by_others;
 use traffic::TrafficEvaluator;

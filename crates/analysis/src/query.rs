@@ -35,12 +35,13 @@ mod name_resolution;
 mod network_note;
 mod policies;
 mod unknown_address;
+mod waypoint;
 
 pub use answer::{FamilyVerdicts, QueryAnswer, Verdict};
 pub use connection::Query;
 pub use identity::trust_domain;
 pub use policies::{
-    ApplicablePolicies, PolicyScope, applicable_policies, without_rules,
+    ApplicablePolicies, PolicyScope, applicable_policies, in_scope, without_rules,
     written_authorization_policy,
 };
 
@@ -358,7 +359,8 @@ impl QueryContext<'_> {
             selector.match_labels.clone().unwrap_or_default().into_iter().collect();
         let (selector, _) = translation::selector(&selector);
         let is_selected = !selector.is_empty() && selector.matches(&labels);
-        is_selected.then(|| PodEndpoint { labels, ..self.index.any_pod_in(&workload.namespace) })
+        let pod = PodEndpoint { labels, ..self.index.pod_in(&workload.namespace) };
+        is_selected.then(|| self.index.with_traits(pod, None))
     }
 }
 

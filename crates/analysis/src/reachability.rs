@@ -15,8 +15,8 @@ use netenf_learn::Workload;
 use netenf_policy::address_range::{self, AddressRange};
 use netenf_policy::endpoint::unrestricted_reason;
 use netenf_policy::{
-    CompiledEndpoint, Connection, Direction, DomainCache, Endpoint, Engine, Explanation, Layer,
-    Policies, Policy, Protocol, Selector, Transport, TransportSet,
+    CompiledEndpoint, Condition, Connection, Direction, DomainCache, Doubt, Endpoint, Engine,
+    Explanation, Layer, Policies, Policy, Protocol, RuleId, Selector, Transport, TransportSet,
 };
 
 use netenf_objects::index::Index;
@@ -49,6 +49,12 @@ pub struct Reachability {
     names_ipv6: bool,
     /// All node selectors of the policies.
     node_selectors: BTreeSet<Selector>,
+    /// The policies that tell a pod's own node from others.
+    for_own_node: Vec<Arc<Policy>>,
+    /// Whether policies tell nodes apart by their names.
+    names_nodes: bool,
+    /// Whether a policy has conditions, which may be undecided.
+    has_conditions: bool,
 }
 
 /// A workload with its endpoints in groups that policies treat alike.
@@ -65,6 +71,10 @@ pub struct Answer {
     pub pairs: usize,
     /// Number of them for which the connection is denied.
     pub denied: usize,
+    /// Set if no pair is certainly denied, and one may be.
+    pub doubt: Option<Doubt>,
+    /// The rules by which only some HTTP requests pass, if the connection is allowed.
+    pub narrowing: Vec<RuleId>,
 }
 
 /// What is allowed from one place to another.
@@ -94,7 +104,19 @@ impl Reachability {
     pub fn new<'a>(policies: impl IntoIterator<Item = &'a Arc<Policy>>) -> Self {
         let policies: Vec<Arc<Policy>> = policies.into_iter().cloned().collect();
         let blocks: BTreeSet<_> = policies.iter().flat_map(|policy| policy.blocks()).collect();
+        let has = |policy: &Arc<Policy>, is_wanted: fn(&Condition) -> bool| {
+            policy.conditions().any(is_wanted)
+        };
         Self {
+            for_own_node: policies
+                .iter()
+                .filter(|policy| has(policy, |leaf| *leaf == Condition::OwnNode))
+                .cloned()
+                .collect(),
+            names_nodes: policies.iter().any(|policy| {
+                has(policy, |leaf| matches!(leaf, Condition::OwnNode | Condition::NodeNamed(_)))
+            }),
+            has_conditions: policies.iter().any(|policy| has(policy, |_| true)),
             engine: Arc::new(Engine::of_policies(policies.iter().cloned())),
             domains: DomainCache::default(),
             world: address_range::split_at_blocks(&blocks),
@@ -137,11 +159,25 @@ impl Reachability {
             })
         };
         let denied: Vec<_> = pairs.iter().filter(is_denied).collect();
-        let shown = denied.first().copied().or(pairs.first())?;
-        let (source, destination) = (shown.source.clone(), shown.destination.clone());
-        let interpreter = self.interpreter(self.selecting_any([&source, &destination]));
-        let connection = Connection { source, destination, protocol, port };
+        let interpret = |pair: &EndpointPair<'_>| {
+            let (source, destination) = (pair.source.clone(), pair.destination.clone());
+            let interpreter = self.interpreter(self.selecting_any([&source, &destination]));
+            (interpreter, Connection { source, destination, protocol, port })
+        };
+        let doubt = |pair: &EndpointPair<'_>| {
+            let (interpreter, connection) = self.has_conditions.then(|| interpret(pair))?;
+            interpreter.doubt(&connection)
+        };
+        let certain = denied.iter().find(|pair| doubt(pair).is_none());
+        let shown = certain.or(denied.first()).copied().or(pairs.first())?;
+        let (interpreter, connection) = interpret(shown);
         Some(Answer {
+            doubt: doubt(shown),
+            narrowing: if denied.is_empty() {
+                interpreter.narrowing_rules(&connection)
+            } else {
+                Vec::new()
+            },
             explanation: interpreter.explain(&connection),
             endpoints: (connection.source, connection.destination),
             pairs: pairs.len(),

@@ -111,9 +111,28 @@ pub fn evaluate(
 }
 
 /// The connections that the source of a recording reports as denied by other policies than
-/// `policies`, the latest first.
-pub fn denials_by_others(policies: &[MonitoredPolicy], learned: &LearningResult) -> Vec<Violation> {
-    monitor::merge_violations(monitor::denials_by_others(policies, &learned.denials))
+/// `policies`, the latest first. Also returns a warning for each way in which the source and the
+/// policies of the cluster disagree.
+pub fn denials_by_others(
+    policies: &[MonitoredPolicy],
+    learned: &LearningResult,
+    index: &Index,
+) -> (Vec<Violation>, Vec<Diagnostic>) {
+    let monitor::Comparison { mut attributed, only_reported, only_evaluated } =
+        monitor::compare_with_source(index, policies, learned);
+    attributed.extend(monitor::denials_by_others(policies, &learned.denials));
+    let differences = [
+        (only_reported, "denied, and the policies allow"),
+        (only_evaluated, "allowed, and policies of the cluster deny"),
+    ];
+    let warnings = differences.into_iter().filter_map(|(edges, what)| {
+let first = edges.first()?;
+let [source, destination] = [&first.source, &first.destination].map(|end| end.peer.name.as_deref().map(str::to_owned).or(end.peer.address.map(|address| address.to_string())).unwrap_or_else(|| "?".to_owned()));
+let example = format!("{source} -> {destination} {}/{}", first.port, first.protocol.name());
+let message = format!("connections that it reports as {what}: {}, such as {example}; the objects may be from another time", edges.len());
+Some(Diagnostic { location: "the flow source".to_owned(), message })
+});
+    (monitor::merge_violations(attributed), warnings.collect())
 }
 
 /// The policy that denied the connections, as `KIND/NAMESPACE/NAME`.

@@ -75,7 +75,8 @@ impl Kind {
 
     /// Every kind.
     pub fn all() -> impl Iterator<Item = Self> {
-        let evaluated = PolicyKind::evaluated().map(Self::Evaluated);
+        let evaluated =
+            PolicyKind::all().filter(|kind| !kind.is_also_written()).map(Self::Evaluated);
         Self::REQUIRED.into_iter().chain(evaluated).chain([Self::AuthorizationPolicy])
     }
 
@@ -83,7 +84,7 @@ impl Kind {
     pub fn for_enforcing() -> impl Iterator<Item = Self> {
         let required =
             [Self::Namespace, Self::Node, Self::Pod, Self::DaemonSet, Self::NetworkPolicy];
-        required.into_iter().chain(PolicyKind::evaluated().map(Self::Evaluated))
+        required.into_iter().chain(PolicyKind::of_kubernetes().map(Self::Evaluated))
     }
 
     /// The name of its resource and group. It is also the name of its custom resource definition,
@@ -106,6 +107,15 @@ impl Kind {
             Self::Policy => "workloadnetworkpolicies.networkenforcer.kubewarden.io",
             Self::Evaluated(kind) => kind.resource(),
             Self::AuthorizationPolicy => "authorizationpolicies.security.istio.io",
+        }
+    }
+
+    /// Its resource in each API group that may serve it.
+    pub fn resources(self) -> Vec<&'static str> {
+        if let Self::Evaluated(kind) = self {
+            kind.resources().collect()
+        } else {
+            vec![self.resource()]
         }
     }
 

@@ -98,7 +98,13 @@ pub fn denials(
         let mut pairs =
             sources.iter().flat_map(|source| servers.iter().map(move |server| (source, server)));
         pairs.any(|(source, server)| {
-            let allowed = allowed(policies, direction, source, server);
+            let mut allowed = allowed(policies, direction, source, server);
+            // Cilium knows the API server and names as such, whatever their addresses are.
+            let [client, target] = [(&edge.source, source), (&edge.destination, server)]
+                .map(|(end, endpoint)| by_entity(end).unwrap_or_else(|| endpoint.clone()));
+            if (&client, &target) != (source, server) {
+                allowed = allowed.union(&self::allowed(policies, direction, &client, &target));
+            }
             let has = |port| !has_ports(&to_set(port).difference(&allowed));
             match (edge.port, &edge.destination) {
                 (None, EdgeEnd::Symbol(Symbol::ApiServer)) => {
@@ -155,6 +161,18 @@ pub fn endpoints(derivation: &Derivation<'_>, peer: &EdgeEnd) -> Option<Vec<Endp
         }])
     };
     Some(derivation.bind(peer).into_iter().map(endpoints).collect::<Option<Vec<_>>>()?.concat())
+}
+
+/// What stands for a peer that policies can also name without an address.
+fn by_entity(peer: &EdgeEnd) -> Option<Endpoint> {
+    match peer {
+        EdgeEnd::Symbol(Symbol::ApiServer | Symbol::WebhookClients) => Some(Endpoint::api_server()),
+        EdgeEnd::DomainName(name) => {
+            netenf_policy::dns::DomainName::parse(&name.replace('*', "any"))
+                .map(Endpoint::DomainName)
+        }
+        _ => None,
+    }
 }
 
 fn any_pod(derivation: &Derivation<'_>, namespace: &Arc<str>, labels: &Labels) -> PodEndpoint {

@@ -39,9 +39,11 @@ mod enforcement;
 mod engine_feed;
 mod hidden_client;
 mod istio;
+mod languages;
 mod native_policy;
 mod node;
 mod pod;
+mod pod_traits;
 mod policy;
 mod probe;
 mod route;
@@ -107,6 +109,7 @@ pub struct Index {
     /// Which pods and nodes these plugins match by address; `None` if none enforces policies.
     address_matching: Option<AddressMatching>,
     istio: IstioObjects,
+    languages: languages::Languages,
     /// Policies that decide about connections and are not evaluated, by their objects.
     unsupported_policies: BTreeMap<(Kind, ObjectKey), UnsupportedPolicy>,
 }
@@ -161,6 +164,8 @@ struct Pod {
     account: Arc<str>,
     /// When the kubelet accepted it, shortly before it got its addresses.
     start: Option<Timestamp>,
+    /// How Istio has added it to the mesh, if it has.
+    mesh: Option<netenf_policy::MeshMode>,
     /// When it released them.
     end: Option<Timestamp>,
 }
@@ -227,6 +232,7 @@ enum Origin {
 #[derive(Debug, Clone)]
 #[cfg_attr(test, derive(PartialEq))]
 struct Service {
+    labels: Labels,
     selector: Labels,
     /// All addresses: those in the cluster, external ones and those of load balancers.
     addresses: BTreeSet<IpAddr>,
@@ -260,6 +266,8 @@ struct ServicePort {
     port: u16,
     target: Target,
     node_port: Option<u16>,
+    /// Whether it declares another protocol than HTTP.
+    is_opaque: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -290,7 +298,7 @@ impl Index {
 
     /// The policies that decide about connections and are not evaluated.
     pub fn unsupported_policies(&self) -> impl Iterator<Item = &UnsupportedPolicy> {
-        self.unsupported_policies.values()
+        self.unsupported_policies.values().chain(self.partly_evaluated_policies())
     }
 
     /// Labels of a namespace, always with the label of its own name.

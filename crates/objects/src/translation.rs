@@ -5,6 +5,8 @@
 //! cluster-wide policy it is [`Peer::Unknown`](netenf_policy::Peer::Unknown) or
 //! [`Port::Unknown`](netenf_policy::Port::Unknown), which close the whole rule.
 //!
+//! The policies of Cilium, Calico and Istio depend on other objects; `languages.rs` translates them.
+//!
 //! To add a kind of policy, write a module here that translates its documents, as `cluster_policy`
 //! does, and a row in `kind.rs`. Reading, indexing, the agent's watches and the plugin's lists
 //! follow the table, and a test names the RBAC rules that are missing. Policies of other APIs that
@@ -13,18 +15,29 @@
 use netenf_policy::{Layer, Tier};
 
 mod authorization_policy;
+mod calico;
 mod cidr;
+mod cilium;
 mod cluster_policy;
+mod condition;
 mod field;
 mod kind;
+mod languages;
+mod lookup;
+mod mesh;
 mod network_policy;
 mod policy_types;
 mod selector;
 mod unsupported;
 
 pub use authorization_policy::authorization_policy;
+
 pub use cidr::parse_cidr;
+pub(crate) use kind::Family;
 pub use kind::{PolicyDocument, PolicyKind, Scope};
+pub use languages::with_staged_in_force;
+pub(crate) use languages::{CiliumSettings, Translation};
+pub(crate) use lookup::{Lookup, RunningPlugin, ServiceView, Topic};
 pub use network_policy::{is_port_name, network_policy};
 pub use selector::selector;
 pub use unsupported::UnsupportedPolicy;

@@ -5,10 +5,12 @@ use std::sync::Arc;
 
 pub mod answer;
 pub mod cache;
+mod glob;
 pub mod tree;
 
 pub use answer::{Answer, DnsClient, Record, RecordData};
 pub use cache::{AnswerError, CacheScope, CacheSettings, DomainCache};
+pub use glob::NameGlob;
 pub use tree::DomainTree;
 
 /// The maximum length of a name as text (RFC 1035, 2.3.4).

@@ -10,6 +10,9 @@ use crate::label::Labels;
 use crate::peer::PodLabels;
 use crate::port::{NamedPort, Protocol};
 
+/// The name of [`Endpoint::api_server`]. No node can have it.
+pub const API_SERVER_NODE: &str = "_apiserver";
+
 /// A connection between two endpoints.
 #[derive(Debug, Clone)]
 pub struct Connection {
@@ -65,12 +68,68 @@ pub struct PodEndpoint {
     pub ports: Vec<NamedPort>,
     /// Its identity in a mesh, without `spiffe://`, if it has one.
     pub identity: Option<Arc<str>>,
+    /// What only conditions ask about.
+    pub traits: PodTraits,
+}
+
+/// The properties of a pod that the policies of network plugins and meshes match.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct PodTraits {
+    /// The name of its service account, if it is known.
+    pub account: Option<Arc<str>>,
+    /// The labels of its service account, if they are known.
+    pub account_labels: Option<Labels>,
+    /// Whether and how it is in the mesh, if that is known.
+    pub mesh: Option<MeshMode>,
+    /// Set if the endpoint stands for the waypoint in front of the pod.
+    pub waypoint: Option<Waypoint>,
+    /// Whether policies also decide about connections from its own node.
+    pub restricts_own_node: bool,
+}
+
+/// What enforces the policies of a mesh for a pod.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub enum MeshMode {
+    /// Nothing: the pod is not in the mesh.
+    Outside,
+    /// The proxy of its node.
+    Ambient,
+    /// A proxy in the pod.
+    Sidecar,
+}
+
+/// A proxy that connections pass on their way to a pod.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Waypoint {
+    /// Its Gateway, as `NAMESPACE/NAME`.
+    pub gateway: Arc<str>,
+    /// The Service that the client calls, as `NAMESPACE/NAME`.
+    pub service: Option<Arc<str>>,
 }
 
 impl Endpoint {
     /// A client of which only its identity in a mesh is known. An empty one stands for none.
     pub fn mesh_client(identity: &str) -> Self {
-        Self::Pod(PodEndpoint { identity: Some(identity.into()), ..PodEndpoint::default() })
+        let traits = PodTraits { mesh: Some(MeshMode::Ambient), ..PodTraits::default() };
+        Self::Pod(PodEndpoint { identity: Some(identity.into()), traits, ..PodEndpoint::default() })
+    }
+
+    /// The API server, where neither its address nor its node is known.
+    pub fn api_server() -> Self {
+        Self::Node {
+            name: API_SERVER_NODE.into(),
+            labels: Labels::default(),
+            addresses: Vec::new(),
+        }
+    }
+
+    /// The name of the node that it is or runs on, if that is known.
+    pub fn node(&self) -> Option<&Arc<str>> {
+        match self {
+            Self::Pod(pod) => pod.node.as_ref(),
+            Self::Node { name, .. } => Some(name).filter(|name| !name.is_empty()),
+            Self::Address(_) | Self::DomainName(_) | Self::Unknown => None,
+        }
     }
 
     /// The pod, if the endpoint is one.
@@ -123,7 +182,8 @@ pub fn unrestricted_reason(
             (is_same && source.name.is_some()).then_some(DecisionReason::SamePod)
         }
         (Direction::Ingress, Endpoint::Node { name, .. }, Endpoint::Pod(pod)) => {
-            (pod.node.as_ref() == Some(name)).then_some(DecisionReason::OwnNode)
+            let is_own = pod.node.as_ref() == Some(name);
+            (is_own && !pod.traits.restricts_own_node).then_some(DecisionReason::OwnNode)
         }
         _ => None,
     }

@@ -26,6 +26,7 @@
 //! | `name_class` | the domain names that have the same rules |
 //! | `prefix`, `port` | the rules that match an address or a port |
 //! | `copy_on_write` | collections whose copies share unchanged parts |
+//! | `conditional` | the rules that depend on conditions |
 //! | `search` | the first matching rule |
 //! | `snapshot` | the verdict on a packet, by its addresses |
 //! | `endpoint`, `pair` | the verdict on a connection between described endpoints |
@@ -57,6 +58,7 @@ use crate::policy::{Policy, PolicyObject};
 use crate::rule::Rule;
 
 mod address_owner;
+mod conditional;
 mod copy_on_write;
 mod endpoint;
 mod identity;
@@ -230,7 +232,7 @@ impl Engine {
                     policy.rules(direction)?,
                     policy.precedence(),
                     policy.is_staged,
-                    &policy.subject,
+                    (&policy.subject, &policy.condition),
                 ))
             });
             if before != after && !self.stale.contains(&direction) {

@@ -60,6 +60,17 @@ pub struct RuleId {
     pub action: Action,
 }
 
+/// Why it is not known whether a connection is denied.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Doubt {
+    /// The policy that the verdict depends on.
+    pub policy: PolicyObject,
+    /// The name of its rule that may match; `None` if the policy may isolate the pod.
+    pub rule: Option<Arc<str>>,
+    /// What is not known.
+    pub reason: String,
+}
+
 /// An allow rule that almost matched.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NearestRule {
@@ -117,13 +128,13 @@ impl DecisionReason {
 impl RuleId {
     /// Identifies the rule at `index` of a policy, with the action that is written in it.
     pub fn written(policy: &Policy, index: usize, rule: &Rule) -> Self {
-        let (tier, policy) = (policy.tier.clone(), policy.object.clone());
+        let (tier, policy) = (policy.tier.clone(), policy.object.whole());
+        let index = rule.details.as_ref().map_or(index, |details| details.index);
         Self { tier, policy, index, name: rule.name.clone(), action: rule.action }
     }
 
-    /// Identifies a rule that matched, with the action that it has if unknown fields fail closed.
-    pub(crate) fn applied(policy: &Policy, index: usize, rule: &Rule) -> Self {
-        let action = rule.effective_action().unwrap_or(rule.action);
+    /// Identifies a rule that matched, with the action that it has if what is unknown fails closed.
+    pub(crate) fn applied((policy, index, rule): (&Policy, usize, &Rule), action: Action) -> Self {
         Self { action, ..Self::written(policy, index, rule) }
     }
 }

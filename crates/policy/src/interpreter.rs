@@ -8,17 +8,19 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 
+use crate::condition::{Candidate, Truth};
 use crate::direction::Direction;
 use crate::dns::DomainCache;
 use crate::endpoint::{Connection, Endpoint, unrestricted_reason};
 use crate::explanation::{DecisionReason, ExplainedDecision, Explanation, RuleId};
 use crate::packet::Transport;
-use crate::policy::Policy;
+use crate::policy::{Policy, PolicyObject};
 use crate::rule::{Action, Rule};
-use crate::tier::Layer;
+use crate::tier::{DefaultAction, Layer};
 
 mod cluster;
 mod connectivity;
+mod doubt;
 mod nearest_rule;
 mod query;
 
@@ -127,6 +129,12 @@ impl Policy {
     /// Whether `endpoint` is one of the pods that the policy applies to.
     pub fn selects(&self, endpoint: &Endpoint) -> bool {
         endpoint.as_pod().is_some_and(|pod| self.subject.contains(pod.selectable()))
+            && self.condition_holds(endpoint) != Truth::No
+    }
+
+    /// Whether a pod of its subject meets its condition.
+    pub(crate) fn condition_holds(&self, pod: &Endpoint) -> Truth<'_> {
+        Candidate::new(pod, None).meets_optional(self.condition.as_deref())
     }
 
     /// Whether the policy alone allows a connection between its pods and `peer`. Names of the
@@ -143,7 +151,7 @@ impl Policy {
         let Some(rules) = self.rules(direction) else { return true };
         let endpoints = direction.subject_and_peer(&Endpoint::Unknown, peer);
         let query = Query::new(direction, endpoints, transport);
-        match rules.iter().find(|rule| query.matches(rule)).and_then(Rule::effective_action) {
+        match rules.iter().find_map(|rule| rule.action_if(query.matches(self, rule))) {
             Some(Action::Accept | Action::Pass) => true,
             Some(Action::Deny) => false,
             None => !self.tier.isolates(),
@@ -156,22 +164,34 @@ fn decide_in_layer(policies: &[&Policy], query: &Query<'_>) -> ExplainedDecision
     let mut evaluated = 0;
     for tier in tiers(policies) {
         evaluated += tier.len();
-        let first_match = rules(tier, query.direction).find(|(.., rule)| query.matches(rule));
-        let reason = match first_match
-            .map(|(policy, index, rule)| RuleId::applied(policy, index, rule))
-        {
+        let first_match = rules(tier, query.direction).find_map(|found @ (policy, _, rule)| {
+            Some(RuleId::applied(found, rule.action_if(query.matches(policy, rule))?))
+        });
+        let reason = match first_match {
             Some(rule) => match rule.action {
                 Action::Accept => return ExplainedDecision::allowed(DecisionReason::Rule(rule)),
                 Action::Deny => DecisionReason::Rule(rule),
                 Action::Pass => continue,
             },
-            None if tier[0].tier.isolates() => isolated_by(tier),
+            None if tier[0].tier.default_action == DefaultAction::Deny => isolated_by(tier),
             None => continue,
         };
         let nearest_rule = nearest_rule::find(&policies[..evaluated], query);
         return ExplainedDecision { is_allowed: false, reason, nearest_rule };
     }
-    ExplainedDecision::allowed(DecisionReason::Default)
+    match denying_last(policies) {
+        Some(tier) => ExplainedDecision {
+            is_allowed: false,
+            reason: isolated_by(tier),
+            nearest_rule: nearest_rule::find(policies, query),
+        },
+        None => ExplainedDecision::allowed(DecisionReason::Default),
+    }
+}
+
+/// The first tier that denies what no tier decided.
+fn denying_last<'s, 'a>(policies: &'s [&'a Policy]) -> Option<&'s [&'a Policy]> {
+    tiers(policies).find(|tier| tier[0].tier.default_action == DefaultAction::DenyLast)
 }
 
 /// Splits sorted policies into their tiers.
@@ -191,7 +211,7 @@ fn rules<'a>(
 }
 
 fn isolated_by(tier: &[&Policy]) -> DecisionReason {
-    DecisionReason::Isolated(tier.iter().map(|policy| policy.object.clone()).collect())
+    DecisionReason::Isolated(PolicyObject::of_policies(tier.iter().copied()))
 }
 
 #[cfg(test)]

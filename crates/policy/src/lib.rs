@@ -29,6 +29,8 @@
 //!   Deny or Pass rule with one denies everything. If the subject, tier or priority of a policy is
 //!   unknown, only its denials are kept, and they apply to every pod; the crate that reads the
 //!   objects does this.
+//! - **Undecided conditions fail closed.** A rule that may match allows nothing, and denies if its
+//!   action is Deny or Pass. See [`condition`].
 //! - **Baseline is evaluated per direction.** It applies to a pod's egress if no NetworkPolicy
 //!   isolates the pod's egress, even if one isolates its ingress. This is how NetworkPolicy defines
 //!   isolation.
@@ -39,6 +41,7 @@
 
 pub mod address_range;
 pub mod cluster;
+pub mod condition;
 pub mod connectivity;
 pub mod direction;
 pub mod dns;
@@ -58,13 +61,14 @@ pub mod transport_set;
 
 pub use address_range::AddressRange;
 pub use cluster::Cluster;
+pub use condition::{Condition, Locality, Property, Truth, ValueTest};
 pub use connectivity::TransportDecision;
 pub use direction::Direction;
-pub use dns::{DomainCache, DomainPattern};
-pub use endpoint::{Connection, Endpoint, PodEndpoint};
+pub use dns::{DomainCache, DomainPattern, NameGlob};
+pub use endpoint::{Connection, Endpoint, MeshMode, PodEndpoint, PodTraits, Waypoint};
 pub use engine::{CompiledEndpoint, Decision, Engine, MatchingRules, PairRules, Snapshot, Verdict};
 pub use explanation::{
-    DecisionReason, ExplainedDecision, Explanation, Mismatch, NearestRule, RuleId,
+    DecisionReason, Doubt, ExplainedDecision, Explanation, Mismatch, NearestRule, RuleId,
 };
 pub use interpreter::Policies;
 pub use label::Labels;
@@ -72,7 +76,7 @@ pub use packet::{Packet, Transport};
 pub use peer::{Entity, Namespaces, Peer, PodSet, Principal};
 pub use policy::{Policy, PolicyObject};
 pub use port::{NamedPort, Port, PortMatch, PortRange, Protocol};
-pub use rule::{Action, Rule, RuleEffect};
+pub use rule::{Action, Rule, RuleDetails, RuleEffect};
 pub use selector::{Operator, Requirement, Selector};
 pub use tier::{DefaultAction, Layer, Tier};
 pub use transport_set::TransportSet;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 
+use crate::condition::Condition;
 use crate::dns::DomainPattern;
 use crate::label::Labels;
 use crate::selector::Selector;
@@ -29,6 +30,8 @@ pub enum Peer {
     Principal(Principal),
     /// Endpoints by what they are.
     Entity(Entity),
+    /// Endpoints that meet a condition.
+    Matching(Arc<Condition>),
     /// A peer that this version does not know.
     Unknown,
 }
@@ -90,7 +93,25 @@ impl Peer {
         } else {
             [&[][..]; 2]
         };
-        lists.into_iter().flatten().copied()
+        let in_condition = self.conditions().flat_map(|leaf| {
+            if let Condition::Networks(blocks) = leaf { &blocks[..] } else { &[] }
+        });
+        lists.into_iter().flatten().chain(in_condition).copied()
+    }
+
+    /// The parts of its condition, if it has one.
+    pub fn conditions(&self) -> impl Iterator<Item = &Condition> {
+        let condition = if let Self::Matching(condition) = self { Some(condition) } else { None };
+        condition.into_iter().flat_map(|condition| condition.leaves())
+    }
+
+    /// The domain names that it names, also in its condition. Those may have a `*` in any label.
+    pub fn listed_names(&self) -> impl Iterator<Item = DomainPattern> {
+        let globs = self.conditions().filter_map(|leaf| {
+            let Condition::Name(glob) = leaf else { return None };
+            Some(glob.to_pattern().unwrap_or_else(|| glob.to_listed()))
+        });
+        self.domains().iter().cloned().chain(globs)
     }
 
     /// The domain names that it names.

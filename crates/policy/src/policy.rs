@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 
+use crate::condition::Condition;
 use crate::direction::Direction;
 use crate::peer::{Peer, PodSet};
 use crate::rule::Rule;
@@ -23,6 +24,8 @@ pub struct Policy {
     pub is_staged: bool,
     /// The pods that it applies to.
     pub subject: PodSet,
+    /// What these pods must meet besides.
+    pub condition: Option<Arc<Condition>>,
     /// Rules for connections to these pods, in order; `None` if it does not apply to them.
     pub ingress: Option<Vec<Rule>>,
     /// Rules for connections from these pods, in order; `None` if it does not apply to them.
@@ -38,12 +41,23 @@ pub struct PolicyObject {
     pub name: Arc<str>,
     /// Kind.
     pub kind: Arc<str>,
+    /// Tells apart the policies that one object is translated to; 0 for the object as a whole.
+    pub part: u32,
 }
 
 impl Policy {
     /// A policy in force that applies to neither direction yet.
     pub fn new(object: PolicyObject, tier: Tier, subject: PodSet) -> Self {
-        Self { object, tier, priority: 0, is_staged: false, subject, ingress: None, egress: None }
+        Self {
+            object,
+            tier,
+            priority: 0,
+            is_staged: false,
+            subject,
+            condition: None,
+            ingress: None,
+            egress: None,
+        }
     }
 
     /// The sort key for the order of evaluation.
@@ -69,21 +83,48 @@ impl Policy {
         Direction::BOTH.into_iter().flat_map(|direction| self.peers(direction))
     }
 
+    /// The parts of all its conditions.
+    pub fn conditions(&self) -> impl Iterator<Item = &Condition> {
+        let rules = self.ingress.iter().chain(&self.egress).flatten();
+        let on_subject =
+            self.condition.as_deref().into_iter().chain(rules.filter_map(Rule::subject_condition));
+        on_subject.flat_map(Condition::leaves).chain(self.all_peers().flat_map(Peer::conditions))
+    }
+
     /// The CIDR blocks that its rules name, including exceptions.
     pub fn blocks(&self) -> impl Iterator<Item = IpNet> {
-        self.all_peers().flat_map(Peer::blocks)
+        let rules = self.ingress.iter().chain(&self.egress).flatten();
+        let on_subject = rules.filter_map(Rule::subject_condition).flat_map(Condition::leaves);
+        let on_subject = on_subject.flat_map(|leaf| {
+            if let Condition::Networks(blocks) = leaf { &blocks[..] } else { &[] }
+        });
+        self.all_peers().flat_map(Peer::blocks).chain(on_subject.copied())
     }
 }
 
 impl PolicyObject {
     /// An object in a namespace.
     pub fn namespaced(kind: &str, namespace: &str, name: &str) -> Self {
-        Self { namespace: Some(namespace.into()), name: name.into(), kind: kind.into() }
+        Self { namespace: Some(namespace.into()), name: name.into(), kind: kind.into(), part: 0 }
     }
 
     /// An object without a namespace.
     pub fn cluster_wide(kind: &str, name: &str) -> Self {
-        Self { namespace: None, name: name.into(), kind: kind.into() }
+        Self { namespace: None, name: name.into(), kind: kind.into(), part: 0 }
+    }
+
+    /// The object that it is a part of.
+    #[must_use]
+    pub fn whole(&self) -> Self {
+        Self { part: 0, ..self.clone() }
+    }
+
+    /// The objects of sorted policies, each once.
+    pub fn of_policies<'a>(policies: impl IntoIterator<Item = &'a Policy>) -> Vec<Self> {
+        let mut objects: Vec<Self> =
+            policies.into_iter().map(|policy| policy.object.whole()).collect();
+        objects.dedup();
+        objects
     }
 
     /// Its namespace, which is empty for a cluster-wide object, and its name.

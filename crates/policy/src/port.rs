@@ -20,6 +20,9 @@ pub enum Port {
     Protocol(PortMatch),
     /// The container port of the destination pod with this name, for any protocol.
     Named(Arc<str>),
+    /// Protocols without ports, such as ICMP, with their description. Verdicts do not tell them
+    /// apart.
+    Other(Arc<str>),
     /// A port that this version does not know.
     Unknown,
 }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::condition::{Condition, Truth};
 use crate::peer::{Entity, Peer};
 use crate::port::{NamedPort, Port, PortMatch, PortRange};
 use crate::transport_set::TransportSet;
@@ -18,6 +19,20 @@ pub struct Rule {
     pub peers: Vec<Peer>,
     /// Ports; `None` matches every port and every protocol, including ICMP.
     pub ports: Option<Vec<Port>>,
+    /// What rules of network plugins and meshes have besides.
+    pub details: Option<Arc<RuleDetails>>,
+}
+
+/// The parts of a rule that Kubernetes' own policies do not have.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct RuleDetails {
+    /// The index of the written rule that it comes from; one of those can become several.
+    pub index: usize,
+    /// A condition on the pod whose policies are evaluated.
+    pub subject: Option<Condition>,
+    /// Whether it only concerns some HTTP requests. It then allows the connection, or does not
+    /// deny it.
+    pub is_for_requests: bool,
 }
 
 /// What a rule does with the connections that it matches.
@@ -46,7 +61,26 @@ impl Rule {
     /// A rule that accepts. `None` stands for every peer, or for every port.
     pub fn accept(peers: Option<Vec<Peer>>, ports: Option<Vec<Port>>) -> Self {
         let peers = peers.unwrap_or_else(|| vec![Peer::Entity(Entity::All)]);
-        Self { name: None, action: Action::Accept, peers, ports }
+        Self { name: None, action: Action::Accept, peers, ports, details: None }
+    }
+
+    /// Its condition on the pod whose policies are evaluated.
+    pub fn subject_condition(&self) -> Option<&Condition> {
+        self.details.as_ref()?.subject.as_ref()
+    }
+
+    /// Whether it only concerns some HTTP requests.
+    pub fn is_for_requests(&self) -> bool {
+        self.details.as_ref().is_some_and(|details| details.is_for_requests)
+    }
+
+    /// The action of the rule if it matches to this degree: what is undecided fails closed.
+    pub(crate) fn action_if(&self, matches: Truth<'_>) -> Option<Action> {
+        match (matches, self.effective_action()?) {
+            (Truth::Yes, action) => Some(action),
+            (Truth::Maybe(_), Action::Deny | Action::Pass) => Some(Action::Deny),
+            (Truth::Maybe(_), Action::Accept) | (Truth::No, _) => None,
+        }
     }
 
     /// The effect of the rule if unknown fields fail closed.
@@ -58,6 +92,7 @@ impl Rule {
         let has_unknown = self.peers.iter().any(|peer| matches!(peer, Peer::Unknown))
             || self.ports.iter().flatten().any(|port| matches!(port, Port::Unknown));
         match (has_unknown, self.action) {
+            (false, Action::Deny) if self.is_for_requests() => RuleEffect::MatchesNothing,
             (false, _) => RuleEffect::AsWritten,
             (true, Action::Accept) => RuleEffect::MatchesNothing,
             (true, Action::Deny | Action::Pass) => RuleEffect::DeniesAll,
@@ -97,6 +132,10 @@ impl Rule {
                     (name, Some(*protocol))
                 }
                 Port::Named(name) => (name, None),
+                Port::Other(_) => {
+                    transports.insert_other_protocols();
+                    continue;
+                }
                 Port::Unknown => continue,
             };
             for named in named_ports.iter().filter(|named| named.name == *name) {

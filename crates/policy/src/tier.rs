@@ -35,6 +35,8 @@ pub enum DefaultAction {
     Pass,
     /// The connection is denied: the policies of the tier isolate the pods that they select.
     Deny,
+    /// The same, unless a later tier of the layer allows the connection.
+    DenyLast,
 }
 
 impl Layer {
@@ -74,7 +76,8 @@ impl Tier {
     /// Istio's policies with the action ALLOW.
     pub const MESH_ALLOW: Self = Self::named(Layer::Mesh, 1_000_000, "Allow", DefaultAction::Deny);
 
-    const fn named(
+    /// A tier that every cluster of some kind has.
+    pub const fn named(
         layer: Layer,
         order: i32,
         name: &'static str,
@@ -85,6 +88,6 @@ impl Tier {
 
     /// Whether its policies deny all connections of their pods that no rule matches.
     pub fn isolates(&self) -> bool {
-        self.default_action == DefaultAction::Deny
+        self.default_action != DefaultAction::Pass
     }
 }

@@ -39,6 +39,11 @@ impl TransportSet {
         }
     }
 
+    /// Adds the protocols without ports.
+    pub(crate) fn insert_other_protocols(&mut self) {
+        self.other = true;
+    }
+
     /// The ports of a protocol, as sorted ranges that do not touch.
     pub fn ports(&self, protocol: Protocol) -> impl Iterator<Item = &RangeInclusive<u16>> {
         self.of(protocol).iter()

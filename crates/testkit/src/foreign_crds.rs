@@ -13,6 +13,7 @@ pub const POLICY_KINDS: [&str; 4] = [
 ];
 
 const POLICY_GROUP: &str = "policy.networking.k8s.io";
+const CALICO_GROUP: &str = "projectcalico.org";
 
 /// Kind, plural, group, version and scope.
 const KINDS: [[&str; 5]; 7] = [
@@ -30,6 +31,40 @@ const KINDS: [[&str; 5]; 7] = [
     ["Issuer", "issuers", "cert-manager.io", "v1", "Namespaced"],
     ["ServiceMonitor", "servicemonitors", "monitoring.coreos.com", "v1", "Namespaced"],
 ];
+
+/// The kinds of Cilium, Calico and Istio that the agent only reads, in the same form.
+const PLUGIN_KINDS: [[&str; 5]; 13] = [
+    ["PeerAuthentication", "peerauthentications", "security.istio.io", "v1", "Namespaced"],
+    ["CiliumNetworkPolicy", "ciliumnetworkpolicies", "cilium.io", "v2", "Namespaced"],
+    [
+        "CiliumClusterwideNetworkPolicy",
+        "ciliumclusterwidenetworkpolicies",
+        "cilium.io",
+        "v2",
+        "Cluster",
+    ],
+    ["CiliumCIDRGroup", "ciliumcidrgroups", "cilium.io", "v2", "Cluster"],
+    ["GlobalNetworkPolicy", "globalnetworkpolicies", CALICO_GROUP, "v3", "Cluster"],
+    ["NetworkPolicy", "networkpolicies", CALICO_GROUP, "v3", "Namespaced"],
+    ["StagedGlobalNetworkPolicy", "stagedglobalnetworkpolicies", CALICO_GROUP, "v3", "Cluster"],
+    ["StagedNetworkPolicy", "stagednetworkpolicies", CALICO_GROUP, "v3", "Namespaced"],
+    [
+        "StagedKubernetesNetworkPolicy",
+        "stagedkubernetesnetworkpolicies",
+        CALICO_GROUP,
+        "v3",
+        "Namespaced",
+    ],
+    ["Tier", "tiers", CALICO_GROUP, "v3", "Cluster"],
+    ["GlobalNetworkSet", "globalnetworksets", CALICO_GROUP, "v3", "Cluster"],
+    ["NetworkSet", "networksets", CALICO_GROUP, "v3", "Namespaced"],
+    ["HostEndpoint", "hostendpoints", CALICO_GROUP, "v3", "Cluster"],
+];
+
+/// The names of the kinds of Cilium, Calico and Istio that the agent only reads.
+pub fn plugin_kinds() -> impl Iterator<Item = &'static str> {
+    PLUGIN_KINDS.into_iter().map(|[kind, ..]| kind)
+}
 
 /// A definition of `kind` that accepts any object.
 ///
@@ -63,5 +98,9 @@ pub fn published(kind: &str) -> Option<PathBuf> {
 }
 
 fn row(kind: &str) -> [&'static str; 5] {
-    KINDS.into_iter().find(|row| row[0] == kind).expect("the kind is in the table")
+    KINDS
+        .into_iter()
+        .chain(PLUGIN_KINDS)
+        .find(|row| row[0] == kind)
+        .expect("the kind is in the table")
 }

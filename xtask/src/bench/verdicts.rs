@@ -59,7 +59,7 @@ pub(super) fn run(setup: &Setup) -> anyhow::Result<String> {
 }
 
 /// Writes a recording, and a folder with its policies in monitor mode.
-fn write_folder(setup: &Setup, workloads: usize) -> anyhow::Result<()> {
+pub(super) fn write_folder(setup: &Setup, workloads: usize) -> anyhow::Result<()> {
     let (edges, flows) = (workloads * 10, workloads as u64 * 100);
     let traffic = Traffic { flows, workloads, edges, ..Traffic::default() };
     setup.write_file("flows.jsonl", setup.generate_flows(&traffic))?;

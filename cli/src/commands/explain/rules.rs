@@ -68,6 +68,9 @@ impl DirectionRules {
             value["action"] = json!(format!("{:?}", rule.action));
             value["peers"] = json!(output::peers(rule));
             value["ports"] = json!(output::ports(rule));
+            if let Some(restriction) = output::restriction(rule) {
+                value["restriction"] = json!(restriction);
+            }
             value["allPods"] = json!(applying.selects_all);
             value["asked"] = json!(applying.is_evaluated);
             value
@@ -95,6 +98,13 @@ impl DirectionRules {
 
 impl MeshRules {
     pub(super) fn text(&self) -> String {
+        if !self.applying.policy.tier.isolates() {
+            let object = &self.applying.policy.object;
+            return format!(
+                "  {object} comes before the policies that allow (Istio)\n{}",
+                table(self.rules(), "    ")
+            );
+        }
         let effect = match self.mode {
             Mode::Monitor => "only monitors; protect mode would deny",
             Mode::Protect => "denies",
@@ -108,9 +118,14 @@ impl MeshRules {
     }
 
     pub(super) fn json(&self) -> Value {
-        let rules = self
-            .rules()
-            .map(|(.., rule)| json!({"peers": output::peers(rule), "ports": output::ports(rule)}));
+        let rules = self.rules().map(|(.., rule)| {
+            let mut value = json!({"peers": output::peers(rule), "ports": output::ports(rule)});
+            if rule.details.is_some() {
+                value["action"] = json!(format!("{:?}", rule.action));
+                value["restriction"] = json!(output::restriction(rule));
+            }
+            value
+        });
         let policy = self.applying.policy.object.to_string();
         json!({"policy": policy, "mode": self.mode, "rules": rules.collect::<Vec<_>>()})
     }
@@ -149,7 +164,10 @@ fn table<'a>(lines: impl Iterator<Item = Line<'a>>, indent: &str) -> String {
             peers,
             format!("on {ports}"),
             id.to_string(),
-            note.to_owned(),
+            output::restriction(rule).map_or_else(
+                || note.to_owned(),
+                |restriction| format!("({restriction}) {note}").trim_end().to_owned(),
+            ),
         ]);
     }
     let mut text = String::new();

@@ -106,7 +106,7 @@ fn decode(message: &v1::Observation) -> Result<Observation, CommandError> {
     }
     let denial = message.decision.as_ref().filter(|it| it.verdict() == v1::Verdict::Deny);
     if let Some(policy) = denial.and_then(|denial| denial.policy.clone())
-        && message.outcome() == v1::Outcome::Violation
+        && (message.outcome() == v1::Outcome::Violation || message.verdict() == v1::Verdict::Deny)
     {
         let namespace = (!policy.namespace.is_empty()).then(|| policy.namespace.into());
         let policy = PolicyRef { kind: policy.kind.into(), namespace, name: policy.name.into() };

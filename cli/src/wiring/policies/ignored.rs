@@ -32,6 +32,13 @@ pub(super) struct IgnoredPolicy {
     pub(super) is_unreadable: bool,
 }
 
+impl IgnoredPolicy {
+    /// A policy of which a part is not evaluated. Its diagnostics say which.
+    pub(super) fn in_part(policy: &UnsupportedPolicy) -> Self {
+        Self { object: policy.to_string(), is_unreadable: false }
+    }
+}
+
 /// Finds the ignored policies. Those of unsupported kinds get one diagnostic per kind, before all
 /// others; unreadable objects have their own already. An object that was written for one of `ours`
 /// is not ignored, because that one is evaluated.
@@ -50,7 +57,10 @@ pub(super) fn find_ignored(
                 ignored.push(IgnoredPolicy { object, is_unreadable: true });
             }
             Object::Other(document) => {
-                if is_written_for(document, ours) {
+                // The index evaluates Istio's policies that others wrote.
+                let is_translated =
+                    PolicyKind::of_document(document).is_some() && !is_written_by_us(document);
+                if is_translated || is_written_for(document, ours) {
                     continue;
                 }
                 let Some((kind, message, policy)) = read(document) else { continue };
@@ -121,8 +131,9 @@ pub(super) fn ignore_istio_policies(
 
 /// The supported kind that a misspelled `kind` resembles.
 fn similar_kind(kind: &str) -> Option<&'static str> {
-    let supported =
-        || std::iter::once("NetworkPolicy").chain(PolicyKind::evaluated().map(PolicyKind::name));
+    let supported = || {
+        std::iter::once("NetworkPolicy").chain(PolicyKind::of_kubernetes().map(PolicyKind::name))
+    };
     let in_other_case = supported().find(|supported| supported.eq_ignore_ascii_case(kind));
     let is_about_networks = kind.to_ascii_lowercase().contains("network");
     let similar = || similar_names(kind, supported()).first().copied();

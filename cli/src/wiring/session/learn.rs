@@ -110,7 +110,8 @@ impl Session {
             (&left.namespace, &left.name).cmp(&(&right.namespace, &right.name))
         });
         let violations = self.find_violations(&policies, &mut learned, index);
-        let denials = denials_by_others(&policies, &learned);
+        let (denials, differences) = denials_by_others(&policies, &learned, index);
+        crate::wiring::cluster_state::report_diagnostics(differences.iter());
         drop(policies);
         let flows = PromotedFlows { proposals: promoted, violations, last };
         Self::update_policies(flows, options, &mut changes, &mut result)?;

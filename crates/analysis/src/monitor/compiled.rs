@@ -118,8 +118,9 @@ impl CompiledPolicies {
         let policies = || engine.cluster().policies.values();
         let blocks: BTreeSet<IpNet> = policies().flat_map(|policy| policy.blocks()).collect();
         let ranges = address_range::split_at_blocks(&blocks);
-        let has_domains =
-            policies().flat_map(|policy| policy.all_peers()).any(|peer| !peer.domains().is_empty());
+        let has_domains = policies()
+            .flat_map(|policy| policy.all_peers())
+            .any(|peer| peer.listed_names().next().is_some());
         Self { engine, unlisted: unlisted(&ranges, &blocks), ranges, has_domains }
     }
 }

@@ -22,7 +22,7 @@ pub fn denials_by_others(
     by_others.collect()
 }
 
-fn to_violation(denial: &Denial, by: &learn::PolicyRef) -> Option<Violation> {
+pub(super) fn to_violation(denial: &Denial, by: &learn::PolicyRef) -> Option<Violation> {
     let Denial { source, destination, protocol, port, count, first, last, .. } = denial;
     // Without a reported side, the policy counts as one of the server.
     let direction = denial.direction.map_or(Direction::Ingress, render::direction);

@@ -7,7 +7,7 @@ use ipnet::IpNet;
 use netenf_learn::proposal::{ObservedEndpoint, Peer};
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::index::Index;
-use netenf_policy::{AddressRange, Endpoint, PodEndpoint};
+use netenf_policy::{AddressRange, Endpoint, Labels, MeshMode, PodEndpoint};
 use netenf_proposals::lifecycle::peer::private_blocks;
 
 use super::compiled::CompiledPolicies;
@@ -31,7 +31,14 @@ impl<'a> EndpointResolver<'a> {
     pub(super) fn pod(&self, endpoint: &ObservedEndpoint) -> Option<PodEndpoint> {
         let (namespace, labels) = (endpoint.peer.namespace.as_ref()?, endpoint.labels.clone()?);
         let identity = endpoint.peer.identity.clone();
-        Some(PodEndpoint { labels, identity, ..self.index.any_pod_in(namespace) })
+        let mut pod = self
+            .index
+            .with_traits(PodEndpoint { labels, identity, ..self.index.pod_in(namespace) }, None);
+        // Only the proxies of a mesh report identities.
+        if pod.identity.is_some() && pod.traits.mesh != Some(MeshMode::Sidecar) {
+            pod.traits.mesh = Some(MeshMode::Ambient);
+        }
+        Some(pod)
     }
 
     /// The recorded pod at the addresses of the running pods that it may have been, one of each
@@ -65,6 +72,29 @@ impl<'a> EndpointResolver<'a> {
         let mut addresses: Vec<IpAddr> = peer.address.into_iter().collect();
         addresses.extend(&peer.addresses);
         let found: Vec<Endpoint> = match (peer.kind.as_deref(), &peer.name) {
+            // Cilium knows the API server as such, whatever its address is.
+            (Some("ApiServer"), _)
+                if self.index.is_for_cilium() && self.index.api_server().is_none() =>
+            {
+                addresses
+                    .into_iter()
+                    .map(Endpoint::Address)
+                    .chain([Endpoint::api_server()])
+                    .collect()
+            }
+            (Some("Node"), name)
+                if self.index.is_for_cilium()
+                    && name
+                        .as_ref()
+                        .is_none_or(|name| self.index.endpoint_of_node(name).is_none()) =>
+            {
+                let addresses = self.index.matched_node_addresses(&addresses);
+                vec![Endpoint::Node {
+                    name: name.clone().unwrap_or_default(),
+                    labels: Labels::default(),
+                    addresses,
+                }]
+            }
             (Some("ApiServer"), _) => {
                 addresses.extend(
                     self.index.api_server().into_iter().flat_map(|server| server.addresses),

@@ -17,7 +17,8 @@ use netenf_objects::index::Index;
 use netenf_policy::dns::{Answer, CacheSettings, DnsClient, Record, RecordData};
 use netenf_policy::{
     CompiledEndpoint, Decision, DecisionReason, Direction, DomainCache, Endpoint,
-    ExplainedDecision, Layer, NamedPort, PairRules, Policy, PolicyObject, RuleId, Transport,
+    ExplainedDecision, Layer, Locality, NamedPort, PairRules, Policy, PolicyObject, RuleId,
+    Transport,
 };
 use netenf_proposals::render;
 
@@ -116,6 +117,22 @@ impl<'a> TrafficEvaluator<'a> {
         let staged = Layer::ALL.into_iter().flat_map(|layer| compiled.staged(layer, direction));
         let first = staged.map(|(_, side)| side).min_by_key(|side| side.decision.is_allowed());
         Some(first.map_or(in_force, SideDecision::describe))
+    }
+
+    /// The first denial of `edge` by the policies in force, with its direction.
+    pub(super) fn denial_in_force(
+        &mut self,
+        edge: &ObservedEdge,
+        directions: &[Direction],
+    ) -> Option<(Direction, DecisionReason)> {
+        let compiled = self.compile(edge);
+        let sides = directions.iter().flat_map(|direction| {
+            Layer::ALL.map(|layer| (*direction, compiled.in_force(layer, *direction)))
+        });
+        let mut sides = sides.filter_map(|(direction, side)| Some((direction, side?)));
+        sides
+            .find(|(_, side)| !side.decision.is_allowed())
+            .map(|(direction, side)| (direction, side.describe().reason))
     }
 
     /// The monitored policies that explain a reported denial: the one that the flow source names,
@@ -249,12 +266,20 @@ impl CompiledEdge<'_> {
             (Layer::Mesh, Some(client)) => std::slice::from_ref(client),
             (Layer::Mesh, None) | (Layer::Network, _) => &peer.endpoints,
         };
-        let decide = |peer| {
-            let rules = rules.with_peer(peer);
+        let decide = |peer, locality| {
+            let rules = rules.with_peer(peer).with_locality(locality);
             SideDecision { rules, decision: rules.decide(layer, self.transport, &self.named_ports) }
         };
-        let first = decide(&candidates[0]);
-        let mut all = std::iter::once(first).chain(candidates[1..].iter().map(decide));
+        let first = decide(&candidates[0], Locality::Remote);
+        // The node of a recorded pod is not known, so a node that it talks to may be its own.
+        let as_own = candidates
+            .iter()
+            .take_while(|_| !peer.are_pods)
+            .map(|peer| decide(peer, Locality::Own));
+        let others = candidates[1..].iter().map(|peer| decide(peer, Locality::Remote));
+        let mut all = std::iter::once(first)
+            .chain(others)
+            .chain(as_own.take_while(|_| direction == Direction::Egress));
         all.find(|side| side.decision.is_allowed()).unwrap_or(first)
     }
 }

@@ -32,7 +32,7 @@ pub enum Verdict {
     Allowed,
     /// It is denied for some pairs.
     Denied,
-    /// It depends on an address that is not known.
+    /// It depends on something that is not known, such as an address.
     Unknown,
 }
 
@@ -48,17 +48,18 @@ pub struct FamilyVerdicts {
 impl QueryAnswer {
     /// An answer with the verdict that follows from its pairs.
     pub(super) fn new(answer: Answer, notes: Vec<String>) -> Self {
-        let Answer { explanation, endpoints, pairs, denied } = answer;
-        Self {
-            verdict: if denied == 0 { Verdict::Allowed } else { Verdict::Denied },
-            explanation,
-            endpoints,
-            pairs,
-            denied,
-            families: None,
-            remarks: Vec::new(),
-            notes,
-        }
+        let Answer { explanation, endpoints, pairs, denied, doubt, narrowing } = answer;
+        let verdict = match (denied, &doubt) {
+            (0, _) => Verdict::Allowed,
+            (_, None) => Verdict::Denied,
+            (_, Some(_)) => Verdict::Unknown,
+        };
+        let narrowed =
+            narrowing.iter().map(|rule| format!("allowed, narrowed by HTTP rules: {rule}"));
+        let mut remarks: Vec<String> =
+            doubt.iter().map(ToString::to_string).chain(narrowed).collect();
+        remarks.dedup();
+        Self { verdict, explanation, endpoints, pairs, denied, families: None, remarks, notes }
     }
 }
 

@@ -1,13 +1,13 @@
 //! A query: is a connection from one endpoint to another allowed?
 
 use std::net::IpAddr;
-use std::sync::Arc;
 
 use netenf_objects::index::ExternalClients;
 use netenf_policy::{Endpoint, PodEndpoint, Protocol};
 
 use super::answer::{FamilyVerdicts, QueryAnswer, Verdict};
 use super::destination::{Destination, Target};
+use super::waypoint::WaypointRoute;
 use super::{QueryContext, network_note, unknown_address};
 use crate::endpoint::EndpointPattern;
 use crate::error::QueryError;
@@ -37,6 +37,8 @@ pub struct Query {
 /// Evaluates connections of one protocol.
 struct Evaluator<'r> {
     context: QueryContext<'r>,
+    /// The name of the Service that the client calls, if it calls one.
+    service: Option<&'r str>,
     protocol: Protocol,
 }
 
@@ -91,7 +93,7 @@ impl Query {
             && is_external
         {
             servers.retain_mut(|(endpoints, _)| {
-                endpoints.retain(|endpoint| node_of(endpoint) == Some(node));
+                endpoints.retain(|endpoint| endpoint.node() == Some(node));
                 !endpoints.is_empty()
             });
             if servers.is_empty() {
@@ -103,7 +105,14 @@ impl Query {
                 ));
             }
         }
-        let evaluator = Evaluator { context: *context, protocol: self.protocol };
+        let service = self.to.split_once("/service/").map(|(_, name)| name);
+        let evaluator = Evaluator { context: *context, service, protocol: self.protocol };
+        notes.extend(
+            servers
+                .iter()
+                .find_map(|(pods, _)| evaluator.waypoint_route(&sources.endpoints, pods))
+                .map(|route| route.note()),
+        );
         let answer = evaluator.answer(reach, &sources.endpoints, &servers, notes);
         let mut answer = answer.ok_or_else(|| {
             QueryError::not_found(format!(
@@ -154,7 +163,8 @@ impl Evaluator<'_> {
             return self.answer_for_name(&reach, name.as_str(), check, notes);
         }
         let answer = self.check(reach, sources, servers)?;
-        let is_partial = answer.denied > 0 && answer.denied < answer.pairs;
+        let is_partial =
+            answer.doubt.is_none() && answer.denied > 0 && answer.denied < answer.pairs;
         let families = is_partial.then(|| self.family_verdicts(reach, sources, servers)).flatten();
         Some(QueryAnswer { families, ..QueryAnswer::new(answer, notes) })
     }
@@ -184,10 +194,26 @@ impl Evaluator<'_> {
         sources: &[Endpoint],
         servers: &[Server],
     ) -> Option<Answer> {
-        let answers = servers.iter().filter_map(|(destinations, port)| {
-            reach.check(sources, destinations, (self.protocol, *port))
+        let answers = servers.iter().flat_map(|(destinations, port)| {
+            let route = self.waypoint_route(sources, destinations);
+            let direct = route.as_ref().map_or(sources, |route| &route.direct);
+            [
+                reach.check(direct, destinations, (self.protocol, *port)),
+                route
+                    .as_ref()
+                    .and_then(|route| route.check(&self.context, reach, (destinations, *port))),
+            ]
         });
-        answers.reduce(add_answers)
+        answers.flatten().reduce(add_answers)
+    }
+
+    fn waypoint_route(
+        &self,
+        sources: &[Endpoint],
+        destinations: &[Endpoint],
+    ) -> Option<WaypointRoute> {
+        WaypointRoute::find(&self.context, (sources, destinations), self.service)
+            .filter(|_| self.protocol == Protocol::Tcp)
     }
 
     /// Says if a connection from an external address would be denied to a node, whose address the
@@ -224,19 +250,12 @@ impl Evaluator<'_> {
     }
 }
 
-/// The node that an endpoint runs on.
-fn node_of(endpoint: &Endpoint) -> Option<&Arc<str>> {
-    match endpoint {
-        Endpoint::Pod(pod) => pod.node.as_ref(),
-        Endpoint::Node { name, .. } => Some(name),
-        Endpoint::Address(_) | Endpoint::DomainName(_) | Endpoint::Unknown => None,
-    }
-}
-
-/// Adds up two answers; keeps the explanation of a denied one.
+/// Adds up two answers; keeps the explanation of the one that allows less.
 fn add_answers(one: Answer, other: Answer) -> Answer {
     let (pairs, denied) = (one.pairs + other.pairs, one.denied + other.denied);
-    let explained = if one.denied == 0 && other.denied > 0 { other } else { one };
+    let rank =
+        |answer: &Answer| (answer.denied > 0, answer.doubt.is_none(), !answer.narrowing.is_empty());
+    let explained = if rank(&other) > rank(&one) { other } else { one };
     Answer { pairs, denied, ..explained }
 }
 

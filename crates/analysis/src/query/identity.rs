@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use netenf_policy::{Endpoint, Layer, Peer, Policy};
+use netenf_policy::{Condition, Endpoint, Layer, Peer, Policy, Principal};
 
 use super::QueryContext;
 
@@ -20,9 +20,8 @@ pub fn trust_domain<'a>(policies: impl IntoIterator<Item = &'a Arc<Policy>>) -> 
         policies.into_iter().filter(|policy| policy.tier.layer == Layer::Mesh).peekable();
     of_mesh.peek()?;
     let mut counts = BTreeMap::from([(DEFAULT_TRUST_DOMAIN, 0_usize)]);
-    for peer in of_mesh.flat_map(|policy| policy.all_peers()) {
-        if let Peer::Principal(principal) = peer
-            && let Some((domain, _)) = principal.0.split_once("/ns/")
+    for principal in of_mesh.flat_map(|policy| policy.all_peers()).flat_map(principals) {
+        if let Some((domain, _)) = principal.0.split_once("/ns/")
             && !domain.contains('*')
         {
             *counts.entry(domain).or_default() += 1;
@@ -32,6 +31,14 @@ pub fn trust_domain<'a>(policies: impl IntoIterator<Item = &'a Arc<Policy>>) -> 
     counts.into_iter().min_by_key(rank).map(|(domain, _)| domain)
 }
 
+fn principals(peer: &Peer) -> impl Iterator<Item = &Principal> {
+    let own = if let Peer::Principal(principal) = peer { Some(principal) } else { None };
+    let in_condition = peer.conditions().filter_map(|leaf| {
+        if let Condition::Identity(principal) = leaf { Some(principal) } else { None }
+    });
+    own.into_iter().chain(in_condition)
+}
+
 impl QueryContext<'_> {
     /// Gives each pod the identity of its service account, if a mesh has policies. A pod whose
     /// account is unknown has none.
@@ -39,7 +46,12 @@ impl QueryContext<'_> {
         let Some(domain) = self.trust_domain else { return endpoints };
         for endpoint in &mut endpoints {
             let Endpoint::Pod(pod) = endpoint else { continue };
-            let account = self.index.service_account(pod).map(|account| account.to_string());
+            let account = pod
+                .traits
+                .account
+                .clone()
+                .or_else(|| self.index.service_account(pod))
+                .map(|account| account.to_string());
             let account = account.or_else(|| self.recorded_selectors.service_account(pod));
             pod.identity =
                 account.map(|account| format!("{domain}/ns/{}/sa/{account}", pod.namespace).into());

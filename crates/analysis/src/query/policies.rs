@@ -54,6 +54,17 @@ pub fn applicable_policies(ours: &[Resource], scope: PolicyScope) -> ApplicableP
     applicable
 }
 
+/// The policies of `scope` among those of a cluster, of which Calico's may be staged.
+pub fn in_scope(mut policies: Vec<Arc<Policy>>, scope: PolicyScope) -> Vec<Arc<Policy>> {
+    match scope {
+        PolicyScope::InForce => {
+            policies.retain(|policy| !policy.is_staged);
+            policies
+        }
+        PolicyScope::AssumeProtect => translation::with_staged_in_force(policies),
+    }
+}
+
 /// Removes rules and status from a proposal, to save memory: a decoded rule takes 4 kB.
 ///
 /// That is enough for queries once its rules are in [`ApplicablePolicies`].

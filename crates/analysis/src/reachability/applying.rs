@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use netenf_policy::{Direction, Endpoint, Layer, Policy, PolicyObject};
+use netenf_policy::{DefaultAction, Direction, Endpoint, Layer, Policy, PolicyObject, Tier};
 
 use super::Reachability;
 
@@ -59,7 +59,9 @@ impl Reachability {
                 let (_, selected, is_evaluated) =
                     found.entry(policy.precedence()).or_insert((policy, 0, false));
                 *selected += 1;
-                *is_evaluated |= isolating_tier.is_none_or(|tier| tier == &policy.tier);
+                *is_evaluated |= isolating_tier.is_none_or(|tier: &Tier| {
+                    *tier == policy.tier || tier.default_action == DefaultAction::DenyLast
+                });
                 if policy.tier.isolates() {
                     isolating_tier.get_or_insert(&policy.tier);
                 }
@@ -87,6 +89,9 @@ impl ApplyingPolicies {
     /// The policies that isolate pods.
     pub fn isolating(&self) -> impl Iterator<Item = &PolicyObject> {
         let policies = self.policies.iter().map(|applying| &applying.policy);
-        policies.filter(|policy| policy.tier.isolates()).map(|policy| &policy.object)
+        let mut objects: Vec<&PolicyObject> =
+            policies.filter(|policy| policy.tier.isolates()).map(|policy| &policy.object).collect();
+        objects.dedup_by_key(|object| object.whole());
+        objects.into_iter()
     }
 }

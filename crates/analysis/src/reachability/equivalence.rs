@@ -14,8 +14,8 @@ use std::sync::Arc;
 use netenf_policy::dns::DomainName;
 use netenf_policy::endpoint::unrestricted_reason;
 use netenf_policy::{
-    CompiledEndpoint, Direction, Endpoint, Engine, Labels, NamedPort, PairRules, Peer, PodEndpoint,
-    Policy, Selector,
+    CompiledEndpoint, Condition, Direction, Endpoint, Engine, Labels, NamedPort, PairRules, Peer,
+    PodEndpoint, PodTraits, Policy, Selector,
 };
 
 use super::Reachability;
@@ -44,11 +44,16 @@ pub(super) enum VisibleProperties {
         labels: Labels,
         ports: Vec<NamedPort>,
         identity: Option<Arc<str>>,
+        traits: PodTraits,
+        /// Its node, if its policies depend on that.
+        node: Option<Arc<str>>,
         ranges: BTreeSet<usize>,
     },
     Node {
         /// For each node selector of the policies, whether it matches.
         selectors: Vec<bool>,
+        /// Its name, if policies depend on that.
+        name: Option<Arc<str>>,
         ranges: BTreeSet<usize>,
     },
     Address(usize),
@@ -70,7 +75,11 @@ pub(super) fn node_selectors(policies: &[Arc<Policy>]) -> BTreeSet<Selector> {
     let peers = policies.iter().flat_map(|policy| policy.all_peers());
     let selectors = peers
         .filter_map(|peer| if let Peer::Nodes(selector) = peer { Some(selector) } else { None });
-    selectors.cloned().collect()
+    let leaves = policies.iter().flat_map(|policy| policy.conditions());
+    let in_conditions = leaves.filter_map(|leaf| {
+        if let Condition::Nodes(selector) = leaf { Some(selector) } else { None }
+    });
+    selectors.chain(in_conditions).cloned().collect()
 }
 
 /// Pairs of endpoints that represent all others.
@@ -131,9 +140,15 @@ impl Reachability {
                 labels: pod.labels.clone(),
                 ports: pod.ports.clone(),
                 identity: pod.identity.clone(),
+                traits: pod.traits.clone(),
+                node: pod
+                    .node
+                    .clone()
+                    .filter(|_| self.for_own_node.iter().any(|policy| policy.selects(endpoint))),
                 ranges: self.ranges_of(&pod.addresses),
             },
-            Endpoint::Node { labels, addresses, .. } => VisibleProperties::Node {
+            Endpoint::Node { name, labels, addresses } => VisibleProperties::Node {
+                name: self.names_nodes.then(|| name.clone()),
                 selectors: self
                     .node_selectors
                     .iter()

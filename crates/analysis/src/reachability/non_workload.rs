@@ -138,8 +138,8 @@ impl Reachability {
         known: &[ClassifiedWorkload<'_>],
     ) -> BTreeMap<Workload, BTreeSet<DomainPattern>> {
         let named = known.iter().map(|(workload, classes)| {
-            let patterns = self.peers(Direction::Egress, classes).flat_map(Peer::domains);
-            ((*workload).clone(), patterns.cloned().collect())
+            let patterns = self.peers(Direction::Egress, classes).flat_map(Peer::listed_names);
+            ((*workload).clone(), patterns.collect())
         });
         named.collect()
     }
@@ -183,7 +183,8 @@ fn group_by_allowed<T>(
 /// A name that `pattern` matches and that is not one of `others`.
 fn any_name(pattern: &DomainPattern, others: &BTreeSet<DomainPattern>) -> Option<DomainName> {
     if !pattern.is_wildcard {
-        return Some(pattern.name.clone());
+        // Cilium's patterns have their wildcards in the name.
+        return DomainName::parse(&pattern.name.as_str().replace('*', "any"));
     }
     let names = (0..=others.len()).map(|number| format!("any{number}.{}", pattern.name));
     let is_free = |name: &DomainName| others.iter().all(|other| other.name != *name);

@@ -24,6 +24,7 @@ use netenf_learn::{Compat, Config, ExternalPeers, Learner, Scope, Subjects};
 
 mod closing;
 mod generated;
+mod languages;
 mod law;
 mod monitoring;
 mod np_guard;

@@ -26,7 +26,7 @@ pub(super) async fn notify_changes(client: Client, sender: watch::Sender<()>) {
                 Event::Apply(definition) | Event::InitApply(definition) | Event::Delete(definition),
             ) => {
                 let name = definition.metadata.name.as_deref().unwrap_or_default();
-                if Kind::all().any(|kind| kind.resource() == name) {
+                if Kind::all().any(|kind| kind.resources().contains(&name)) {
                     sender.send_replace(());
                 }
             }

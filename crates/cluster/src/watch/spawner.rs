@@ -41,12 +41,18 @@ impl Spawner {
             Kind::Proposal => self.guarded(kind, trim::proposal),
             Kind::Policy => self.guarded(kind, trim::policy),
             Kind::Evaluated(policy_kind) => {
-                self.dynamic(kind, policy_kind.versions(), move |document| {
-                    Object::PolicyDocument(PolicyDocument { kind: policy_kind, document })
-                });
+                self.dynamic(
+                    kind,
+                    &policy_kind.api_versions().collect::<Vec<_>>(),
+                    move |document| {
+                        Object::PolicyDocument(PolicyDocument { kind: policy_kind, document })
+                    },
+                );
             }
             Kind::AuthorizationPolicy => {
-                self.dynamic(kind, &["v1", "v1beta1"], Object::Other);
+                let versions =
+                    ["v1", "v1beta1"].map(|version| format!("security.istio.io/{version}"));
+                self.dynamic(kind, &versions, Object::Other);
             }
         }
     }
@@ -78,15 +84,16 @@ impl Spawner {
         });
     }
 
-    /// Watches a kind without a Rust type, in the first of `versions` that is served.
+    /// Watches a kind without a Rust type, in the first `GROUP/VERSION` that is served.
     fn dynamic(
         &mut self,
         kind: Kind,
-        versions: &'static [&'static str],
+        versions: &[String],
         trim: impl Fn(Value) -> Object + Copy + Send + Sync + 'static,
     ) {
-        let (plural, group) = kind.resource().split_once('.').unwrap_or((kind.resource(), ""));
+        let (plural, _) = kind.resource().split_once('.').unwrap_or((kind.resource(), ""));
         let resources = versions.iter().map(|version| {
+            let (group, version) = version.split_once('/').unwrap_or_default();
             let identity = GroupVersionKind::gvk(group, version, object::Kind::from(kind).name());
             ApiResource::from_gvk_with_plural(&identity, plural)
         });

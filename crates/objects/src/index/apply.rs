@@ -13,7 +13,7 @@ use super::small_set::ValueSet;
 use super::{DEFAULT_NAMESPACE, Index, NamedPort, ObjectKey, is_written_by_us, key};
 use crate::enforcer;
 use crate::label::labels;
-use crate::object::{Kind, Object};
+use crate::object::{Kind, Object, PolicyKind};
 use crate::translation::UnsupportedPolicy;
 
 /// How long deleted objects are kept, so that flows that arrive late can be resolved.
@@ -46,7 +46,9 @@ impl Index {
     pub fn apply(&mut self, object: Object) {
         self.detect_plugin(&object);
         self.detect_unsupported_policy(&object);
-        self.istio.apply(object_key(&object), &object);
+        let (kind, key) = (object.kind(), object_key(&object));
+        self.istio.apply(key.clone(), &object);
+        self.apply_for_languages(&object);
         match object {
             Object::Pod(pod) => self.apply_pod(pod),
             Object::Service(service) => self.apply_service(service),
@@ -62,6 +64,7 @@ impl Index {
             Object::Proposal(_) | Object::Policy(_) => {}
             workload => self.apply_workload(workload),
         }
+        self.check_translation(&kind, &key);
     }
 
     /// Removes an object that was deleted at `at`; only its kind, key and UID are used. Pods and
@@ -115,7 +118,9 @@ impl Index {
         let Object::Other(document) = object else { return };
         let key = (object.kind(), object_key(object));
         // The policy that an object of ours was written for is evaluated instead.
-        match UnsupportedPolicy::read(document).filter(|_| !is_written_by_us(document)) {
+        let is_evaluated =
+            is_written_by_us(document) || PolicyKind::of_document(document).is_some();
+        match UnsupportedPolicy::read(document).filter(|_| !is_evaluated) {
             Some(policy) => drop(self.unsupported_policies.insert(key, policy)),
             None => drop(self.unsupported_policies.remove(&key)),
         }
@@ -130,6 +135,7 @@ impl Index {
             }
         }
         self.istio.remove(kind, key);
+        self.remove_for_languages(kind, key);
         match kind {
             Kind::Pod => self.delete_pod(key, at),
             Kind::Service => self.remove_service(key),
@@ -149,6 +155,7 @@ impl Index {
             | Kind::CronJob
             | Kind::Other(_) => self.remove_workload(kind, key, at),
         }
+        self.check_translation(kind, key);
     }
 
     /// The keys of all objects of a kind.
@@ -157,14 +164,20 @@ impl Index {
         match kind {
             Kind::Node => self.nodes.keys().map(cluster_wide).collect(),
             Kind::Namespace => self.namespaces.keys().map(cluster_wide).collect(),
-            Kind::PolicyDocument(kind) => self.keys_of_policies(*kind).collect(),
+            Kind::PolicyDocument(kind) => self
+                .keys_of_policies(*kind)
+                .chain(self.keys_for_languages(&Kind::PolicyDocument(*kind)))
+                .collect(),
             namespaced => {
                 let all = self.objects_by_namespace.iter().flat_map(|(namespace, objects)| {
                     objects
                         .iter()
                         .map(move |(kind, name)| (kind, (namespace.clone(), name.clone())))
                 });
-                all.filter(|(kind, _)| *kind == namespaced).map(|(_, key)| key).collect()
+                all.filter(|(kind, _)| *kind == namespaced)
+                    .map(|(_, key)| key)
+                    .chain(self.keys_for_languages(kind))
+                    .collect()
             }
         }
     }

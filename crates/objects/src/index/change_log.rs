@@ -28,6 +28,12 @@ impl ChangeLog {
         self.objects.push_back(object);
     }
 
+    /// Records a change of any policy.
+    pub(super) fn forget_all(&mut self) {
+        self.dropped += self.objects.len() + 1;
+        self.objects.clear();
+    }
+
     pub(super) fn revision(&self) -> Revision {
         Revision(self.dropped + self.objects.len())
     }

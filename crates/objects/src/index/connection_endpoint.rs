@@ -55,11 +55,12 @@ impl Index {
     /// any node.
     fn expected_endpoints(&self, workload: &Workload, entry: &WorkloadEntry) -> Vec<Endpoint> {
         if !entry.host_network {
-            return vec![Endpoint::Pod(PodEndpoint {
+            let pod = PodEndpoint {
                 labels: entry.labels.clone(),
                 ports: named(&entry.ports),
-                ..self.any_pod_in(&workload.namespace)
-            })];
+                ..self.pod_in(&workload.namespace)
+            };
+            return vec![Endpoint::Pod(self.with_traits(pod, entry.account.clone()))];
         }
         let nodes: Vec<Endpoint> =
             self.nodes.keys().filter_map(|name| self.endpoint_of_node(name)).collect();
@@ -126,13 +127,19 @@ impl Index {
     /// Those of a node's addresses that policies match: none if the network plugin does not match
     /// nodes by address.
     pub fn matched_node_addresses(&self, addresses: &[IpAddr]) -> Vec<IpAddr> {
-        let is_matched = self.address_matching.is_none_or(|matching| matching.nodes);
+        let is_matched = self.address_matching.map_or_else(
+            || self.translation().matches_by_address("nodes"),
+            |matching| matching.nodes,
+        );
         if is_matched { addresses.to_vec() } else { Vec::new() }
     }
 
     /// Those of a pod's addresses that policies match.
     fn matched_pod_addresses(&self, addresses: &[IpAddr]) -> Vec<IpAddr> {
-        let is_matched = self.address_matching.is_none_or(|matching| matching.pods);
+        let is_matched = self.address_matching.map_or_else(
+            || self.translation().matches_by_address("pods"),
+            |matching| matching.pods,
+        );
         if is_matched { addresses.to_vec() } else { Vec::new() }
     }
 
@@ -148,6 +155,11 @@ impl Index {
 
     /// A pod of a namespace of which only the namespace is known.
     pub fn any_pod_in(&self, namespace: &Arc<str>) -> PodEndpoint {
+        self.with_traits(self.pod_in(namespace), None)
+    }
+
+    /// The same without its traits, for a caller that knows more about the pod.
+    pub fn pod_in(&self, namespace: &Arc<str>) -> PodEndpoint {
         PodEndpoint {
             namespace: namespace.clone(),
             namespace_labels: self.namespace_labels(namespace),
@@ -189,14 +201,15 @@ impl Index {
     }
 
     fn pod_model(&self, key: &ObjectKey, pod: &Pod) -> PodEndpoint {
-        PodEndpoint {
+        let endpoint = PodEndpoint {
             name: Some(key.1.clone()),
             node: pod.node.clone(),
             labels: pod.labels.clone(),
             addresses: self.matched_pod_addresses(&pod.addresses),
             ports: named(&pod.ports),
-            ..self.any_pod_in(&key.0)
-        }
+            ..self.pod_in(&key.0)
+        };
+        self.with_traits(endpoint, Some(pod.account.clone()))
     }
 
     /// A node with these addresses; one without an object has no labels.

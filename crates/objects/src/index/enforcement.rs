@@ -127,6 +127,7 @@ impl Index {
         }));
         self.address_matching = (!known.enforcing.is_empty())
             .then_some(AddressMatching { pods: known.matches_pods, nodes: known.matches_nodes });
+        self.discard_translation();
         if self.nodes.is_empty() {
             for (address, node) in &known.api_server_nodes {
                 let node = (NodeAddress::Own, Arc::from(node.as_str()));

@@ -14,7 +14,7 @@ use crate::object::{Kind, Object};
 /// as the changed object.
 ///
 /// Pods are kept in the engine only, which needs far less of them than learning does.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct EngineFeed {
     /// All objects but pods.
     index: Index,
@@ -31,6 +31,12 @@ pub enum ModelChange {
     Endpoints,
     /// Policies, and maybe more.
     Policies,
+}
+
+impl Default for EngineFeed {
+    fn default() -> Self {
+        Self { index: Index::for_enforcing(), compiled: Revision::default(), has_changed: false }
+    }
 }
 
 impl EngineFeed {

@@ -26,7 +26,8 @@ const CONFLICT: &str = "conflicts with the WorkloadNetworkPolicy of the same nam
 
 impl Index {
     /// All policies that decide together with `ours`: these, and those of the cluster without the
-    /// native policies that were written for one of them.
+    /// native policies that were written for one of them. They are as the network plugin evaluates
+    /// them.
     ///
     /// One of `ours` for Istio selects pods of all namespaces if it is in the root namespace.
     pub fn policies_with<'a>(
@@ -36,7 +37,11 @@ impl Index {
         let names = native_names(ours.clone());
         let others = self.policies.values().filter(|policy| !is_replaced(policy, &names));
         let ours = ours.into_iter().map(|policy| self.with_mesh_scope(policy));
-        others.map(|policy| policy.model.clone()).chain(ours).collect()
+        let translation = self.translation();
+        let all = others.map(|policy| policy.model.clone()).chain(ours);
+        all.filter_map(|policy| translation.adapt(&policy))
+            .chain(translation.policies.iter().cloned())
+            .collect()
     }
 
     /// What may have changed in [`policies_with`](Self::policies_with) since a revision, when it was
@@ -55,13 +60,13 @@ impl Index {
             PolicyObject::namespaced(Kind::NetworkPolicy.name(), namespace, name)
         });
         let removed = before.into_iter().map(|policy| policy.object.clone());
-        let mut changes = BTreeMap::new();
+        let (mut changes, translation) = (BTreeMap::new(), self.translation());
         for object in self.changed_policies.since(since)?.cloned().chain(native).chain(removed) {
             let policy = self.policies.get(&object).filter(|policy| !is_replaced(policy, &names));
-            changes.insert(object, policy.map(|policy| policy.model.clone()));
+            changes.insert(object, policy.and_then(|policy| translation.adapt(&policy.model)));
         }
         for policy in ours {
-            changes.insert(policy.object.clone(), Some(self.with_mesh_scope(policy)));
+            changes.insert(policy.object.clone(), translation.adapt(&self.with_mesh_scope(policy)));
         }
         Some(changes)
     }

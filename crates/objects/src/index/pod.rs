@@ -140,6 +140,7 @@ impl Pod {
             state: EndpointState::new(is_ready(&status), pod.metadata.deletion_timestamp.is_some()),
             generate_name: pod.metadata.generate_name.as_deref().map(Arc::from),
             account: account(&spec),
+            mesh: super::pod_traits::enrolled_mode(&pod.metadata, &spec),
             start: status.start_time.as_ref().map(timestamp),
             // A finished pod has released its addresses. If the time is missing, it counts as
             // released from the start.

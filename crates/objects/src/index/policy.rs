@@ -19,7 +19,7 @@ pub(super) struct IndexedPolicy {
 }
 
 impl Index {
-    /// The policies, by namespace and name. Cluster-wide ones come first.
+    /// Kubernetes' policies as they are written, by namespace and name. Cluster-wide ones come first.
     pub fn policies(&self) -> impl Iterator<Item = &Arc<Policy>> {
         self.policies.values().map(|policy| &policy.model)
     }
@@ -31,7 +31,10 @@ impl Index {
 
     /// Diagnostics of the policies.
     pub fn diagnostics(&self) -> impl Iterator<Item = &Diagnostic> {
-        self.policies.values().flat_map(|policy| &policy.diagnostics)
+        self.policies
+            .values()
+            .flat_map(|policy| &policy.diagnostics)
+            .chain(&self.translation().diagnostics)
     }
 
     pub(super) fn apply_network_policy(&mut self, policy: NetworkPolicy) {

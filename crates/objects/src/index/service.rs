@@ -35,6 +35,7 @@ impl Index {
         let ports = spec.ports.iter().flatten();
         let entry = Service {
             hides_clients,
+            labels: labels(service.metadata.labels.as_ref()),
             selector: labels(spec.selector.as_ref()),
             addresses: cluster_addresses.iter().copied().chain(others).collect(),
             cluster_addresses,
@@ -227,5 +228,6 @@ fn service_port(port: &core::ServicePort) -> Option<ServicePort> {
         port: own,
         target,
         node_port: port.node_port.and_then(number),
+        is_opaque: super::pod_traits::is_opaque(port),
     })
 }

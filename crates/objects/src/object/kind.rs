@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
-use super::{Object, PolicyKind};
+use super::{Object, PolicyDocument, PolicyKind};
+use crate::translation::Scope;
 
 /// The kind of an object. A kind of another API group that has the name of one of these, such as
 /// Knative's Service, is [`Kind::Other`].
@@ -112,12 +113,19 @@ impl Object {
             Self::NetworkPolicy(it) => &mut it.metadata,
             Self::Proposal(it) => &mut it.metadata,
             Self::Policy(it) => &mut it.metadata,
-            // Objects of other kinds may belong to no namespace.
-            Self::Node(_)
-            | Self::Namespace(_)
-            | Self::PolicyDocument(_)
-            | Self::Other(_)
-            | Self::Broken { .. } => return,
+            Self::PolicyDocument(PolicyDocument { document, .. }) | Self::Other(document) => {
+                let is_namespaced = PolicyKind::of_document(document)
+                    .is_some_and(|kind| kind.scope() == Scope::Namespace);
+                if let Some(metadata) = document
+                    .get_mut("metadata")
+                    .and_then(Value::as_object_mut)
+                    .filter(|_| is_namespaced)
+                {
+                    metadata.entry("namespace").or_insert_with(|| namespace.into());
+                }
+                return;
+            }
+            Self::Node(_) | Self::Namespace(_) | Self::Broken { .. } => return,
         };
         metadata.namespace.get_or_insert_with(|| namespace.to_owned());
     }

@@ -32,7 +32,7 @@ fn names(text: &str) -> (Vec<String>, Vec<Diagnostic>) {
 #[case::nothing("", &[])]
 #[case::unknown_kind("kind: Rollout\nmetadata: {name: a}", &["Other/a"])]
 #[case::knative("apiVersion: serving.knative.dev/v1\nkind: Service\nmetadata: {name: a}", &["Other/a"])]
-#[case::calico("apiVersion: projectcalico.org/v3\nkind: NetworkPolicy\nmetadata: {name: a}\nspec: {selector: all()}", &["Other/a"])]
+#[case::calico("apiVersion: projectcalico.org/v3\nkind: NetworkPolicy\nmetadata: {name: a}\nspec: {selector: all()}", &["NetworkPolicy/a"])]
 #[case::native("apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {name: a}\nspec: {podSelector: {}}", &["NetworkPolicy/a"])]
 #[case::admin("apiVersion: policy.networking.k8s.io/v1alpha1\nkind: AdminNetworkPolicy\nmetadata: {name: a}", &["AdminNetworkPolicy/a"])]
 #[case::baseline("apiVersion: policy.networking.k8s.io/v1alpha1\nkind: BaselineAdminNetworkPolicy\nmetadata: {name: default}", &["BaselineAdminNetworkPolicy/default"])]

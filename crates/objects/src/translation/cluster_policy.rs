@@ -51,6 +51,7 @@ fn translate(object: &PolicyDocument, schema: Schema) -> (Policy, Vec<Diagnostic
         tier,
         priority,
         subject,
+        condition: None,
         ingress: Some(translator.rules(Direction::Ingress, &spec))
             .filter(|rules| !rules.is_empty()),
         egress: Some(translator.rules(Direction::Egress, &spec)).filter(|rules| !rules.is_empty()),
@@ -180,7 +181,7 @@ fn priority(spec: &Field<'_>) -> Result<i32, Problem> {
 /// all.
 fn closed_rule(action: Action) -> Rule {
     let peers = vec![Peer::Unknown];
-    Rule { name: None, action, peers, ports: None }
+    Rule { name: None, action, peers, ports: None, details: None }
 }
 
 #[cfg(test)]

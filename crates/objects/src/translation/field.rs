@@ -11,7 +11,7 @@ pub(super) struct Field<'a> {
 }
 
 /// What is wrong with a field.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Problem {
     pub(super) path: String,
     pub(super) what: String,
@@ -56,7 +56,7 @@ impl<'a> Field<'a> {
     }
 
     /// The members that are set, sorted by name.
-    fn members(&self) -> Result<Vec<(&'a str, Self)>, Problem> {
+    pub(super) fn members(&self) -> Result<Vec<(&'a str, Self)>, Problem> {
         let fields = self.value.as_object().ok_or_else(|| self.problem("is not an object"))?;
         let all = fields.keys().map(|name| (name.as_str(), self.member(name)));
         Ok(all.filter_map(|(name, member)| Some((name, member?))).collect())
@@ -87,6 +87,29 @@ impl<'a> Field<'a> {
         let items = self.value.as_array().ok_or_else(|| self.problem("is not a list"))?;
         let item = |(index, value)| Self { path: format!("{}[{index}]", self.path), value };
         Ok(items.iter().enumerate().map(item).collect())
+    }
+
+    /// The items of the list `name`; none if it is absent.
+    pub(super) fn list(&self, name: &str) -> Result<Vec<Self>, Problem> {
+        self.member(name).map_or(Ok(Vec::new()), |list| list.items())
+    }
+
+    /// The strings in the list `name`; none if it is absent.
+    pub(super) fn texts(&self, name: &str) -> Result<Vec<&'a str>, Problem> {
+        self.list(name)?.iter().map(Self::text).collect()
+    }
+
+    /// The string `name`; empty if it is absent.
+    pub(super) fn text_of(&self, name: &str) -> Result<&'a str, Problem> {
+        self.member(name).map_or(Ok(""), |member| member.text())
+    }
+
+    /// The boolean `name`, if it is set.
+    pub(super) fn flag(&self, name: &str) -> Result<Option<bool>, Problem> {
+        let read = |member: Self| {
+            member.value.as_bool().ok_or_else(|| member.problem("is not true or false"))
+        };
+        self.member(name).map(read).transpose()
     }
 
     pub(super) fn text(&self) -> Result<&'a str, Problem> {

@@ -6,15 +6,16 @@
 use std::iter::successors;
 use std::sync::Arc;
 
+use crate::condition::{Candidate, Locality};
 use crate::direction::Direction;
 use crate::dns::{DnsClient, DomainCache, DomainName, DomainPattern};
 use crate::endpoint::Endpoint;
 use crate::policy::Policy;
 
-use super::Engine;
 use super::pod_selector::EVERY_POD;
 use super::rule_set::{RuleSet, RuleSetUnion};
 use super::rule_table::{PoliciesBySubject, RuleTable, SelectorIndex, direction_index};
+use super::{Engine, conditional};
 
 /// An endpoint with the rules that concern it. It is valid until the policies of its engine or the
 /// resolved names change.
@@ -22,6 +23,8 @@ use super::rule_table::{PoliciesBySubject, RuleTable, SelectorIndex, direction_i
 pub struct CompiledEndpoint {
     /// The pod selectors that match it; empty unless it is a pod.
     pod_selectors: Vec<u32>,
+    /// The node that it is or runs on.
+    pub(super) node: Option<Arc<str>>,
     /// For egress and ingress.
     pub(super) rules: [EndpointRules; 2],
 }
@@ -35,6 +38,12 @@ pub(super) struct EndpointRules {
     pub(super) peer: RuleSet,
     /// The indexes of the policies that isolate it, including staged ones.
     pub(super) isolating: Vec<u32>,
+    /// The rules of staged policies with conditions that apply to it, by the index of the policy.
+    pub(super) staged: Vec<(u32, RuleSet)>,
+    /// The indexes of the policies whose condition it does not meet, sorted.
+    unselecting: Vec<u32>,
+    /// For a node, `peer` for its own pods and for others, if rules tell them apart.
+    pub(super) peer_by_locality: Option<Box<[RuleSet; 2]>>,
 }
 
 impl CompiledEndpoint {
@@ -57,22 +66,68 @@ impl Engine {
             pod_selectors.push(EVERY_POD);
             pod_selectors.extend(self.pod_selectors.matching(pod.selectable()));
         }
-        let mut compiled = CompiledEndpoint { pod_selectors, rules: Default::default() };
+        let mut compiled = CompiledEndpoint {
+            pod_selectors,
+            node: endpoint.node().cloned(),
+            rules: Default::default(),
+        };
         let mut union = RuleSetUnion::default();
         for direction in Direction::BOTH {
             let (table, index) = self.table(direction);
             // A pod selector that is newer than the table has no rules yet.
             let numbers = || compiled.own_selectors().iter().map(|number| *number as usize);
             union.extend(numbers().filter_map(|number| index.subjects.get(number)));
-            let subject = union.take();
+            let mut rules = self.conditional_rules(direction, (endpoint, &compiled), &mut union);
+            rules.subject = union.take();
             union.extend(numbers().filter_map(|number| index.peers.get(number)));
             add_rules_by_address(&mut union, (table, index), endpoint);
             add_rules_by_name(&mut union, index, endpoint, domains);
-            let isolating = policy_numbers(&[&index.isolating], &compiled);
-            compiled.rules[direction_index(direction)] =
-                EndpointRules { subject, peer: union.take(), isolating };
+            let mut peer = Candidate::new(endpoint, Some(domains));
+            if index.conditional.has_own_node && matches!(endpoint, Endpoint::Node { .. }) {
+                let unconditional = union.take();
+                rules.peer_by_locality =
+                    Some(Box::new([Locality::Own, Locality::Remote].map(|locality| {
+                        peer.locality = locality;
+                        union.add(&unconditional);
+                        index.conditional.add_matching(&mut union, peer);
+                        union.take()
+                    })));
+                peer.locality = Locality::Unknown;
+                union.add(&unconditional);
+            }
+            index.conditional.add_matching(&mut union, peer);
+            rules.peer = union.take();
+            rules.isolating = policy_numbers(&[&index.isolating], &compiled);
+            rules.isolating.retain(|number| rules.unselecting.binary_search(number).is_err());
+            compiled.rules[direction_index(direction)] = rules;
         }
         compiled
+    }
+
+    /// Evaluates the conditions on the subjects of policies. The rules in force that apply are added
+    /// to `subject`.
+    fn conditional_rules(
+        &self,
+        direction: Direction,
+        (endpoint, compiled): (&Endpoint, &CompiledEndpoint),
+        subject: &mut RuleSetUnion,
+    ) -> EndpointRules {
+        let (table, index) = self.table(direction);
+        let mut rules = EndpointRules::default();
+        if index.conditional.subjects.is_empty() {
+            return rules;
+        }
+        for number in policy_numbers(&[&index.isolating, &index.passing], compiled) {
+            let Some(positions) = index.conditional.subjects.get(&number) else { continue };
+            let policy = &*table.policies[number as usize];
+            let written = policy.rules(direction).unwrap_or_default();
+            match conditional::applying((policy, written), positions, endpoint) {
+                None => rules.unselecting.push(number),
+                Some(applying) if policy.is_staged => rules.staged.push((number, applying)),
+                Some(applying) => subject.add(&applying),
+            }
+        }
+        rules
     }
 
     /// The policies that apply to an endpoint in a direction, in the order of evaluation. Staged
@@ -83,7 +138,9 @@ impl Engine {
         endpoint: &CompiledEndpoint,
     ) -> impl Iterator<Item = &Arc<Policy>> + use<'_> {
         let (table, index) = self.table(direction);
-        let numbers = policy_numbers(&[&index.isolating, &index.passing], endpoint);
+        let mut numbers = policy_numbers(&[&index.isolating, &index.passing], endpoint);
+        let unselecting = &endpoint.rules[direction_index(direction)].unselecting;
+        numbers.retain(|number| unselecting.binary_search(number).is_err());
         numbers.into_iter().map(|number| &table.policies[number as usize])
     }
 

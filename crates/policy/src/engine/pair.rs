@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use crate::condition::Locality;
 use crate::direction::Direction;
 use crate::explanation::{DecisionReason, ExplainedDecision, RuleId};
 use crate::packet::Transport;
-use crate::policy::Policy;
+use crate::policy::{Policy, PolicyObject};
 use crate::port::NamedPort;
 use crate::rule::Action;
 use crate::tier::Layer;
@@ -30,6 +31,8 @@ pub struct PairRules<'a> {
     peer: &'a CompiledEndpoint,
     /// The index of a staged policy that counts as if it were in force.
     staged: Option<u32>,
+    /// Set if it does not follow from the nodes of the endpoints.
+    locality: Option<Locality>,
 }
 
 /// The rules whose subject and peers match a pair of endpoints. In one direction, pairs with equal
@@ -47,7 +50,7 @@ impl Engine {
     ) -> PairRules<'a> {
         let (table, index) = self.table(direction);
         let (subject, peer) = direction.subject_and_peer(source, destination);
-        PairRules { direction, table, index, subject, peer, staged: None }
+        PairRules { direction, table, index, subject, peer, staged: None, locality: None }
     }
 }
 
@@ -70,6 +73,12 @@ impl<'a> PairRules<'a> {
     #[must_use]
     pub fn with_peer(self, peer: &'a CompiledEndpoint) -> Self {
         Self { peer, ..self }
+    }
+
+    /// The same rules for a peer that is the subject's own node, or is not.
+    #[must_use]
+    pub fn with_locality(self, locality: Locality) -> Self {
+        Self { locality: Some(locality), ..self }
     }
 
     /// The decision of one layer, for a destination with these named ports.
@@ -172,12 +181,15 @@ impl<'a> PairRules<'a> {
     }
 
     fn reason_at(self, position: u32) -> DecisionReason {
-        if let Some((policy, index, rule)) = self.table.rule(self.direction, position) {
-            return DecisionReason::Rule(RuleId::applied(policy, index, rule));
+        if let Some(rule) = self.table.rule(self.direction, position) {
+            return DecisionReason::Rule(RuleId::applied(
+                rule,
+                self.table.rules[position as usize].action,
+            ));
         }
         let tier = self.table.policy(position).map(|policy| &policy.tier);
         let isolating = self.isolating().filter(|policy| Some(&policy.tier) == tier);
-        DecisionReason::Isolated(isolating.map(|policy| policy.object.clone()).collect())
+        DecisionReason::Isolated(PolicyObject::of_policies(isolating.map(|policy| &**policy)))
     }
 
     fn isolating_or_staged(self) -> impl Iterator<Item = (u32, &'a Arc<Policy>)> {
@@ -186,15 +198,27 @@ impl<'a> PairRules<'a> {
     }
 
     fn subject_rules(self) -> [RuleSetView<'a>; 3] {
-        let own = &self.subject.rules[direction_index(self.direction)].subject;
-        let staged = self.staged.and_then(|number| self.index.staged.get(&number));
+        let rules = &self.subject.rules[direction_index(self.direction)];
+        let own = &rules.subject;
+        let staged = self.staged.and_then(|number| {
+            let conditional = rules.staged.iter().find(|(policy, _)| *policy == number);
+            conditional.map(|(_, rules)| rules).or_else(|| self.index.staged.get(&number))
+        });
         [self.table.every_subject.view(), own.view(), staged.map(RuleSet::view).unwrap_or_default()]
     }
 
     fn peer_rules(self) -> [RuleSetView<'a>; 4] {
         let nothing = RuleSetView::default();
         let every_pod = if self.peer.is_pod() { self.table.every_peer.view() } else { nothing };
-        let own = &self.peer.rules[direction_index(self.direction)].peer;
+        let rules = &self.peer.rules[direction_index(self.direction)];
+        let own = rules.peer_by_locality.as_deref().map_or(&rules.peer, |[own, remote]| {
+            let by_name = || Locality::of(self.subject.node.as_deref(), self.peer.node.as_deref());
+            match self.locality.unwrap_or_else(by_name) {
+                Locality::Own => own,
+                Locality::Remote => remote,
+                Locality::Unknown => &rules.peer,
+            }
+        });
         [self.table.any_peer.view(), every_pod, own.view(), nothing]
     }
 }

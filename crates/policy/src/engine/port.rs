@@ -14,6 +14,8 @@ use super::rule_set::{self, PackedRuleSets, RuleSet, RuleSetView};
 pub(super) struct PortIndex {
     /// Rules without ports, which match every port and protocol.
     any: RuleSet,
+    /// Rules for protocols without ports.
+    other: RuleSet,
     protocols: [ProtocolPorts; 3],
     names: HashMap<Arc<str>, NamedPortRules>,
 }
@@ -65,6 +67,7 @@ pub(super) struct PortRules<'a> {
 #[derive(Debug, Default)]
 pub(super) struct PortIndexBuilder {
     any: Vec<u32>,
+    other: Vec<u32>,
     protocols: [ProtocolPortsBuilder; 3],
     names: HashMap<Arc<str>, [Vec<u32>; 4]>,
 }
@@ -90,6 +93,11 @@ impl PortIndexBuilder {
     /// Adds a rule without ports.
     pub(super) fn add_any(&mut self, position: u32) {
         self.any.push(position);
+    }
+
+    /// Adds a rule for protocols without ports.
+    pub(super) fn add_other(&mut self, position: u32) {
+        self.other.push(position);
     }
 
     /// Adds a port of a rule.
@@ -124,6 +132,7 @@ impl PortIndexBuilder {
         });
         PortIndex {
             any: RuleSet::from_positions(&self.any),
+            other: RuleSet::from_positions(&self.other),
             protocols: self.protocols.map(ProtocolPortsBuilder::build),
             names: names.collect(),
         }
@@ -232,6 +241,8 @@ impl PortIndex {
             if let Some(port) = transport.port() {
                 [rule_sets[2], rule_sets[3]] = ports.matching_rules(port);
             }
+        } else {
+            rule_sets[1] = self.other.view();
         }
         let port = transport.protocol().zip(transport.port());
         let named_ports = if self.names.is_empty() { &[] } else { named_ports() };

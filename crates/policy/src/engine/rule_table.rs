@@ -12,6 +12,7 @@ use crate::rule::{Action, Rule};
 use crate::selector::Selector;
 use crate::tier::Layer;
 
+use super::conditional::ConditionalRules;
 use super::port::PortIndex;
 use super::prefix::PrefixIndex;
 use super::rule_set::RuleSet;
@@ -87,6 +88,7 @@ pub(super) struct SelectorIndex {
     pub(super) all_addresses: RuleSet,
     /// Those of them that deny.
     pub(super) all_addresses_denied: RuleSet,
+    pub(super) conditional: ConditionalRules,
 }
 
 /// Indexes in [`RuleTable::policies`], by the pod selector of their subject.

@@ -147,9 +147,11 @@ impl Snapshot {
 
     /// The rule at the position in a [`Decision`].
     pub fn rule(&self, direction: Direction, position: u32) -> Option<RuleId> {
-        let (policy, index, rule) =
-            self.tables[direction_index(direction)].rule(direction, position)?;
-        Some(RuleId::applied(policy, index, rule))
+        let table = &self.tables[direction_index(direction)];
+        Some(RuleId::applied(
+            table.rule(direction, position)?,
+            table.rules[position as usize].action,
+        ))
     }
 
     fn decide(

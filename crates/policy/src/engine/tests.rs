@@ -130,8 +130,9 @@ proptest! {
 fn filler(name: usize) -> Policy {
     let nobody = Selector::of_labels([("nobody", "x")].into_iter().collect());
     let peers = vec![Peer::Pods(PodSet::by_labels(nobody, Selector::default()))];
-    let rule = Rule { name: None, action: Action::Accept, peers, ports: None };
+    let rule = Rule { name: None, action: Action::Accept, peers, ports: None, details: None };
     Policy {
+        condition: None,
         object: PolicyObject::cluster_wide("Filler", &name.to_string()),
         is_staged: false,
         tier: if name.is_multiple_of(3) { Tier::BASELINE } else { Tier::ADMIN },
@@ -161,6 +162,7 @@ proptest! {
 /// A cluster-wide policy with one egress rule for every pod.
 fn egress_policy() -> Policy {
     let rule = Rule {
+        details: None,
         name: None,
         action: Action::Deny,
         peers: vec![Peer::Pods(PodSet::default())],

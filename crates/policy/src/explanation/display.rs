@@ -2,9 +2,9 @@
 
 use std::fmt::{Display, Formatter, Result};
 
-use super::{DecisionReason, Mismatch, NearestRule, RuleId};
+use super::{DecisionReason, Doubt, Mismatch, NearestRule, RuleId};
 use crate::policy::PolicyObject;
-use crate::tier::Tier;
+use crate::tier::{Layer, Tier};
 
 impl Display for DecisionReason {
     fn fmt(&self, formatter: &mut Formatter<'_>) -> Result {
@@ -29,11 +29,21 @@ impl Display for RuleId {
         if let Some(name) = &self.name {
             write!(formatter, " {name:?}")?;
         }
-        // The APIs of these two have no tiers.
-        if self.tier != Tier::NETWORK_POLICY && self.tier != Tier::MESH_ALLOW {
+        // Only cluster-wide policies and Calico's have tiers. The others share the name of the tier of
+        // NetworkPolicies, or are of a mesh.
+        if self.tier.name != Tier::NETWORK_POLICY.name && self.tier.layer == Layer::Network {
             write!(formatter, ", {} tier", self.tier.name)?;
         }
         Ok(())
+    }
+}
+
+impl Display for Doubt {
+    fn fmt(&self, formatter: &mut Formatter<'_>) -> Result {
+        match &self.rule {
+            Some(rule) => write!(formatter, "{rule} of {} may match: {}", self.policy, self.reason),
+            None => write!(formatter, "{} may apply: {}", self.policy, self.reason),
+        }
     }
 }
 

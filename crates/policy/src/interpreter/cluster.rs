@@ -57,7 +57,7 @@ impl Cluster {
             labels: pod.labels.clone(),
             addresses: vec![address],
             ports: pod.ports.to_vec(),
-            identity: None,
+            ..PodEndpoint::default()
         })
     }
 }

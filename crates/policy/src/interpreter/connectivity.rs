@@ -8,10 +8,10 @@ use crate::explanation::{DecisionReason, RuleId};
 use crate::packet::Transport;
 use crate::policy::Policy;
 use crate::rule::Action;
-use crate::tier::Layer;
+use crate::tier::{DefaultAction, Layer};
 use crate::transport_set::TransportSet;
 
-use super::{Policies, Query, isolated_by, rules, tiers};
+use super::{Policies, Query, denying_last, isolated_by, rules, tiers};
 
 /// The transports with a decision, and those without one so far.
 struct Partition {
@@ -60,20 +60,25 @@ fn decide_in_layer(
     partition.decide(&unrestricted, true, DecisionReason::Default);
     for tier in tiers(policies) {
         let mut passed = TransportSet::default();
-        let matching = rules(tier, query.direction).filter(|(.., rule)| query.matches_peers(rule));
-        for (policy, index, rule) in matching {
+        for (policy, index, rule) in rules(tier, query.direction) {
+            let Some(action) = rule.action_if(query.matches_endpoints(policy, rule)) else {
+                continue;
+            };
             let transports = rule.transports(query.named_ports);
-            let rule = RuleId::applied(policy, index, rule);
+            let rule = RuleId::applied((policy, index, rule), action);
             match rule.action {
                 Action::Accept => partition.decide(&transports, true, DecisionReason::Rule(rule)),
                 Action::Deny => partition.decide(&transports, false, DecisionReason::Rule(rule)),
                 Action::Pass => passed = passed.union(&partition.undecided.take(&transports)),
             }
         }
-        if tier[0].tier.isolates() {
+        if tier[0].tier.default_action == DefaultAction::Deny {
             partition.decide(&TransportSet::all(), false, isolated_by(tier));
         }
         partition.undecided = partition.undecided.union(&passed);
+    }
+    if let Some(tier) = denying_last(policies) {
+        partition.decide(&TransportSet::all(), false, isolated_by(tier));
     }
     partition.decide(&TransportSet::all(), true, DecisionReason::Default);
     partition.decided

@@ -1,5 +1,6 @@
 //! Finds the allow rule that almost matched a denied connection, and why it did not.
 
+use crate::condition::Truth;
 use crate::explanation::{Mismatch, NearestRule, RuleId};
 use crate::peer::Peer;
 use crate::policy::Policy;
@@ -10,8 +11,9 @@ use super::{Query, rules};
 
 /// The first of the allow rules of `policies` that have the fewest mismatches.
 pub(super) fn find(policies: &[&Policy], query: &Query<'_>) -> Option<NearestRule> {
-    let accepting =
-        rules(policies, query.direction).filter(|(.., rule)| rule.action == Action::Accept);
+    let accepting = rules(policies, query.direction).filter(|(policy, _, rule)| {
+        rule.action == Action::Accept && query.matches_subject(policy, rule) == Truth::Yes
+    });
     let (mismatches, (policy, index, rule)) = accepting
         .map(|candidate| (mismatches(candidate.2, query), candidate))
         .min_by(|(left, _), (right, _)| (left.len(), left).cmp(&(right.len(), right)))?;
@@ -35,7 +37,7 @@ fn mismatches(rule: &Rule, query: &Query<'_>) -> Vec<Mismatch> {
 }
 
 fn peer_mismatch(peer: &Peer, query: &Query<'_>) -> Option<Mismatch> {
-    if query.matches_peer(peer, Action::Accept) {
+    if query.matches_peer(peer, Action::Accept) == Truth::Yes {
         return None;
     }
     if let (Peer::Pods(set), Some(pod)) = (peer, query.peer.as_pod())
@@ -59,6 +61,7 @@ fn port_mismatch(port: &Port, query: &Query<'_>) -> Option<Mismatch> {
         Port::Protocol(port) if query.transport.protocol() != Some(port.protocol) => {
             Mismatch::Protocol
         }
+        Port::Other(_) => Mismatch::Protocol,
         Port::Protocol(_) | Port::Named(_) => Mismatch::Port,
         Port::Unknown => Mismatch::NotUnderstood,
     })

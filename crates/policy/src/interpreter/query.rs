@@ -5,12 +5,14 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 
+use crate::condition::{Candidate, Locality, Truth};
 use crate::direction::Direction;
 use crate::dns::{DnsClient, DomainCache, DomainPattern};
 use crate::endpoint::Endpoint;
 use crate::label::Labels;
 use crate::packet::Transport;
 use crate::peer::{Entity, Peer};
+use crate::policy::Policy;
 use crate::port::{NamedPort, Port, PortMatch, PortRange};
 use crate::rule::{Action, Rule, RuleEffect};
 
@@ -51,28 +53,36 @@ impl<'a> Query<'a> {
         }
     }
 
-    pub(super) fn matches(&self, rule: &Rule) -> bool {
+    /// Whether a rule of `policy` matches the connection.
+    pub(super) fn matches<'p>(&self, policy: &'p Policy, rule: &'p Rule) -> Truth<'p> {
         let matches_ports = |ports: &Vec<Port>| ports.iter().any(|port| self.matches_port(port));
-        self.matches_peers(rule)
-            && (rule.effect() == RuleEffect::DeniesAll
-                || rule.ports.as_ref().is_none_or(matches_ports))
-    }
-
-    /// Whether the rule matches the peer, whatever its ports are.
-    pub(super) fn matches_peers(&self, rule: &Rule) -> bool {
-        match rule.effect() {
-            RuleEffect::MatchesNothing => false,
-            RuleEffect::DeniesAll => true,
-            RuleEffect::AsWritten => {
-                rule.peers.iter().any(|peer| self.matches_peer(peer, rule.action))
-            }
+        if rule.effect() == RuleEffect::DeniesAll || rule.ports.as_ref().is_none_or(matches_ports) {
+            self.matches_endpoints(policy, rule)
+        } else {
+            Truth::No
         }
     }
 
-    pub(super) fn matches_peer(&self, peer: &Peer, action: Action) -> bool {
+    /// Whether a rule of `policy` matches both endpoints, whatever its ports are.
+    pub(super) fn matches_endpoints<'p>(&self, policy: &'p Policy, rule: &'p Rule) -> Truth<'p> {
+        let peer = if rule.effect() == RuleEffect::DeniesAll {
+            Truth::Yes
+        } else {
+            Truth::any(rule.peers.iter().map(|peer| self.matches_peer(peer, rule.action)))
+        };
+        peer.and(self.matches_subject(policy, rule))
+    }
+
+    /// Whether the subject meets the conditions of `policy` and of its rule.
+    pub(super) fn matches_subject<'p>(&self, policy: &'p Policy, rule: &'p Rule) -> Truth<'p> {
+        let of_rule = Candidate::new(self.subject, None).meets_optional(rule.subject_condition());
+        policy.condition_holds(self.subject).and(of_rule)
+    }
+
+    pub(super) fn matches_peer<'p>(&self, peer: &'p Peer, action: Action) -> Truth<'p> {
         let pod = self.peer.as_pod();
         let is_in_cluster = pod.is_some() || !self.nodes.is_empty();
-        match peer {
+        let matches = match peer {
             Peer::Pods(pods) => pod.is_some_and(|pod| pods.contains(pod.selectable())),
             Peer::Nodes(selector) => self.nodes.iter().any(|labels| selector.matches(labels)),
             Peer::Networks { blocks, except } => self.is_in_networks(blocks, except, action),
@@ -86,8 +96,16 @@ impl<'a> Query<'a> {
             Peer::Entity(Entity::All) => true,
             Peer::Entity(Entity::Cluster) => is_in_cluster,
             Peer::Entity(Entity::World) => !is_in_cluster && *self.peer != Endpoint::Unknown,
+            Peer::Matching(condition) => {
+                let mut peer = Candidate::new(self.peer, self.domains.map(|(domains, _)| domains));
+                let [own, other] =
+                    [self.subject, self.peer].map(|end| end.node().map(|name| &**name));
+                peer.locality = Locality::of(own, other);
+                return peer.meets(condition);
+            }
             Peer::Unknown => false,
-        }
+        };
+        matches.into()
     }
 
     pub(super) fn matches_port(&self, port: &Port) -> bool {
@@ -96,6 +114,7 @@ impl<'a> Query<'a> {
                 self.transport.protocol() == Some(*protocol) && self.is_in_range(range)
             }
             Port::Named(name) => self.has_port_name(name),
+            Port::Other(_) => self.transport == Transport::Other,
             Port::Unknown => false,
         }
     }

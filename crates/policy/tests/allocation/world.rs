@@ -108,7 +108,7 @@ fn rule(policy: u32, index: u32) -> Rule {
     let port = PortMatch { protocol: Protocol::Tcp, range: PortRange::Numbers(first, first + 10) };
     let ports = Some(vec![Port::Protocol(port)]);
     let action = if index.is_multiple_of(2) { Action::Accept } else { Action::Deny };
-    Rule { name: None, action, peers: vec![peer], ports }
+    Rule { name: None, action, peers: vec![peer], ports, details: None }
 }
 
 /// A ClusterNetworkPolicy. Half of them apply to every pod.
@@ -119,6 +119,7 @@ pub(crate) fn cluster_policy(index: u32) -> Policy {
         _ => Selector::default(),
     };
     Policy {
+        condition: None,
         object: PolicyObject::cluster_wide("ClusterNetworkPolicy", &format!("policy-{index}")),
         is_staged: false,
         tier: if index % 5 == 4 { Tier::BASELINE } else { Tier::ADMIN },

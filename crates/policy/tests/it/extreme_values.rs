@@ -115,7 +115,7 @@ fn cluster_rule() -> impl Strategy<Value = Rule> {
         1 => Just(Port::Unknown),
     ];
     (action, vec(peer, 0..4), proptest::option::of(vec(port, 0..4)))
-        .prop_map(|(action, peers, ports)| Rule { name: None, action, peers, ports })
+        .prop_map(|(action, peers, ports)| Rule { name: None, action, peers, ports, details: None })
 }
 
 fn pod() -> impl Strategy<Value = Pod> {
@@ -170,6 +170,7 @@ fn cluster_policy() -> impl Strategy<Value = Policy> {
     let priority = prop_oneof![any::<i32>(), Just(i32::MIN), Just(i32::MAX)];
     (text(), tier, priority, selector(), rules(), rules()).prop_map(
         |(name, tier, priority, pods, ingress, egress)| Policy {
+            condition: None,
             object: crate::text::cluster_wide(&name),
             is_staged: false,
             tier,

@@ -148,6 +148,7 @@ pub(crate) fn cluster_rule(words: &[&str]) -> Rule {
         peers.push("?");
     }
     Rule {
+        details: None,
         name: None,
         action: action(words[0]),
         peers: peers.into_iter().map(cluster_peer).collect(),

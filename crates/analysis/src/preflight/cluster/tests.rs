@@ -53,7 +53,7 @@ const CILIUM: &str = "{kind: DaemonSet, metadata: {name: cilium, namespace: kube
 const FIREWALL: &str = "{apiVersion: k8s.ovn.org/v1, kind: EgressFirewall, metadata: {name: default, namespace: shop}}";
 const FIREWALL_ELSEWHERE: &str = "{apiVersion: k8s.ovn.org/v1, kind: EgressFirewall, metadata: {name: default, namespace: other}}";
 const CLUSTER_WIDE: &str =
-    "{apiVersion: projectcalico.org/v3, kind: GlobalNetworkPolicy, metadata: {name: base}}";
+    "{apiVersion: crd.antrea.io/v1beta1, kind: ClusterNetworkPolicy, metadata: {name: base}}";
 const BALANCER: &str = "{kind: Service, metadata: {name: web, namespace: shop}, spec: {type: LoadBalancer, selector: {app: web}, ports: [{port: 80}]}}";
 const AMBIENT: &str =
     "{kind: Namespace, metadata: {name: shop, labels: {istio.io/dataplane-mode: ambient}}}";
@@ -72,7 +72,7 @@ const TO_ALL: &str = "[{to: [{podSelector: {}}]}]";
 #[case::some_on_the_hosts_network("", "web", TO_ALL, &[])]
 #[case::firewall(FIREWALL, "web", TO_DB, &["policies: EgressFirewall shop/default"])]
 #[case::firewall_elsewhere(FIREWALL_ELSEWHERE, "web", TO_DB, &[])]
-#[case::cluster_wide(CLUSTER_WIDE, "web", TO_DB, &["policies: GlobalNetworkPolicy base"])]
+#[case::cluster_wide(CLUSTER_WIDE, "web", TO_DB, &["policies: ClusterNetworkPolicy base"])]
 #[case::ambient(AMBIENT, "web", TO_DB, &["ambient: egress: allow TCP 15008 for the same peers"])]
 #[case::ambient_with_all_ports(AMBIENT, "web", TO_ALL, &[])]
 fn warns_about_egress(

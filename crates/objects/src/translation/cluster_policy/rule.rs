@@ -57,7 +57,7 @@ impl Translator {
             self.diagnostics.report(&problem, effect(action));
         }
         self.report_ignored_domains(direction, action, field, &peers);
-        Rule { name: self.name(field), action, peers, ports }
+        Rule { name: self.name(field), action, peers, ports, details: None }
     }
 
     fn name(&mut self, rule: &Field<'_>) -> Option<Arc<str>> {
@@ -189,6 +189,6 @@ fn check_port_name(port: Port, peers: &[Peer], field: &Field<'_>) -> Result<Port
         Port::Named(_) if peers.iter().any(has_no_port_names) => {
             Err(field.problem("names a port, and a peer of the rule has no port names"))
         }
-        Port::Named(_) | Port::Protocol(_) | Port::Unknown => Ok(port),
+        Port::Named(_) | Port::Protocol(_) | Port::Other(_) | Port::Unknown => Ok(port),
     }
 }

@@ -86,12 +86,14 @@ fn translates_the_whole_policy(
     let subject = PodSet::by_labels(labelled("ns", "x"), labelled("app", "a"));
     let other = PodSet::by_labels(labelled("ns", "y"), Selector::default());
     let rule = |name: Option<&str>, action, peer| Rule {
+        details: None,
         name: name.map(Into::into),
         action,
         peers: vec![peer],
         ports: None,
     };
     let expected = Policy {
+        condition: None,
         object: PolicyObject::cluster_wide(&kind.to_string(), "default"),
         is_staged: false,
         tier,

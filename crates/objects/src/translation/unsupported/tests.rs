@@ -25,21 +25,7 @@ use super::*;
 #[case::antrea("crd.antrea.io/v1beta1", "ClusterNetworkPolicy", "ClusterNetworkPolicy shop/a")]
 #[case::antrea_copy("controlplane.antrea.io/v1beta2", "NetworkPolicy", "")]
 #[case::nsx("crd.nsx.vmware.com/v1alpha1", "SecurityPolicy", "SecurityPolicy shop/a")]
-#[case::cilium("cilium.io/v2", "CiliumNetworkPolicy", "CiliumNetworkPolicy shop/a")]
-#[case::cilium_cluster(
-    "cilium.io/v2",
-    "CiliumClusterwideNetworkPolicy",
-    "CiliumClusterwideNetworkPolicy shop/a"
-)]
 #[case::cilium_endpoint("cilium.io/v2", "CiliumEndpoint", "")]
-#[case::calico("projectcalico.org/v3", "NetworkPolicy", "NetworkPolicy shop/a")]
-#[case::calico_stored(
-    "crd.projectcalico.org/v1",
-    "GlobalNetworkPolicy",
-    "GlobalNetworkPolicy shop/a"
-)]
-#[case::calico_tier("projectcalico.org/v3", "Tier", "Tier shop/a")]
-#[case::calico_preview("projectcalico.org/v3", "StagedNetworkPolicy", "")]
 #[case::istio("security.istio.io/v1", "AuthorizationPolicy", "AuthorizationPolicy shop/a")]
 #[case::istio_permissive("security.istio.io/v1", "PeerAuthentication", "")]
 #[case::kuma("kuma.io/v1alpha1", "MeshTrafficPermission", "MeshTrafficPermission shop/a")]
@@ -57,30 +43,4 @@ fn names_policies_that_decide_about_connections(
     let document = json!({"apiVersion": api_version, "kind": kind, "metadata": metadata});
     let name = UnsupportedPolicy::read(&document).map(|policy| policy.to_string());
     assert_eq!(name.unwrap_or_default(), expected);
-}
-
-#[rstest]
-#[case::for_all_ports(json!({"mtls": {"mode": "STRICT"}}), true)]
-#[case::for_one_port(json!({"mtls": {"mode": "PERMISSIVE"}, "portLevelMtls": {"80": {"mode": "STRICT"}}}), true)]
-#[case::permissive(json!({"mtls": {"mode": "PERMISSIVE"}}), false)]
-#[case::unset(json!({}), false)]
-fn only_strict_peer_authentication_refuses_connections(
-    #[case] spec: Value,
-    #[case] expected: bool,
-) {
-    let document = json!({
-        "apiVersion": "security.istio.io/v1", "kind": "PeerAuthentication",
-        "metadata": {"name": "default"}, "spec": spec,
-    });
-    assert_eq!(UnsupportedPolicy::read(&document).is_some(), expected);
-}
-
-#[rstest]
-#[case("default", false)]
-#[case("kube-baseline", false)]
-#[case("security", true)]
-fn tiers_of_every_calico_cluster_have_no_effect(#[case] name: &str, #[case] expected: bool) {
-    let metadata = json!({"name": name});
-    let tier = json!({"apiVersion": "projectcalico.org/v3", "kind": "Tier", "metadata": metadata});
-    assert_eq!(UnsupportedPolicy::read(&tier).is_some(), expected);
 }

@@ -6,6 +6,7 @@ use ipnet::IpNet;
 
 use crate::direction::Direction;
 use crate::dns::DomainPattern;
+use crate::engine::conditional::{ConditionalBuilder, SubjectPosition};
 use crate::engine::pod_selector::EVERY_POD;
 use crate::engine::port::PortIndexBuilder;
 use crate::engine::prefix::PrefixIndexBuilder;
@@ -14,7 +15,7 @@ use crate::peer::{Entity, Peer, Principal};
 use crate::port::Port;
 use crate::rule::{Action, Rule, RuleEffect};
 use crate::selector::Selector;
-use crate::tier::Layer;
+use crate::tier::{DefaultAction, Layer};
 
 use super::{
     CompiledPolicy, PoliciesBySubject, RuleEntry, RuleTable, SelectorIndex, direction_index,
@@ -38,6 +39,7 @@ struct Builder<'a> {
     principals: HashMap<&'a Principal, Vec<u32>>,
     prefixes: PrefixIndexBuilder,
     ports: PortIndexBuilder,
+    conditional: ConditionalBuilder<'a>,
 }
 
 /// Builds the table of a direction. `policies` apply to it, and are in the order of evaluation.
@@ -51,31 +53,45 @@ pub(in crate::engine) fn build(
         peers: vec![Vec::new(); pod_selectors],
         ..Builder::default()
     };
-    for tier in policies.chunk_by(|policy, next| policy.source.tier == next.source.tier) {
-        builder.add_tier(direction, tier);
+    for layer in
+        policies.chunk_by(|policy, next| policy.source.tier.layer == next.source.tier.layer)
+    {
+        builder.add_layer(direction, layer);
     }
     builder.finish()
 }
 
 impl<'a> Builder<'a> {
-    fn add_tier(&mut self, direction: Direction, policies: &[&'a CompiledPolicy]) {
-        let tier = &policies[0].source.tier;
-        let first = u32::try_from(self.table.policies.len()).unwrap_or(u32::MAX);
-        for (number, policy) in (first..).zip(policies) {
-            self.add_policy(direction, number, policy);
-        }
-        if tier.isolates() {
-            let position = self.table.next_position();
-            self.table.rules.push(RuleEntry { policy: first, index: None, action: Action::Deny });
-            self.add_catch_all(position);
-            for (number, policy) in (first..).zip(policies) {
-                self.rules_of_subject(number, policy).push(position);
+    fn add_layer(&mut self, direction: Direction, policies: &[&'a CompiledPolicy]) {
+        let mut denying_last = Vec::new();
+        for tier in policies.chunk_by(|policy, next| policy.source.tier == next.source.tier) {
+            let first = u32::try_from(self.table.policies.len()).unwrap_or(u32::MAX);
+            for (number, policy) in (first..).zip(tier) {
+                self.add_policy(direction, number, policy);
             }
+            match tier[0].source.tier.default_action {
+                DefaultAction::Pass => {}
+                DefaultAction::Deny => self.add_default_action(first, tier),
+                DefaultAction::DenyLast => denying_last.push((first, tier)),
+            }
+            self.table.tier_ends.push(self.table.next_position());
         }
-        let end = self.table.next_position();
-        self.table.tier_ends.push(end);
-        if tier.layer == Layer::Network {
-            self.table.mesh = end;
+        for (first, tier) in denying_last {
+            self.add_default_action(first, tier);
+            self.table.tier_ends.push(self.table.next_position());
+        }
+        if policies[0].source.tier.layer == Layer::Network {
+            self.table.mesh = self.table.next_position();
+        }
+    }
+
+    /// Adds the position that denies for the `policies` of a tier, whose numbers begin at `first`.
+    fn add_default_action(&mut self, first: u32, policies: &[&CompiledPolicy]) {
+        let position = self.table.next_position();
+        self.table.rules.push(RuleEntry { policy: first, index: None, action: Action::Deny });
+        self.add_catch_all(position);
+        for (number, policy) in (first..).zip(policies) {
+            self.add_to_subject(number, policy, position);
         }
     }
 
@@ -84,32 +100,46 @@ impl<'a> Builder<'a> {
         let by_subject =
             if policy.source.tier.isolates() { &mut self.isolating } else { &mut self.passing };
         by_subject.entry(policy.subject).or_default().push(number);
-        let first = self.table.next_position();
-        let rules = (0_u32..).zip(policy.source.rules(direction).into_iter().flatten());
-        for ((index, rule), pod_selectors) in rules.zip(&policy.peers[direction_index(direction)]) {
-            let Some(action) = rule.effective_action() else { continue };
-            let position = self.table.next_position();
-            self.table.rules.push(RuleEntry { policy: number, index: Some(index), action });
-            if rule.effect() == RuleEffect::DeniesAll {
-                self.add_catch_all(position);
-                continue;
-            }
-            for pod_selector in pod_selectors {
-                self.peers[*pod_selector as usize].push(position);
-            }
-            self.add_peers(direction, rule, position);
-            self.add_ports(rule, position);
+        let rules = policy.source.rules(direction).unwrap_or_default();
+        let is_conditional = policy.source.condition.is_some()
+            || rules.iter().any(|rule| rule.subject_condition().is_some());
+        if is_conditional {
+            self.conditional.subjects.insert(number, Vec::new());
         }
-        let end = self.table.next_position();
-        self.rules_of_subject(number, policy).extend(first..end);
+        for ((index, rule), pod_selectors) in
+            (0_u32..).zip(rules).zip(&policy.peers[direction_index(direction)])
+        {
+            let Some(action) = rule.effective_action() else { continue };
+            // A Pass rule that only may match denies, at a position of its own.
+            let may_deny = action == Action::Pass
+                && (is_conditional
+                    || rule.peers.iter().any(|peer| matches!(peer, Peer::Matching(_))));
+            for action in std::iter::once(action).chain(may_deny.then_some(Action::Deny)) {
+                let position = self.table.next_position();
+                self.table.rules.push(RuleEntry { policy: number, index: Some(index), action });
+                self.add_to_subject(number, policy, position);
+                if rule.effect() == RuleEffect::DeniesAll {
+                    self.add_catch_all(position);
+                    continue;
+                }
+                for pod_selector in pod_selectors {
+                    self.peers[*pod_selector as usize].push(position);
+                }
+                self.add_peers(direction, rule, position);
+                self.add_ports(rule, position);
+            }
+        }
     }
 
-    /// The list that gets the positions that apply to the pods of a policy.
-    fn rules_of_subject(&mut self, number: u32, policy: &CompiledPolicy) -> &mut Vec<u32> {
-        if policy.source.is_staged {
-            self.staged.entry(number).or_default()
+    /// Applies a position to the pods of a policy.
+    fn add_to_subject(&mut self, number: u32, policy: &CompiledPolicy, position: u32) {
+        if let Some(positions) = self.conditional.subjects.get_mut(&number) {
+            let RuleEntry { index, action, .. } = self.table.rules[position as usize];
+            positions.push(SubjectPosition { position, rule: index, action });
+        } else if policy.source.is_staged {
+            self.staged.entry(number).or_default().push(position);
         } else {
-            &mut self.subjects[policy.subject as usize]
+            self.subjects[policy.subject as usize].push(position);
         }
     }
 
@@ -143,6 +173,10 @@ impl<'a> Builder<'a> {
                     self.add_nodes(Selector::default(), position);
                 }
                 Peer::Entity(Entity::World) => self.world.push(position),
+                Peer::Matching(condition) => {
+                    let action = self.table.rules[position as usize].action;
+                    self.conditional.add_peer(condition, position, action);
+                }
                 Peer::Pods(_) | Peer::Domains(_) | Peer::Unknown => {}
             }
         }
@@ -165,6 +199,7 @@ impl<'a> Builder<'a> {
             match port {
                 Port::Protocol(port) => self.ports.add_port(port, position),
                 Port::Named(name) => self.ports.add_name(name, position),
+                Port::Other(_) => self.ports.add_other(position),
                 Port::Unknown => {}
             }
         }
@@ -199,6 +234,7 @@ impl<'a> Builder<'a> {
             principals,
             all_addresses: RuleSet::from_positions(&self.all_addresses),
             all_addresses_denied: RuleSet::from_positions(&self.all_addresses_denied),
+            conditional: self.conditional.build(),
         };
         (table, index)
     }

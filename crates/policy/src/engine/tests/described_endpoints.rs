@@ -2,7 +2,7 @@
 
 use proptest::collection::vec;
 
-use super::generate::endpoint;
+use super::generate::{conditional_policy, endpoint};
 use super::*;
 use crate::connectivity::allowed_transports;
 use crate::endpoint::unrestricted_reason;
@@ -70,6 +70,23 @@ fn check_pair(engine: &Engine, source: &Endpoint, destination: &Endpoint, packet
 
 proptest! {
     #![proptest_config(cases(600))]
+
+    #[test]
+    fn decides_like_the_interpreter_with_conditions(
+        cluster in cluster(),
+        policies in vec(conditional_policy(), 1..6),
+        pairs in vec((endpoint(), endpoint()), 6),
+        packets in packets(),
+    ) {
+        let mut engine = Engine::new(cluster);
+        for policy in policies {
+            engine.apply_policy(policy);
+        }
+        engine.compile();
+        for (source, destination) in &pairs {
+            check_pair(&engine, source, destination, &packets[..4]);
+        }
+    }
 
     #[test]
     fn an_engine_that_got_other_policies_decides_like_the_interpreter(

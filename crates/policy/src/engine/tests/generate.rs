@@ -23,6 +23,7 @@ use crate::{
     PodEndpoint, PodSet, Policy, PolicyObject, Port, PortMatch, PortRange, Principal, Protocol,
     Requirement, Rule, Selector, Tier,
 };
+use crate::{Condition, MeshMode, NameGlob, Property, RuleDetails, ValueTest};
 
 const NAMESPACES: [&str; 3] = ["x", "y", "z"];
 const NODES: [&str; 2] = ["n1", "n2"];
@@ -135,20 +136,22 @@ fn peer() -> impl Strategy<Value = Peer> {
 
 pub(super) fn rule() -> impl Strategy<Value = Rule> {
     let port = prop_oneof![
-        8 => port().prop_map(Port::Protocol),
-        3 => text(&PORT_NAMES).prop_map(Port::Named),
-        1 => Just(Port::Unknown),
-    ];
+            8 => port().prop_map(Port::Protocol),
+            3 => text(&PORT_NAMES).prop_map(Port::Named),
+            1 => Just(Port::Other("ICMP".into())),
+    1 => Just(Port::Unknown),
+        ];
     let action = select(&[Action::Accept, Action::Accept, Action::Deny, Action::Pass][..]);
     let peers = prop_oneof![1 => Just(Vec::new()), 12 => vec(peer(), 1..4)];
     (action, peers, option::of(vec(port, 0..3)), option::of(text(&["r1", "r2"])))
-        .prop_map(|(action, peers, ports, name)| Rule { name, action, peers, ports })
+        .prop_map(|(action, peers, ports, name)| Rule { name, action, peers, ports, details: None })
 }
 
 /// The tiers of Kubernetes and Istio, and others between them.
 fn tier() -> impl Strategy<Value = Tier> {
     let known = [Tier::ADMIN, Tier::NETWORK_POLICY, Tier::BASELINE, Tier::MESH_ALLOW];
-    let default_action = select(&[DefaultAction::Pass, DefaultAction::Deny][..]);
+    let default_action =
+        select(&[DefaultAction::Pass, DefaultAction::Deny, DefaultAction::DenyLast][..]);
     let other = (select(&Layer::ALL[..]), select(&[5, 5_000, 5_000_000][..]), default_action);
     let other = other.prop_map(|(layer, order, default_action)| Tier {
         layer,
@@ -161,7 +164,7 @@ fn tier() -> impl Strategy<Value = Tier> {
 
 fn object() -> impl Strategy<Value = PolicyObject> {
     (option::of(text(&NAMESPACES[..1])), text(&PODS), text(&KINDS))
-        .prop_map(|(namespace, name, kind)| PolicyObject { namespace, name, kind })
+        .prop_map(|(namespace, name, kind)| PolicyObject { namespace, name, kind, part: 0 })
 }
 
 fn policy() -> impl Strategy<Value = Policy> {
@@ -174,6 +177,7 @@ fn policy() -> impl Strategy<Value = Policy> {
             priority,
             is_staged,
             subject,
+            condition: None,
             ingress,
             egress,
         },
@@ -188,6 +192,7 @@ pub(super) fn endpoint() -> impl Strategy<Value = Endpoint> {
         namespace_labels,
         labels: pod.labels,
         addresses: pod.addresses,
+        node: pod.node,
         ports: pod.ports.to_vec(),
         identity,
         ..PodEndpoint::default()
@@ -379,4 +384,54 @@ impl Change {
             Edit::RemoveExpired(now) => engine.remove_expired_names(Duration::from_secs(now)),
         }
     }
+}
+
+fn condition() -> impl Strategy<Value = Condition> {
+    let property = select(vec![
+        Property::Label("app".into()),
+        Property::Namespace,
+        Property::Account,
+        Property::IdentityNamespace,
+    ]);
+    let test = select(vec![
+        ValueTest::Exists,
+        ValueTest::Contains("a".into()),
+        ValueTest::EndsWith("b".into()),
+    ]);
+    let glob = select(&["*", "*.example.com", "**.com"][..])
+        .prop_map(|text| NameGlob::parse(text).unwrap());
+    let leaf = prop_oneof![
+    3 => pod_set().prop_map(Condition::Pods),
+    2 => (property, test).prop_map(|(property, test)| Condition::Property(property, test)),
+    1 => selector().prop_map(Condition::Nodes),
+    2 => vec(block(), 0..3).prop_map(Condition::networks),
+    1 => glob.prop_map(Condition::Name),
+    1 => text(&PRINCIPALS).prop_map(|principal| Condition::Identity(Principal(principal))),
+    4 => select(vec![Condition::OwnNode, Condition::World, Condition::Mesh(MeshMode::Ambient), Condition::Unknown("?".into())]),
+    ];
+    leaf.prop_recursive(2, 6, 3, |inner| {
+        prop_oneof![
+            vec(inner.clone(), 0..3).prop_map(Condition::all),
+            vec(inner.clone(), 0..3).prop_map(Condition::any),
+            inner.prop_map(Condition::negated),
+        ]
+    })
+}
+
+/// A policy as those of network plugins and meshes are: with conditions on its subject, and on
+/// the subjects and peers of its rules.
+pub(super) fn conditional_policy() -> impl Strategy<Value = Policy> {
+    let maybe = || option::weighted(0.4, condition());
+    (policy(), maybe(), vec((maybe(), maybe(), proptest::bool::weighted(0.15)), 8)).prop_map(
+        |(mut policy, own, of_rules)| {
+            policy.condition = own.map(Into::into);
+            let rules = policy.ingress.iter_mut().chain(&mut policy.egress).flatten();
+            for (index, (rule, (subject, peer, is_for_requests))) in rules.zip(of_rules).enumerate()
+            {
+                rule.details = Some(RuleDetails { index, subject, is_for_requests }.into());
+                rule.peers.extend(peer.map(|peer| Peer::Matching(peer.into())));
+            }
+            policy
+        },
+    )
 }

@@ -1,0 +1,315 @@
+//! The objects of Cilium, Calico and Istio, and their translation.
+//!
+//! They are translated when a policy is first read after a change, so a list of objects is
+//! translated once.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::sync::{Arc, OnceLock};
+
+use netenf_learn::ClusterLookup as _;
+use netenf_policy::{Labels, Policy, Port, PortMatch, PortRange};
+use serde_json::Value;
+
+use super::apply::object_key;
+use super::{Index, NodeAddress, ObjectKey, Service, Target, is_written_by_us};
+use crate::enforcer::DetectedPlugin;
+use crate::object::{Diagnostic, Kind, Object, PolicyDocument, PolicyKind};
+use crate::plugin::Plugin;
+use crate::translation::{
+    CiliumSettings, Family, Lookup, RunningPlugin, ServiceView, Topic, Translation,
+    UnsupportedPolicy,
+};
+
+/// What is kept for the policies of network plugins and meshes.
+#[derive(Debug, Default)]
+pub(super) struct Languages {
+    /// Set if only Kubernetes' policies count, as the API defines them.
+    is_off: bool,
+    documents: BTreeMap<(PolicyKind, ObjectKey), PolicyDocument>,
+    cilium_settings: CiliumSettings,
+    pub(super) account_labels: BTreeMap<ObjectKey, Labels>,
+    translation: OnceLock<Translation>,
+}
+
+impl Index {
+    /// An empty index for a program that enforces Kubernetes' policies itself, whatever network
+    /// plugin runs beside it.
+    pub(super) fn for_enforcing() -> Self {
+        Self { languages: Languages { is_off: true, ..Languages::default() }, ..Self::default() }
+    }
+
+    /// The policies of Cilium, Calico and Istio, including staged ones.
+    pub fn plugin_policies(&self) -> &[Arc<Policy>] {
+        &self.translation().policies
+    }
+
+    /// Those policies of Cilium, Calico and Istio that are evaluated only in part.
+    pub fn partly_evaluated_policies(&self) -> &[UnsupportedPolicy] {
+        &self.translation().unevaluated
+    }
+
+    /// Whether policies are evaluated as Cilium does.
+    pub fn is_for_cilium(&self) -> bool {
+        self.translation().is_for_cilium()
+    }
+
+    /// Whether a policy is for waypoints.
+    pub fn has_waypoint_policies(&self) -> bool {
+        self.translation().has_waypoint_policies
+    }
+
+    pub(super) fn translation(&self) -> &Translation {
+        let Languages { is_off, documents, cilium_settings, translation, .. } = &self.languages;
+        translation.get_or_init(|| {
+            if *is_off {
+                return Translation::default();
+            }
+            let mut translation =
+                Translation::new(&documents.values().collect::<Vec<_>>(), cilium_settings, self);
+            let cluster_wide = self.policies().filter(|policy| policy.object.namespace.is_none());
+            let ignored: Vec<_> =
+                cluster_wide.filter(|policy| translation.adapt(policy).is_none()).collect();
+            translation.diagnostics.extend(ignored.into_iter().map(|policy| {
+                Diagnostic {
+                    location: policy.object.to_string(),
+                    message: "decides nothing: Cilium does not enforce this kind with its settings"
+                        .to_owned(),
+                }
+            }));
+            translation
+        })
+    }
+
+    /// Keeps an object if it is for a translation.
+    pub(super) fn apply_for_languages(&mut self, object: &Object) {
+        let (kind, document) = match object {
+            _ if self.languages.is_off => return,
+            Object::PolicyDocument(policy) if policy.kind.family() != Family::Kubernetes => {
+                (policy.kind, &policy.document)
+            }
+            Object::Other(document) => match PolicyKind::of_document(document) {
+                // The policy that an object of ours was written for is evaluated instead.
+                Some(_) if is_written_by_us(document) => {
+                    return self.remove_for_languages(&object.kind(), &object_key(object));
+                }
+                Some(kind) => (kind, document),
+                None => return self.apply_core_document(object_key(object), document),
+            },
+            _ => return,
+        };
+        let mut document = PolicyDocument { kind, document: document.clone() };
+        if let Some(metadata) = document.document.get_mut("metadata").and_then(Value::as_object_mut)
+        {
+            metadata.retain(|name, _| {
+                !["resourceVersion", "generation", "managedFields"].contains(&name.as_str())
+            });
+        }
+        let key = (kind, object_key(object));
+        if self.languages.documents.get(&key) != Some(&document) {
+            self.languages.documents.insert(key, document);
+            self.discard_translation();
+        }
+    }
+
+    pub(super) fn remove_for_languages(&mut self, kind: &Kind, key: &ObjectKey) {
+        let Languages { documents, cilium_settings, account_labels, .. } = &mut self.languages;
+        let is_removed = match (policy_kind(kind), kind.name()) {
+            (Some(kind), _) => documents.remove(&(kind, key.clone())).is_some(),
+            (None, "ConfigMap") if *key.1 == *"cilium-config" => {
+                cilium_settings.remove(&key.0).is_some()
+            }
+            (None, "ServiceAccount") => {
+                account_labels.remove(key);
+                false
+            }
+            (None, _) => false,
+        };
+        if is_removed {
+            self.discard_translation();
+        }
+    }
+
+    /// The keys of the objects of a kind that are kept for a translation.
+    pub(super) fn keys_for_languages(&self, kind: &Kind) -> impl Iterator<Item = ObjectKey> {
+        let wanted = policy_kind(kind);
+        let keys = self.languages.documents.keys().filter(move |(kind, _)| Some(*kind) == wanted);
+        keys.map(|(_, key)| key.clone())
+    }
+
+    /// Discards the translation if it depends on what an object has just changed.
+    pub(super) fn check_translation(&mut self, kind: &Kind, (namespace, name): &ObjectKey) {
+        let topic = match kind {
+            Kind::Service | Kind::EndpointSlice | Kind::Endpoints => Topic::Services(namespace),
+            Kind::Namespace => Topic::Namespace(name),
+            Kind::Node | Kind::DaemonSet | Kind::Deployment | Kind::Other(_) => Topic::Installation,
+            _ => return,
+        };
+        if self
+            .languages
+            .translation
+            .get()
+            .is_some_and(|known| !known.answers.are_current(self, topic))
+        {
+            self.discard_translation();
+        }
+    }
+
+    /// Any policy may be different afterwards, so readers have to read all of them again.
+    pub(super) fn discard_translation(&mut self) {
+        self.languages.translation.take();
+        self.changed_policies.forget_all();
+    }
+
+    fn apply_core_document(&mut self, key: ObjectKey, document: &Value) {
+        let texts = |map: &Value| -> BTreeMap<String, String> {
+            let entries = map.as_object().into_iter().flatten();
+            entries
+                .map(|(name, value)| {
+                    (name.clone(), value.as_str().map_or_else(|| value.to_string(), str::to_owned))
+                })
+                .collect()
+        };
+        match document["kind"].as_str() {
+            Some("ConfigMap") if *key.1 == *"cilium-config" => {
+                self.languages.cilium_settings.insert(key.0, texts(&document["data"]));
+                self.discard_translation();
+            }
+            Some("ServiceAccount") => {
+                self.languages
+                    .account_labels
+                    .insert(key, texts(&document["metadata"]["labels"]).into_iter().collect());
+            }
+            _ => {}
+        }
+    }
+
+    fn service_view(&self, key: &ObjectKey, service: &Service) -> ServiceView {
+        let listed = self.listed_endpoints(key).unwrap_or_default();
+        // No selector matches a pod on the host's network, whose address is that of its node.
+        let is_unselected = |address: &IpAddr| {
+            service.selector.is_empty()
+                || matches!(self.node_at(*address), Some((NodeAddress::Own, _)))
+        };
+        let mut addresses: Vec<IpAddr> =
+            listed.iter().filter_map(|endpoint| endpoint.address).filter(is_unselected).collect();
+        addresses.sort_unstable();
+        addresses.dedup();
+        let (mut ports, mut opaque_ports) = (Vec::new(), Vec::new());
+        if service.selector.is_empty() {
+            let numbers = listed.iter().flat_map(|endpoint| &endpoint.ports);
+            ports.extend(numbers.map(|port| PortMatch {
+                protocol: port.protocol,
+                range: PortRange::Numbers(port.number, port.number),
+            }));
+        } else {
+            for port in &service.ports {
+                let range = match &port.target {
+                    Target::Number(number) => {
+                        opaque_ports.extend(port.is_opaque.then_some((port.protocol, *number)));
+                        PortRange::Numbers(*number, *number)
+                    }
+                    Target::Name(name) => PortRange::Named(name.clone()),
+                };
+                ports.push(PortMatch { protocol: port.protocol, range });
+            }
+        }
+        ports.sort();
+        ports.dedup();
+        ServiceView {
+            namespace: key.0.clone(),
+            labels: service.labels.clone(),
+            selector: service.selector.clone(),
+            addresses,
+            ports: ports.into_iter().map(Port::Protocol).collect(),
+            opaque_ports,
+        }
+    }
+}
+
+impl Lookup for Index {
+    fn running_plugin(&self) -> RunningPlugin {
+        let mut found = RunningPlugin::Unknown;
+        for ((_, (namespace, _)), detected) in &self.detected_plugins {
+            let plugin = match detected {
+                DetectedPlugin::Enforces(plugin) if plugin.name == Plugin::CILIUM.name => {
+                    RunningPlugin::Cilium(namespace.clone())
+                }
+                DetectedPlugin::Enforces(plugin) if plugin.name == Plugin::CALICO.name => {
+                    RunningPlugin::Calico
+                }
+                DetectedPlugin::Enforces(plugin) if !plugin.blocks_match_nodes => {
+                    RunningPlugin::DataplaneV2
+                }
+                DetectedPlugin::Enforces(_) | DetectedPlugin::NotEnforcing(_) => {
+                    RunningPlugin::Other
+                }
+                DetectedPlugin::Mesh(_)
+                | DetectedPlugin::CiliumSettings(_)
+                | DetectedPlugin::Unclear => continue,
+            };
+            found = match (found, plugin) {
+                (RunningPlugin::Unknown | RunningPlugin::Other, plugin)
+                | (plugin, RunningPlugin::Other) => plugin,
+                (known, plugin)
+                    if std::mem::discriminant(&known) == std::mem::discriminant(&plugin) =>
+                {
+                    known
+                }
+                _ => return RunningPlugin::Unknown,
+            };
+        }
+        found
+    }
+
+    fn services_named(&self, namespace: &str, name: &str) -> Vec<ServiceView> {
+        let first = (Arc::from(namespace), Arc::from(if namespace.is_empty() { "" } else { name }));
+        let is_in_range = |(own_namespace, own_name): &ObjectKey| {
+            namespace.is_empty()
+                || (**own_namespace == *namespace && (name.is_empty() || **own_name == *name))
+        };
+        let near = self.services.range(first..).take_while(|(key, _)| is_in_range(key));
+        near.filter(|(key, _)| name.is_empty() || *key.1 == *name)
+            .map(|(key, service)| self.service_view(key, service))
+            .collect()
+    }
+
+    fn has_services(&self) -> bool {
+        !self.services.is_empty()
+    }
+
+    fn api_server_addresses(&self) -> Vec<(IpAddr, Option<Arc<str>>)> {
+        let addresses = self.api_server().into_iter().flat_map(|target| target.addresses);
+        let node = |address| {
+            self.node_at(address)
+                .filter(|(kind, _)| *kind == NodeAddress::Own)
+                .map(|(_, name)| name.clone())
+        };
+        addresses.map(|address| (address, node(address))).collect()
+    }
+
+    fn labels_of_namespace(&self, namespace: &str) -> Labels {
+        self.namespace_labels(namespace)
+    }
+
+    fn is_root_namespace(&self, namespace: &str) -> bool {
+        self.is_istio_root_namespace(namespace)
+    }
+}
+
+/// The translation follows from the rest.
+#[cfg(test)]
+impl PartialEq for Languages {
+    fn eq(&self, other: &Self) -> bool {
+        (&self.documents, &self.cilium_settings, &self.account_labels)
+            == (&other.documents, &other.cilium_settings, &other.account_labels)
+    }
+}
+
+fn policy_kind(kind: &Kind) -> Option<PolicyKind> {
+    match kind {
+        Kind::PolicyDocument(kind) => Some(*kind),
+        Kind::Other(name) => PolicyKind::named(name).filter(|kind| kind.is_also_written()),
+        _ => None,
+    }
+}

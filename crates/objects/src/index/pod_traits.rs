@@ -1,0 +1,111 @@
+//! The properties of pods that only the policies of network plugins and meshes match.
+
+use std::sync::Arc;
+
+use k8s_openapi::api::core::v1::{PodSpec, ServicePort};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use netenf_policy::{
+    Condition, Endpoint, Labels, MeshMode, PodEndpoint, PodTraits, Truth, Waypoint,
+};
+
+use super::Index;
+
+const USE_WAYPOINT: &str = "istio.io/use-waypoint";
+
+impl Index {
+    /// The pod with its [`PodTraits`], if any policy can depend on them. Its `account` is looked up
+    /// unless it is given.
+    #[must_use]
+    pub fn with_traits(&self, mut pod: PodEndpoint, account: Option<Arc<str>>) -> PodEndpoint {
+        let translation = self.translation();
+        if translation.policies.is_empty() && !translation.is_for_cilium() {
+            return pod;
+        }
+        let in_identity = || Some(pod.identity.as_deref()?.rsplit_once("/sa/")?.1.into());
+        let account = account.or_else(in_identity).or_else(|| self.service_account(&pod));
+        let key = account.clone().map(|account| (pod.namespace.clone(), account));
+        let account_labels = key.and_then(|key| self.languages.account_labels.get(&key).cloned());
+        pod.traits = PodTraits {
+            account,
+            account_labels,
+            mesh: self.mesh_mode(&pod),
+            ..PodTraits::default()
+        };
+        if !translation.restricting_own_node.is_empty() {
+            let endpoint = Endpoint::Pod(pod.clone());
+            let selects = |pods: &Condition| pods.evaluate(&endpoint) != Truth::No;
+            pod.traits.restricts_own_node = translation.restricting_own_node.iter().any(selects);
+        }
+        pod
+    }
+
+    /// The waypoint that clients in ambient mode pass on their way to a pod, which they call as the
+    /// Service with this name or else by its address. A namespace's waypoint is for its Services.
+    pub fn waypoint(&self, pod: &PodEndpoint, service: Option<&str>) -> Option<Waypoint> {
+        let labels: Vec<&Labels> = match service {
+            Some(name) => vec![
+                &self.services.get(&(pod.namespace.clone(), name.into()))?.labels,
+                &pod.namespace_labels,
+            ],
+            None => vec![&pod.labels],
+        };
+        let (name, labels) =
+            labels.into_iter().find_map(|labels| Some((labels.value(USE_WAYPOINT)?, labels)))?;
+        let namespace = labels.value("istio.io/use-waypoint-namespace").unwrap_or(&pod.namespace);
+        (name != "none").then(|| Waypoint {
+            gateway: format!("{namespace}/{name}").into(),
+            service: service.map(|name| format!("{}/{name}", pod.namespace).into()),
+        })
+    }
+
+    /// Whether and how a pod is in the mesh: by what Istio added to it, or else by the labels that
+    /// ask Istio to. `None` if that depends on its namespace, whose object is missing.
+    pub fn mesh_mode(&self, pod: &PodEndpoint) -> Option<MeshMode> {
+        let known = pod
+            .name
+            .as_ref()
+            .and_then(|name| self.pods.get(&(pod.namespace.clone(), name.clone())));
+        if let Some(mode) = known.and_then(|known| known.mesh) {
+            return Some(mode);
+        }
+        let (own, of_namespace) = (&pod.labels, &pod.namespace_labels);
+        let is_injected =
+            match (of_namespace.value("istio-injection"), own.value("sidecar.istio.io/inject")) {
+                (Some("disabled"), _) | (_, Some("false")) => false,
+                (Some("enabled"), _) | (_, Some("true")) => true,
+                _ => own.value("istio.io/rev").or(of_namespace.value("istio.io/rev")).is_some(),
+            };
+        // Gateways are proxies themselves.
+        let is_gateway = own
+            .value("gateway.istio.io/managed")
+            .or(own.value("istio"))
+            .is_some_and(|value| value.contains("gateway"));
+        if is_injected || is_gateway || own.value("security.istio.io/tlsMode") == Some("istio") {
+            return Some(MeshMode::Sidecar);
+        }
+        let is_ambient = self.is_in_ambient_mode(&pod.namespace, own)?;
+        Some(if is_ambient { MeshMode::Ambient } else { MeshMode::Outside })
+    }
+}
+
+/// The mode that a pod shows because Istio has added it to the mesh.
+pub(super) fn enrolled_mode(metadata: &ObjectMeta, spec: &PodSpec) -> Option<MeshMode> {
+    let annotation = |key: &str| metadata.annotations.as_ref()?.get(key).map(String::as_str);
+    let mut containers = spec.containers.iter().chain(spec.init_containers.iter().flatten());
+    if annotation("sidecar.istio.io/status").is_some()
+        || containers.any(|container| container.name == "istio-proxy")
+    {
+        return Some(MeshMode::Sidecar);
+    }
+    (annotation("ambient.istio.io/redirection") == Some("enabled")).then_some(MeshMode::Ambient)
+}
+
+/// Whether a port declares a protocol that Istio does not read as HTTP (Istio's documentation,
+/// "Protocol Selection").
+pub(super) fn is_opaque(port: &ServicePort) -> bool {
+    let declared = port.app_protocol.as_deref().or(port.name.as_deref()).unwrap_or_default();
+    let protocol = declared.split('-').next().unwrap_or_default();
+    ["tcp", "tls", "https", "mongo", "mysql", "redis"]
+        .iter()
+        .any(|opaque| protocol.eq_ignore_ascii_case(opaque))
+}

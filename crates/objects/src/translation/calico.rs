@@ -1,0 +1,219 @@
+//! Calico's policies, and Kubernetes' policies in Calico's order.
+
+use std::collections::BTreeMap;
+
+use netenf_policy::{Condition, Direction, Policy, PolicyObject, Property, Tier};
+
+use super::field::{Field, Problem};
+use super::languages::{Dialect, Findings, Translation};
+use super::lookup::Lookup;
+use super::{PolicyDocument, condition, network_policy};
+
+mod endpoint;
+mod order;
+mod port;
+mod rule;
+mod selector;
+
+use endpoint::OtherEndpoints;
+pub(super) use order::Order;
+use selector::{Expression, SelectorError, Target};
+
+const SPEC_MEMBERS: [&str; 13] = [
+    "applyOnForward",
+    "doNotTrack",
+    "egress",
+    "ingress",
+    "namespaceSelector",
+    "order",
+    "performanceHints",
+    "preDNAT",
+    "selector",
+    "serviceAccountSelector",
+    "stagedAction",
+    "tier",
+    "types",
+];
+
+const STAGED_KUBERNETES: &str = "StagedKubernetesNetworkPolicy";
+
+/// Translates one policy.
+struct Translator<'a> {
+    others: &'a OtherEndpoints,
+    lookup: &'a dyn Lookup,
+    findings: &'a mut Findings,
+    /// The namespace of the policy; `None` for a global one.
+    namespace: Option<&'a str>,
+}
+
+/// Translates Calico's objects.
+pub(super) fn translate(
+    documents: &[&PolicyDocument],
+    lookup: &dyn Lookup,
+    output: &mut Translation,
+) {
+    let documents = each_once(documents);
+    let (order, others) = (Order::new(&documents), OtherEndpoints::new(&documents, lookup));
+    for document in documents.into_iter().filter(|document| document.kind.has_rules()) {
+        output.add(document, |findings| {
+            let object = document.object();
+            let is_staged = object.kind.starts_with("Staged");
+            let spec = Field::of(&document.document, "spec");
+            let policy = match spec.text_of("stagedAction")? {
+                "Ignore" if is_staged => return Ok(Vec::new()),
+                "Delete" if is_staged => {
+                    condition::policy(object, Tier::NETWORK_POLICY, Condition::NEVER)
+                }
+                _ if *object.kind == *STAGED_KUBERNETES => {
+                    order.adapt(&staged_kubernetes(&object, &spec)?)
+                }
+                _ => {
+                    let namespace = object.namespace.as_deref();
+                    Translator { others: &others, lookup, findings, namespace }
+                        .policy(document, &order)?
+                }
+            };
+            Ok(vec![Policy { is_staged, ..policy }])
+        });
+    }
+    output.dialect = Dialect::Calico(order);
+}
+
+/// The policy that a staged one would replace.
+pub(super) fn staged_for(staged: &PolicyObject) -> PolicyObject {
+    let kind = match &*staged.kind {
+        STAGED_KUBERNETES => "NetworkPolicy",
+        "StagedNetworkPolicy" => "CalicoNetworkPolicy",
+        _ => "GlobalNetworkPolicy",
+    };
+    PolicyObject { kind: kind.into(), ..staged.whole() }
+}
+
+/// A cluster serves each policy in both API groups. In the group that stores it, the name may begin
+/// with `default.`.
+fn each_once<'a>(documents: &[&'a PolicyDocument]) -> Vec<&'a PolicyDocument> {
+    let mut unique = BTreeMap::new();
+    for document in documents {
+        let prefix = if document.kind.has_rules() { "default." } else { "" };
+        let name = document.name().strip_prefix(prefix).unwrap_or(document.name());
+        let known =
+            unique.entry((document.kind, document.object().namespace, name)).or_insert(*document);
+        if is_stored(known) {
+            *known = document;
+        }
+    }
+    unique.into_values().collect()
+}
+
+/// Whether the object is of the group that stores it, where nothing sets defaults.
+fn is_stored(document: &PolicyDocument) -> bool {
+    document.api_version().starts_with("crd.")
+}
+
+fn staged_kubernetes(object: &PolicyObject, spec: &Field<'_>) -> Result<Policy, Problem> {
+    let typed = serde_json::from_value(spec.value().clone())
+        .map_err(|error| spec.problem(format!("cannot be read ({error})")))?;
+    let (namespace, name) = object.key();
+    let (policy, diagnostics) = network_policy(&object.kind, namespace, name, &typed);
+    diagnostics
+        .into_iter()
+        .next()
+        .map_or(Ok(policy), |first| Err(spec.problem(format!("is not valid ({})", first.message))))
+}
+
+impl Translator<'_> {
+    fn policy(&mut self, document: &PolicyDocument, order: &Order) -> Result<Policy, Problem> {
+        let spec = Field::of(&document.document, "spec");
+        if !spec.value().is_null() {
+            self.findings.ignore_members(&spec, &SPEC_MEMBERS)?;
+        }
+        let subject = self.subject(&spec)?;
+        let (tier, priority) = order.position(document)?;
+        let has_tier = if tier.is_some() {
+            Condition::ALWAYS
+        } else {
+            self.findings.unknown(
+                spec.required("tier")?.problem("names a Tier that is not among the objects"),
+            )
+        };
+        let policy = condition::policy(
+            document.object(),
+            tier.unwrap_or(order::UNKNOWN_TIER),
+            Condition::all([subject, has_tier]),
+        );
+        let (has_ingress, has_egress) = directions(document, &spec)?;
+        let (ingress, egress) =
+            (self.rules(Direction::Ingress, &spec)?, self.rules(Direction::Egress, &spec)?);
+        Ok(Policy {
+            priority,
+            ingress: has_ingress.then_some(ingress),
+            egress: has_egress.then_some(egress),
+            ..policy
+        })
+    }
+
+    /// The pods that the policy applies to.
+    fn subject(&mut self, spec: &Field<'_>) -> Result<Condition, Problem> {
+        let mut parts = Vec::new();
+        for (name, target) in [
+            ("selector", Target::Endpoints),
+            ("namespaceSelector", Target::Namespaces),
+            ("serviceAccountSelector", Target::Accounts),
+        ] {
+            parts.extend(self.selector(spec, name, target)?);
+        }
+        let selected = Expression::All(parts);
+        if self.namespace.is_none() && self.others.has_host(&selected) {
+            self.findings.skip(
+                spec.problem("selects a HostEndpoint"),
+                "the firewall of nodes is not evaluated",
+            );
+        }
+        // These only apply to host endpoints.
+        if spec.flag("preDNAT")? == Some(true) || spec.flag("doNotTrack")? == Some(true) {
+            return Ok(Condition::NEVER);
+        }
+        let namespace = self.namespace.map(|name| condition::equals(Property::Namespace, name));
+        Ok(Condition::all(namespace.into_iter().chain([endpoint::of_pods(&selected)])))
+    }
+
+    /// Reads the selector `name`; `None` if it is absent or empty.
+    fn selector(
+        &mut self,
+        parent: &Field<'_>,
+        name: &str,
+        target: Target,
+    ) -> Result<Option<Expression>, Problem> {
+        let Some(field) = parent.member(name).filter(|field| field.value() != "") else {
+            return Ok(None);
+        };
+        match selector::parse(field.text()?, target) {
+            Ok(expression) => Ok(Some(expression)),
+            Err(SelectorError::Invalid(why)) => {
+                Err(field.problem(format!("is not a selector ({why})")))
+            }
+            Err(SelectorError::TooDeep) => Ok(Some(Expression::Unknown(
+                self.findings.unknown(field.problem("is nested too deeply")),
+            ))),
+        }
+    }
+}
+
+/// Whether the policy applies to ingress, and whether to egress.
+fn directions(document: &PolicyDocument, spec: &Field<'_>) -> Result<(bool, bool), Problem> {
+    let types = spec.texts("types")?;
+    if let Some(other) = types.iter().find(|name| !["Ingress", "Egress"].contains(name)) {
+        return Err(spec
+            .required("types")?
+            .problem(format!("has {other:?}, which is neither Ingress nor Egress")));
+    }
+    let (has_ingress, has_egress) =
+        (!spec.list("ingress")?.is_empty(), !spec.list("egress")?.is_empty());
+    Ok(if !types.is_empty() {
+        (types.contains(&"Ingress"), types.contains(&"Egress"))
+    } else if is_stored(document) {
+        (true, true)
+    } else {
+        (has_ingress || !has_egress, has_egress)
+    })
+}

@@ -1,0 +1,126 @@
+//! Domain names in Cilium's rules. A name only matches if Cilium's proxy saw its lookup, which needs
+//! a DNS rule for that name in any policy of the pod.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use netenf_policy::{Condition, NameGlob, Peer};
+
+use super::peer::Peers;
+use super::{Settings, Translator, selector, specs};
+use crate::translation::field::{Field, Problem};
+use crate::translation::{PolicyDocument, condition};
+
+/// The pods that have DNS rules: by the namespace of the policy, and by the names that they allow.
+#[derive(Default)]
+pub(super) struct DnsRules(BTreeMap<Option<Arc<str>>, PodsByNames>);
+
+type PodsByNames = BTreeMap<Vec<NameGlob>, Vec<Condition>>;
+
+impl DnsRules {
+    /// Adds the rules of a valid policy.
+    pub(super) fn add(&mut self, document: &PolicyDocument, settings: &Settings) {
+        let namespace = document.object().namespace;
+        for spec in specs(document).unwrap_or_default() {
+            let mut globs: Vec<NameGlob> =
+                entries(&spec).iter().filter_map(|entry| glob(entry).ok()).collect();
+            if globs.iter().any(NameGlob::matches_all) {
+                globs = NameGlob::parse("*").into_iter().collect();
+            }
+            if let Some(pods) = spec.member("endpointSelector").filter(|_| !globs.is_empty())
+                && let Ok(subject) = selector::subject(&pods, namespace.as_deref(), settings)
+            {
+                self.0
+                    .entry(namespace.clone())
+                    .or_default()
+                    .entry(globs)
+                    .or_default()
+                    .push(subject);
+            }
+        }
+    }
+
+    /// The rules that may apply to the pods of a policy of this namespace.
+    fn reaching(
+        &self,
+        namespace: Option<&str>,
+    ) -> impl Iterator<Item = (&Vec<NameGlob>, &Vec<Condition>)> {
+        let reaches =
+            move |own: Option<&str>| own.is_none() || namespace.is_none() || own == namespace;
+        self.0.iter().filter(move |(own, _)| reaches(own.as_deref())).flat_map(|(_, rules)| rules)
+    }
+}
+
+/// Whether a policy has DNS rules.
+pub(super) fn has_rules(document: &PolicyDocument) -> bool {
+    specs(document).unwrap_or_default().iter().any(|spec| !entries(spec).is_empty())
+}
+
+/// Translates `toFQDNs`.
+pub(super) fn names(
+    translator: &mut Translator<'_>,
+    items: &[Field<'_>],
+) -> Result<Vec<Peers>, Problem> {
+    let globs = items.iter().map(glob).collect::<Result<Vec<_>, _>>()?;
+    let any_of = |globs: &[NameGlob]| Condition::any(globs.iter().cloned().map(Condition::Name));
+    let mut alternatives = Vec::new();
+    for (resolved, subjects) in translator.context.dns.reaching(translator.namespace) {
+        let covers_all =
+            |subject: &Condition| *subject == translator.subject || *subject == Condition::ALWAYS;
+        let is_for_all_pods = subjects.iter().any(covers_all);
+        let resolves_all = resolved.iter().any(NameGlob::matches_all)
+            || globs.iter().all(|glob| resolved.contains(glob));
+        let peers = if resolves_all {
+            plain(&globs)
+        } else {
+            condition::peers(Condition::all([any_of(&globs), any_of(resolved)]))
+        };
+        if is_for_all_pods && resolves_all {
+            return Ok(vec![Peers::for_all_pods(peers)]);
+        }
+        let subject = if is_for_all_pods {
+            Condition::ALWAYS
+        } else {
+            Condition::any(subjects.iter().cloned())
+        };
+        alternatives.push(Peers { subject, peers });
+    }
+    if alternatives.is_empty() {
+        let problem =
+            items[0].problem("needs a rule with rules.dns for the DNS pods, and no policy has one");
+        translator.findings.report(problem, "the names match nothing");
+    }
+    Ok(alternatives)
+}
+
+/// Reads `matchName` or `matchPattern`.
+pub(super) fn glob(item: &Field<'_>) -> Result<NameGlob, Problem> {
+    item.reject_unknown_members(&["matchName", "matchPattern"])?;
+    let (name, pattern) = (item.text_of("matchName")?, item.text_of("matchPattern")?);
+    if !name.is_empty() && !pattern.is_empty() {
+        return Err(item.problem("has both matchName and matchPattern"));
+    }
+    let glob = NameGlob::parse(if name.is_empty() { pattern } else { name });
+    glob.filter(|_| !name.contains('*')).ok_or_else(|| {
+        item.problem("is longer than 255 characters, or has one that names cannot have")
+    })
+}
+
+fn plain(globs: &[NameGlob]) -> Vec<Peer> {
+    let peer = |glob: &NameGlob| match glob.to_pattern().filter(|pattern| !pattern.is_wildcard) {
+        Some(pattern) => Peer::Domains(vec![pattern]),
+        None => Peer::Matching(Condition::Name(glob.clone()).into()),
+    };
+    globs.iter().map(peer).collect()
+}
+
+/// The entries of all DNS rules of a spec.
+fn entries<'a>(spec: &Field<'a>) -> Vec<Field<'a>> {
+    let rules = spec.list("egress").unwrap_or_default().into_iter();
+    let ports = rules.flat_map(|rule| rule.list("toPorts").unwrap_or_default());
+    ports
+        .flat_map(|ports| {
+            ports.member("rules").and_then(|rules| rules.list("dns").ok()).unwrap_or_default()
+        })
+        .collect()
+}

@@ -1,0 +1,159 @@
+//! Evaluates conditions for one endpoint.
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+
+use ipnet::IpNet;
+
+use super::{Condition, Locality, Property, Truth, ValueTest};
+use crate::dns::{DnsClient, DomainCache, NameGlob};
+use crate::endpoint::{Endpoint, MeshMode, PodEndpoint};
+use crate::peer::Principal;
+
+const UNKNOWN_ACCOUNT: &str = "the service account of a pod is not known";
+const UNKNOWN_ACCOUNT_LABELS: &str = "the ServiceAccount of a pod is not among the objects";
+const UNKNOWN_ADDRESS: &str = "the address of an endpoint is not known";
+const UNKNOWN_NODE: &str = "the node of a pod is not known";
+const UNKNOWN_MESH: &str =
+    "a pod may or may not be in the mesh: its Namespace is not among the objects";
+
+/// The networks from which pods and nodes get their addresses (RFC 1918, 6598 and 4193).
+const PRIVATE: [IpNet; 5] = [
+    IpNet::new_assert(IpAddr::V4(Ipv4Addr::new(10, 0, 0, 0)), 8),
+    IpNet::new_assert(IpAddr::V4(Ipv4Addr::new(172, 16, 0, 0)), 12),
+    IpNet::new_assert(IpAddr::V4(Ipv4Addr::new(192, 168, 0, 0)), 16),
+    IpNet::new_assert(IpAddr::V4(Ipv4Addr::new(100, 64, 0, 0)), 10),
+    IpNet::new_assert(IpAddr::V6(Ipv6Addr::new(0xfc00, 0, 0, 0, 0, 0, 0, 0)), 7),
+];
+
+/// An endpoint with all that conditions ask about it.
+#[derive(Clone, Copy)]
+pub(crate) struct Candidate<'e> {
+    endpoint: &'e Endpoint,
+    domains: Option<&'e DomainCache>,
+    pub(crate) locality: Locality,
+}
+
+impl<'e> Candidate<'e> {
+    pub(crate) fn new(endpoint: &'e Endpoint, domains: Option<&'e DomainCache>) -> Self {
+        Self { endpoint, domains, locality: Locality::Unknown }
+    }
+
+    pub(crate) fn meets(self, condition: &Condition) -> Truth<'_> {
+        let pod = self.endpoint.as_pod();
+        let waypoint = pod.and_then(|pod| pod.traits.waypoint.as_ref());
+        match condition {
+            Condition::All(parts) => Truth::all(parts.iter().map(|part| self.meets(part))),
+            Condition::Any(parts) => Truth::any(parts.iter().map(|part| self.meets(part))),
+            Condition::Not(inner) => self.meets(inner).negated(),
+            Condition::Pods(pods) => pod.is_some_and(|pod| pods.contains(pod.selectable())).into(),
+            Condition::Property(property, test) => {
+                pod.map_or(Truth::No, |pod| has_property(pod, property, test))
+            }
+            Condition::Nodes(selector) => {
+                matches!(self.endpoint, Endpoint::Node { labels, .. } if selector.matches(labels))
+                    .into()
+            }
+            Condition::NodeNamed(wanted) => {
+                matches!(self.endpoint, Endpoint::Node { name, .. } if name == wanted).into()
+            }
+            Condition::OwnNode => match (self.endpoint, self.locality) {
+                (Endpoint::Node { .. }, Locality::Own) => Truth::Yes,
+                (Endpoint::Node { .. }, Locality::Unknown) => Truth::Maybe(UNKNOWN_NODE),
+                _ => Truth::No,
+            },
+            Condition::World => self.is_outside().into(),
+            Condition::Networks(blocks) => self.is_in(blocks),
+            Condition::Name(glob) => (self.is_outside() && self.has_name(glob)).into(),
+            Condition::Mesh(mode) => pod.map_or(Truth::No, |pod| match pod.traits.mesh {
+                _ if waypoint.is_some() => Truth::No,
+                Some(own) => (own == *mode).into(),
+                None => Truth::Maybe(UNKNOWN_MESH),
+            }),
+            Condition::Identity(principal) => {
+                pod.map_or(Truth::No, |pod| has_identity(pod, principal))
+            }
+            Condition::Waypoint(gateway) => waypoint
+                .is_some_and(|own| gateway.as_ref().is_none_or(|name| *name == own.gateway))
+                .into(),
+            Condition::WaypointService(service) => {
+                waypoint.is_some_and(|own| own.service.as_ref() == Some(service)).into()
+            }
+            Condition::Unknown(reason) => Truth::Maybe(reason),
+        }
+    }
+
+    /// Whether it meets a condition that may be absent.
+    pub(crate) fn meets_optional(self, condition: Option<&Condition>) -> Truth<'_> {
+        condition.map_or(Truth::Yes, |condition| self.meets(condition))
+    }
+
+    fn is_outside(self) -> bool {
+        matches!(self.endpoint, Endpoint::Address(_) | Endpoint::DomainName(_))
+    }
+
+    /// Without an address, an endpoint is taken to use IPv4, and a pod or node a private network.
+    fn is_in(self, blocks: &[IpNet]) -> Truth<'static> {
+        let addresses = self.endpoint.addresses();
+        if !addresses.is_empty() {
+            let contains = |block: &IpNet| addresses.iter().any(|address| block.contains(address));
+            return blocks.iter().any(contains).into();
+        }
+        let is_in_cluster = matches!(self.endpoint, Endpoint::Pod(_) | Endpoint::Node { .. });
+        let is_private = |block: &IpNet| {
+            PRIVATE.iter().any(|private| private.contains(block) || block.contains(private))
+        };
+        Truth::any(blocks.iter().map(|block| match block {
+            IpNet::V4(block) if block.prefix_len() == 0 => Truth::Yes,
+            _ if is_in_cluster && !is_private(block) => Truth::No,
+            _ => Truth::Maybe(UNKNOWN_ADDRESS),
+        }))
+    }
+
+    fn has_name(self, glob: &NameGlob) -> bool {
+        if let Endpoint::DomainName(name) = self.endpoint {
+            return glob.matches(name);
+        }
+        let Some(domains) = self.domains else { return false };
+        let addresses = self.endpoint.addresses().iter();
+        let mut entries = addresses.flat_map(|address| domains.entries_of_address(*address));
+        entries.any(|entry| *entry.client == DnsClient::Node && glob.matches(entry.name))
+    }
+}
+
+fn has_property(pod: &PodEndpoint, property: &Property, test: &ValueTest) -> Truth<'static> {
+    let value = match property {
+        Property::Label(key) => pod.labels.value(key),
+        Property::Namespace => Some(&*pod.namespace),
+        Property::IdentityNamespace => {
+            let named = pod
+                .identity
+                .as_deref()
+                .and_then(|identity| identity.split_once("/ns/")?.1.split('/').next());
+            named.or(Some(&*pod.namespace))
+        }
+        Property::NamespaceLabel(key) => pod.namespace_labels.value(key),
+        Property::Account => match &pod.traits.account {
+            Some(account) => Some(&**account),
+            None if *test == ValueTest::Exists => return Truth::Yes,
+            None => return Truth::Maybe(UNKNOWN_ACCOUNT),
+        },
+        Property::AccountLabel(key) => match &pod.traits.account_labels {
+            Some(labels) => labels.value(key),
+            None => return Truth::Maybe(UNKNOWN_ACCOUNT_LABELS),
+        },
+    };
+    test.matches(value).into()
+}
+
+fn has_identity(pod: &PodEndpoint, principal: &Principal) -> Truth<'static> {
+    let is_in_mesh = match pod.traits.mesh {
+        Some(mode) => (mode != MeshMode::Outside).into(),
+        None => Truth::Maybe(UNKNOWN_MESH),
+    };
+    let matches = match &pod.identity {
+        Some(identity) => principal.matches(identity).into(),
+        None if *principal.0 == *"*" => Truth::Yes,
+        None => Truth::Maybe(UNKNOWN_ACCOUNT),
+    };
+    is_in_mesh.and(matches)
+}
