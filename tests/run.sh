@@ -116,7 +116,7 @@ fetch_peers() {
   if has e2e oldest; then peers+=(node addons agnhost servers); fi
   if has e2e; then peers+=(network-policy-api); fi
   if has kernel; then peers+=(addons); fi
-  if has interop; then peers+=(kubectl otelcol knp-oracle kube-validate); fi
+  if has interop; then peers+=(kubectl otelcol knp-oracle cilium-oracle kube-validate); fi
   for peer in $(printf '%s\n' "${peers[@]}" | awk '!seen[$0]++'); do
     step "peer $peer" tests/peers/build.sh "$peer"
     [[ ! -e $logs/failed ]] || return 0

@@ -34,6 +34,7 @@ mod get;
 mod help;
 mod history;
 mod installation;
+mod languages;
 mod learn;
 mod learning_reports;
 mod manual_edits;

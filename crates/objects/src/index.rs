@@ -41,10 +41,12 @@ mod enforcement;
 mod engine_feed;
 mod hidden_client;
 mod istio;
+mod languages;
 mod namespace_contents;
 mod native_policy;
 mod node;
 mod pod;
+mod pod_traits;
 mod policy;
 mod probe;
 mod route;
@@ -111,6 +113,7 @@ pub struct Index {
     /// Which pods and nodes these plugins match by address; `None` if none enforces policies.
     address_matching: Option<AddressMatching>,
     istio: IstioObjects,
+    languages: languages::Languages,
     /// Policies that decide about connections and are not evaluated, by their objects.
     unsupported_policies: BTreeMap<(Kind, ObjectKey), UnsupportedPolicy>,
 }
@@ -167,6 +170,8 @@ struct Pod {
     account: Arc<str>,
     /// When the kubelet accepted it, shortly before it got its addresses.
     start: Option<Timestamp>,
+    /// How Istio has added it to the mesh, if it has.
+    mesh: Option<netenf_policy::MeshMode>,
     /// When it released them.
     end: Option<Timestamp>,
 }
@@ -235,6 +240,7 @@ enum Origin {
 #[derive(Debug, Clone)]
 #[cfg_attr(test, derive(PartialEq))]
 struct Service {
+    labels: Labels,
     selector: Labels,
     /// All addresses: those in the cluster, external ones and those of load balancers.
     addresses: BTreeSet<IpAddr>,
@@ -268,6 +274,8 @@ struct ServicePort {
     port: u16,
     target: Target,
     node_port: Option<u16>,
+    /// Whether it declares another protocol than HTTP.
+    is_opaque: bool,
 }
 
 #[derive(Debug, Clone)]
@@ -304,7 +312,7 @@ impl Index {
 
     /// The policies that decide about connections and are not evaluated.
     pub fn unsupported_policies(&self) -> impl Iterator<Item = &UnsupportedPolicy> {
-        self.unsupported_policies.values()
+        self.unsupported_policies.values().chain(self.partly_evaluated_policies())
     }
 
     /// Labels of a namespace, always with the label of its own name.
