@@ -116,6 +116,17 @@ fn the_released_chart_is_upgraded_with_its_objects_and_certificates() {
     assert!(kept() == kept_before, "running node agents can still reach the controller");
     let controller = cluster.get("deployment/network-enforcer-controller-manager");
     assert_eq!(controller["spec"]["replicas"], 2);
+
+    let requires_token = || {
+        cluster
+            .kubectl("get -n=netenf configmaps,deployments -o=json")
+            .contains("node-agent-account")
+    };
+    assert!(!requires_token(), "the running node agents have none");
+    cluster.install(values).unwrap();
+    assert!(requires_token());
+    cluster.install(&format!("{values} nodeAgent.requireToken=false")).unwrap();
+    assert!(!requires_token());
 }
 
 #[test]

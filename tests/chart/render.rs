@@ -208,3 +208,15 @@ fn network_policies_allow_only_what_is_needed(
     let output = check.output().unwrap();
     assert_eq!(output.status.code(), Some((!is_allowed).into()), "{output:?}");
 }
+
+#[test]
+fn the_rules_for_labels_reach_the_agent() {
+    let values = "learning.ignoreLabels={slot,ci/*} learning.selectorLabels={version}";
+    let rendered = json!(helm::objects(values)).to_string().replace(['\\', '"'], "");
+    for option in ["learning-ignore-labels: slot,ci/*", "learning-selector-labels: version"] {
+        assert!(
+            rendered.contains(option) || rendered.contains(&option.replace(": ", "=")),
+            "{option}"
+        );
+    }
+}

@@ -97,13 +97,6 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         return Err(CommandError::failed("nothing was applied, since a document cannot be read")
             .with_hint("correct it, and run the command again"));
     }
-    if args.input.has_chart()
-        && inputs.manifests.objects.iter().any(|object| object.kind() == "Secret")
-    {
-        report(
-            "warning: if the chart generates the values of its Secrets, each apply replaces them",
-        );
-    }
     let form = args.form(cluster, &derivation)?;
     let language =
         if form == Form::Native { derivation.enforcer.language } else { Language::NetworkPolicy };
@@ -123,7 +116,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     if args.scheduling_gates {
         order::add_scheduling_gates(&mut plan);
     }
-    let checked = check::run(&derivation, (&policies, language), &inputs, namespace, &args.accept);
+    let checked = check::run(&derivation, (&policies, language), &inputs, namespace, &args.accept)
+        .and_then(|()| check::secrets(&args.input, &inputs, (cluster, namespace), &args.accept));
     if args.dry_run.mode == Some(DryRun::Client) {
         print(&text(&plan))?;
         return checked.map(|()| Exit::Done);

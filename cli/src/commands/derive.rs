@@ -272,8 +272,10 @@ impl Args {
     }
 
     fn report_next_step(&self, derivation: &Derivation<'_>, is_stored: bool) {
-        let has_intents = !derivation.gaps.is_empty()
-            || derivation.edges.iter().any(|edge| !derivation.is_accepted(edge));
+        if !derivation.workloads.values().any(|workload| workload.is_managed) {
+            return report("next: add the manifests of the workloads, or use --running");
+        }
+        let has_intents = !netenf_derive::backend::intent::templates(derivation).is_empty();
         let declare = match self.form {
             _ if !has_intents => "",
             Form::Intent => "complete these intents and add them with -f, ",

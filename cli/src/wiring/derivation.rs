@@ -109,9 +109,9 @@ pub(crate) struct Inputs {
 // === impl DeriveArgs ===
 
 impl DeriveArgs {
-    /// Whether a chart is rendered.
-    pub(crate) fn has_chart(&self) -> bool {
-        self.source.chart.is_some()
+    /// Renders the chart once more; nothing if there is none.
+    pub(crate) fn render_chart(&self, namespace: &str) -> Result<Documents, CommandError> {
+        self.source.render_chart(namespace)
     }
 
     /// Whether files, a kustomization or a chart are named.

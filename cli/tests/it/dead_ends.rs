@@ -145,3 +145,80 @@ fn the_exit_code_of_violations_warns_that_there_is_no_policy() {
     environment.run_ok("promote --all --dir policies");
     assert!(!environment.run(violations).stderr.contains("checks nothing"));
 }
+
+#[test]
+fn a_client_of_two_node_ports_can_be_allowed() {
+    let mut second = flow("10.244.1.10 10.244.2.15 9090 10.0.0.4:30090");
+    second["observation"]["connectionKey"] = json!(2);
+    let first = flow("10.244.1.10 10.244.2.15 8080 10.0.0.4:30080");
+    let environment = with_recording(&first);
+    let ports = "nodePort: 30080, name: a}, {name: b, port: 9090, nodePort: 30090}";
+    environment
+        .write("state.yaml", environment.read("state.yaml").replace("nodePort: 30080}", ports));
+    environment.write("node.jsonl", format!("{first}\n{second}\n"));
+    environment.run_ok(LEARN);
+    let runs = commands(&environment).into_iter().map(|command| environment.run(&command));
+    let warnings: String =
+        runs.inspect(|run| assert_eq!(run.code, 0, "{run}")).map(|run| run.stderr).collect();
+    assert_eq!(warnings.matches("allow each that was used").count(), 2, "{warnings}");
+    environment.run_ok(PROTECT);
+    environment.run_ok("check --from shop/deploy/web --to 10.0.0.4:30090 --cluster-state state.yaml --dir policies");
+}
+
+#[test]
+fn an_outside_client_of_an_exposed_port_names_the_service() {
+    let environment = with_recording(&flow("198.51.100.9 10.244.2.15 8080"));
+    environment.run_ok(LEARN);
+    let diff = environment.run("diff --dir policies").stdout;
+    assert!(diff.contains("the Service shop/public exposes this port: --any"), "{diff}");
+}
+
+#[test]
+fn the_preflight_says_what_it_cannot_check_without_objects() {
+    let environment = with_recording(&flow("10.244.1.10 10.244.2.15 8080"));
+    let plugin = "\n---\n{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: calico-node, namespace: kube-system}, \
+                  spec: {selector: {matchLabels: {k8s-app: calico-node}}, template: {spec: {containers: \
+                  [{name: calico-node, image: calico/node}]}}}}\n";
+    environment.write("state.yaml", environment.read("state.yaml") + plugin);
+    environment.run_ok(LEARN);
+    let run = environment.run(&PROTECT.replace("--cluster-state state.yaml", "--dry-run"));
+    assert!(run.to_string().contains("other clients were not checked"), "{run}");
+}
+
+/// `diff` after a pod with these labels has called `api`. `objects` are its owners.
+fn diff_of_client(labels: &str, owner: &str, objects: &str) -> String {
+    let environment = with_recording(&flow("10.244.1.90 10.244.2.15 8080"));
+    let pod = format!(
+        "\n---\n{{apiVersion: v1, kind: Pod, status: {{podIP: 10.244.1.90}}, metadata: {{name: client, \
+         namespace: shop, labels: {labels}, ownerReferences: [{{{owner}, uid: a, controller: true}}]}}}}\n"
+    );
+    environment.write("state.yaml", environment.read("state.yaml") + &pod + objects);
+    environment.run_ok(&format!("{LEARN} --subjects all"));
+    environment.run("diff --dir policies").stdout
+        + &environment.run_ok("get -o yaml --dir policies")
+}
+
+#[test]
+fn a_selector_of_generated_labels_gets_a_warning() {
+    let owner = "apiVersion: example.com/v1, kind: Thing, name: thing";
+    let shown = diff_of_client("{example.com/rev: 9f8e7d6c5b}", owner, "");
+    for warning in ["its labels look generated", "change with each rollout: example.com/rev"] {
+        assert!(shown.contains(warning), "{shown}");
+    }
+}
+
+#[test]
+fn a_label_with_the_name_of_a_revision_is_left_out_of_its_deployments_selector() {
+    let labels = "{app: fn-00002, example.com/service: fn, example.com/revisionUID: a}";
+    let deployment = format!(
+        "---\n{{apiVersion: apps/v1, kind: Deployment, metadata: {{name: fn, namespace: shop, \
+         ownerReferences: [{{apiVersion: example.com/v1, kind: Revision, name: fn-00002, uid: b, controller: true}}]}}, \
+         spec: {{selector: {{matchLabels: {labels}}}, template: {{metadata: {{labels: {labels}}}}}}}}}\n"
+    );
+    let shown =
+        diff_of_client(labels, "apiVersion: apps/v1, kind: Deployment, name: fn", &deployment);
+    assert!(
+        shown.contains("leaves out labels that change: app, example.com/revisionUID"),
+        "{shown}"
+    );
+}

@@ -96,6 +96,22 @@ impl Applier {
         }
     }
 
+    /// Whether the cluster has an object of this kind and name.
+    pub fn exists(&mut self, object: &Value, namespace: &str) -> Result<bool, ClientError> {
+        let [version, kind, name] =
+            [&object["apiVersion"], &object["kind"], &object["metadata"]["name"]]
+                .map(|field| field.as_str().unwrap_or_default());
+        let operation = format!("read {}/{name}", kind.to_lowercase());
+        let resource = self.resource(&operation, version, kind)?;
+        let collection =
+            Collection::new(version, &resource.name, resource.namespaced.then_some(namespace));
+        let request = collection.requests.get_metadata(&encode(name), &GetParams::default());
+        match send(&self.connection, &operation, request) {
+            Err(error) if error.code() == Some(404) => Ok(false),
+            answer => answer.map(|_: Value| true),
+        }
+    }
+
     /// Reads an object again.
     pub fn refresh(&self, applied: &mut Applied) -> Result<(), ClientError> {
         let name = applied.object["metadata"]["name"].as_str().unwrap_or_default();

@@ -61,5 +61,8 @@ members: [bus, cluster, controller, dist, election, epmd, follower, gossip, inte
 # A key or a port with one of these is for scrapers.
 metrics: [exporter, metric, metrics, monitoring, prom, prometheus, stats, telemetry]
 
+# A port under a key with one of these is used beside the main port, not in its place.
+sidePorts: [admin, debug, health, jmx, management, mgmt, replication, status]
+
 # A key that ends with one of these names a place to download from.
 repositories: [mirror, registry, repo, repositories, repository]

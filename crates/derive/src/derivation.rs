@@ -6,7 +6,7 @@ use std::sync::Arc;
 use netenf_objects::Plugin;
 use netenf_policy::Labels;
 
-use crate::edge::Edge;
+use crate::edge::{Edge, Rule};
 use crate::finding::{Finding, FindingKind};
 use crate::inventory::workloads_in;
 use crate::options::{DefaultDeny, Hints, Options};
@@ -35,6 +35,8 @@ pub struct Derivation<'a> {
     pub skipped: BTreeMap<String, usize>,
     /// The namespaces that may get workloads which are not rendered.
     pub(crate) unrendered: BTreeSet<Arc<str>>,
+    /// The peers for which an intent says that they need no further rule.
+    pub(crate) ignored: BTreeSet<(WorkloadId, String)>,
     pub(crate) namespace_labels: BTreeMap<Arc<str>, Labels>,
     pub(crate) bindings: BTreeMap<Symbol, Vec<Binding>>,
 }
@@ -61,6 +63,31 @@ impl<'a> Derivation<'a> {
     /// Whether an edge gets rules: it is no hint, or hints are accepted.
     pub fn is_accepted(&self, edge: &Edge) -> bool {
         self.options.hints == Hints::Accept || !edge.is_hint()
+    }
+
+    /// Whether the edge leads to a domain name for which no intent gives addresses. A network stands
+    /// for the name if no other name has the port, or if the intent lists the name under `ignore`.
+    pub(crate) fn lacks_addresses(&self, edge: &Edge) -> bool {
+        let (EdgeEnd::Workload(client), EdgeEnd::DomainName(name)) =
+            (&edge.source, &edge.destination)
+        else {
+            return false;
+        };
+        let first = self.edges.partition_point(|other| other.source < edge.source);
+        let on_port = || {
+            let own = self.edges[first..].iter().take_while(|other| other.source == edge.source);
+            own.filter(|other| {
+                other.port.is_none_or(|wide| edge.port.is_some_and(|port| wide.contains(port)))
+            })
+        };
+        let names = on_port().filter(|other| matches!(other.destination, EdgeEnd::DomainName(_)));
+        let is_only_name = names.count() == 1;
+        let has_addresses = on_port().any(|other| {
+            other.has_rule(Rule::Intent)
+                && (other.destination == EdgeEnd::World
+                    || (is_only_name && matches!(other.destination, EdgeEnd::Block(_))))
+        });
+        !has_addresses && !self.ignored.contains(&(client.clone(), name.clone()))
     }
 
     /// The peers that a bound symbol stands for, or else the peer itself.

@@ -121,7 +121,7 @@ impl Document {
     }
 
     /// The object as `NAMESPACE/KIND/NAME`.
-    pub(crate) fn describe(&self) -> String {
+    pub fn describe(&self) -> String {
         format!("{}/{self}", self.namespace)
     }
 

@@ -16,6 +16,7 @@ struct Words {
     common_names: Vec<String>,
     members: Vec<String>,
     metrics: Vec<String>,
+    side_ports: Vec<String>,
     repositories: Vec<String>,
 }
 
@@ -101,6 +102,12 @@ impl Key {
         rest.is_some_and(|rest| {
             rest.has_word("port") && !rest.is_for_metrics() && !rest.is_not_dialed()
         })
+    }
+
+    /// Whether a port under it is used beside the main port of the host, as `DB_ADMIN_PORT` is.
+    pub(crate) fn is_side_port_of(&self, host: &Self) -> bool {
+        let own = self.0.iter().filter(|word| !host.0.contains(word));
+        Self(own.cloned().collect()).has_phrase(&WORDS.side_ports)
     }
 
     /// Whether it is about the members of a cluster.

@@ -40,6 +40,8 @@ pub enum EdgeEnd {
 pub enum Unknown {
     /// The clients of a port.
     Clients,
+    /// The workloads that this object installs, as clients.
+    Unrendered(String),
     /// The backends of an ingress controller.
     Backends,
     /// The pods that a workload may create.
@@ -144,8 +146,13 @@ impl Unknown {
             Self::Backends => "backends",
             Self::CreatedPods => "created-pods",
             Self::ScrapeTargets => "scrape-targets",
-            Self::Host(host) => host,
+            Self::Host(name) | Self::Unrendered(name) => name,
         }
+    }
+
+    /// Whether it opens the connections.
+    pub(crate) const fn is_client(&self) -> bool {
+        matches!(self, Self::Clients | Self::Unrendered(_))
     }
 }
 

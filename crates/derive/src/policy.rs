@@ -57,6 +57,8 @@ pub(crate) enum Form {
     Proposal,
 }
 
+static NODES: EdgeEnd = EdgeEnd::Symbol(Symbol::Nodes);
+
 const NODE_ENTITIES: [Target; 2] = [Target::Entity("host"), Target::Entity("remote-node")];
 
 // === impl Derivation ===
@@ -141,8 +143,22 @@ impl<'a> Derivation<'a> {
                     peer,
                     target,
                 })),
+                Err(UncoveredReason::External)
+                    if matches!(edge.destination, EdgeEnd::DomainName(_))
+                        && !self.lacks_addresses(edge) => {}
                 Err(reason) => policy.uncovered.push(Uncovered { edge, peer, reason }),
             }
+        }
+        let is_listed = |item: &Uncovered<'_>| *item.peer == NODES && item.edge.port == edge.port;
+        // Only a rule without peers would admit the nodes, and with them every other client.
+        if edge.has_rule(Rule::Forwarding)
+            && form != Form::Native(Language::Cilium)
+            && policy.direction == Direction::Ingress
+            && !matches!(peer, EdgeEnd::Symbol(symbol) if !self.is_bound(*symbol))
+            && !self.bind(peer).contains(&&EdgeEnd::World)
+            && !policy.uncovered.iter().any(is_listed)
+        {
+            policy.uncovered.push(Uncovered { edge, peer: &NODES, reason: UncoveredReason::Node });
         }
     }
 
@@ -310,6 +326,9 @@ impl Uncovered<'_> {
                     .to_owned()
             }
             (_, EdgeEnd::Unknown(_)) => "complete the intent that --form intent prints".to_owned(),
+            (_, EdgeEnd::Symbol(Symbol::Nodes)) if self.edge.has_rule(Rule::Forwarding) => {
+                "other nodes forward these requests, and Cilium matches no node by address; set externalTrafficPolicy: Local".to_owned()
+            }
             (_, EdgeEnd::Symbol(Symbol::CiliumIngress)) => {
                 "only a CiliumNetworkPolicy can name Cilium's proxy; use --enforcer cilium and --form native".to_owned()
             }

@@ -77,7 +77,7 @@ pub fn derive<'a>(
     let unrendered = unrendered::report(&mut compiler);
     let gaps = compiler.take_gaps();
 
-    let Compiler { edges, bindings, mut findings, .. } = compiler;
+    let Compiler { edges, bindings, mut findings, ignored, .. } = compiler;
     let skipped = skipped_kinds(&inventory);
     findings.extend(inventory.findings.into_iter().chain(manifests.findings.iter().cloned()));
     Ok(Derivation {
@@ -89,6 +89,7 @@ pub fn derive<'a>(
         edges: to_list(edges),
         gaps: to_list(gaps),
         unrendered,
+        ignored,
         bindings,
         findings: findings.into_iter().collect(),
         skipped,
@@ -131,6 +132,7 @@ fn cluster_phase(compiler: &mut Compiler<'_, '_>) {
     intent::add_documents(compiler);
     dns::admit_clients(compiler);
     shipped_policy::add(compiler);
+    intent::dismiss_hints(compiler);
     dynamic::add(compiler);
     unknown_clients::add(compiler);
     connection::mark_shared(compiler);

@@ -46,6 +46,16 @@ pub trait ClusterLookup {
         Keys::new()
     }
 
+    /// A Service, as `namespace/name`, whose node ports lead to this port of the workload from any node.
+    fn exposing_service(
+        &self,
+        _workload: &Workload,
+        _port: u16,
+        _protocol: Protocol,
+    ) -> Option<String> {
+        None
+    }
+
     /// The namespace of Linkerd's control plane, if the workload's pods have its proxy.
     fn linkerd_namespace(&self, _workload: &Workload) -> Option<Arc<str>> {
         None
@@ -240,6 +250,7 @@ forward_queries! {
     has_object(workload: &Workload) -> bool;
     label_rules() -> LabelRules;
     left_out_labels(workload: &Workload) -> Keys;
+    exposing_service(workload: &Workload, port: u16, protocol: Protocol) -> Option<String>;
     linkerd_namespace(workload: &Workload) -> Option<Arc<str>>;
     address_owner(address: IpAddr, time: Option<Timestamp>) -> Option<AddressOwner>;
     is_address_reused(address: IpAddr) -> bool;

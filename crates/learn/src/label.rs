@@ -60,6 +60,14 @@ pub fn is_volatile(key: &str, labels: &Labels) -> bool {
             && stable(labels).value(key).is_none())
 }
 
+/// Whether a selector has only labels whose values look generated. Learning keeps these if the pods
+/// have no others, but the next pods may not have them.
+pub fn looks_generated(labels: &Labels) -> bool {
+    let is_transient =
+        |(key, value)| evidence::is_transient(key, value, labels, PodOrigin::Unknown);
+    !labels.is_empty() && labels.iter().all(is_transient)
+}
+
 /// The labels without volatile ones.
 #[must_use]
 pub fn stable(labels: &Labels) -> Labels {
@@ -73,6 +81,16 @@ pub fn differing_keys<'a>(
 ) -> impl Iterator<Item = Arc<str>> + 'a {
     let all = labels.iter().chain(other.iter()).map(|(key, _)| key);
     all.filter(|key| labels.value(key) != other.value(key)).map(Arc::from)
+}
+
+// === impl PodOrigin ===
+
+impl<'a> PodOrigin<'a> {
+    /// The origin of a template whose object belongs to `owner`. If that is a numbered revision, a
+    /// label with its name changes with the next one.
+    pub fn of_owner(owner: &'a str) -> Self {
+        if evidence::is_numbered(owner) { Self::Controlled(owner) } else { Self::Unknown }
+    }
 }
 
 // === impl LabelRules ===

@@ -4,7 +4,7 @@ use jiff::Timestamp as Time;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, LabelSelector, Time as ApiTime};
 use netenf_api::{Backend, Suggestion, WorkloadNetworkPolicyProposalStatus};
 use netenf_learn as learn;
-use netenf_learn::label::{Keys, is_volatile};
+use netenf_learn::label::{Keys, is_volatile, looks_generated};
 use netenf_learn::proposal::{Denial, LimitKind, Proposal};
 use netenf_learn::wording::{list_some, pluralize};
 use netenf_objects::time::api_time;
@@ -104,8 +104,10 @@ fn selector_volatile(
 ) -> Option<Condition> {
     let labels = selector?.match_labels.iter().flatten();
     let labels: Labels = labels.map(|(key, value)| (key.as_str(), value.as_str())).collect();
+    let is_generated = looks_generated(&labels);
+    let keys = labels.iter().map(|(key, _)| key);
     let volatile: Vec<&str> =
-        labels.iter().map(|(key, _)| key).filter(|key| is_volatile(key, &labels)).collect();
+        keys.filter(|key| is_generated || is_volatile(key, &labels)).collect();
     let message = format!(
         "the selector contains labels that change with each rollout: {}",
         volatile.join(", ")

@@ -3,7 +3,7 @@
 use ipnet::IpNet;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_analysis::recorded_traffic;
-use netenf_api::{Direction, PeerRef};
+use netenf_api::{Direction, PeerRef, Provenance};
 use netenf_learn::PeerKind;
 use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::lifecycle::{
@@ -160,8 +160,7 @@ fn scope<S: StoreView>(
     })
 }
 
-/// The pods to which a node port was seen to forward; none if its Service was called on several
-/// ports, of which the flows do not say which belongs to it.
+/// The pods and ports to which the node ports of a Service were seen to forward.
 fn servers_behind<S: StoreView>(
     store: &S,
     node_port: &PeerRef,
@@ -175,8 +174,7 @@ fn servers_behind<S: StoreView>(
             port,
         }));
     }
-    let has_one_port = servers.windows(2).all(|pair| pair[0].port == pair[1].port);
-    Ok(if has_one_port { servers } else { Vec::new() })
+    Ok(servers)
 }
 
 /// The peer of the uncovered item or violation with this ID.
@@ -188,8 +186,8 @@ fn peer<'a>(object: &'a Resource, id: &str) -> Option<&'a PeerRef> {
     uncovered.map(|item| &item.peer).or(violation.map(violation_peer))
 }
 
-/// The selector of the peer's own proposal or policy, else one from the labels of recorded
-/// connections.
+/// The selector of the peer's own proposal or policy, else that of a rule for it, else one from the
+/// labels of recorded connections. The first two follow the user's rules for labels.
 pub(crate) fn peer_selector<S: StoreView>(
     store: &S,
     peer: &PeerRef,
@@ -203,7 +201,17 @@ pub(crate) fn peer_selector<S: StoreView>(
     };
     let objects = store.objects().iter().filter(is_own).map(|stored| &stored.object);
     let mut objects = objects.filter(|object| object.capabilities().peers == PeerKind::Network);
-    match objects.find_map(|object| object.selector().cloned()) {
+    let of_rule = || {
+        let rules = store.objects().iter().flat_map(|stored| stored.object.evidence());
+        let mut rules = rules.filter(|rule| {
+            rule.provenance == Provenance::Observed
+                && (&rule.peer.kind, &rule.peer.namespace, &rule.peer.name)
+                    == (&peer.kind, &peer.namespace, &peer.name)
+        });
+        // With `--peer-scope namespace`, a rule selects all pods.
+        rules.find_map(|rule| rule.selector.clone().filter(|own| own.match_labels.is_some()))
+    };
+    match objects.find_map(|object| object.selector().cloned()).or_else(of_rule) {
         Some(selector) => Ok(Some(selector)),
         None => Ok(recorded_traffic::peer_selector(store.edges()?, peer)),
     }

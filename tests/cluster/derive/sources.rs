@@ -110,3 +110,39 @@ fn running_workloads_give_the_policies_of_their_manifests() {
     assert!(explained.contains("no client found for 5432/TCP"), "{explained}");
     assert!(!running(" --explain --read-secrets").1.contains("example-password"));
 }
+
+#[test]
+fn apply_replaces_no_generated_password_without_consent() {
+    let folder = TempDir::new().unwrap();
+    write(&folder, "Chart.yaml", "{apiVersion: v2, name: shop, version: 1.0.0}");
+    let template = "\
+apiVersion: v1
+kind: Namespace
+metadata: {name: apply-chart}
+---
+apiVersion: v1
+kind: Secret
+metadata: {name: db}
+stringData:
+  password: {{ .Values.password | default (randAlpha 20) }}
+";
+    write(&folder, "templates/all.yaml", template);
+    let apply = |flags: &str| {
+        let words = "apply --enforcer calico --form native --default-deny none --settle 0s";
+        let mut command = admin().plugin(&format!("{words} -n apply-chart --release shop{flags}"));
+        command.env("PATH", peer_program("helm").with_file_name(""));
+        command.arg("--chart").arg(folder.path().join(FOLDER));
+        let (code, _, messages) = run(command);
+        let get = ["get", "-n=apply-chart", "secret/db", "-o=jsonpath={.data.password}"];
+        (code, admin().kubectl(&get).unwrap(), messages)
+    };
+    let (code, first, messages) = apply("");
+    assert_eq!(code, 0, "{messages}");
+    let (code, kept, messages) = apply("");
+    assert_eq!((code, &kept), (1, &first), "{messages}");
+    assert!(messages.contains("apply-chart/secret/db; give the present ones"), "{messages}");
+    let (code, new, messages) = apply(" --accept secrets");
+    assert!(code == 0 && new != first, "{messages}");
+    let (code, given, messages) = apply(" --set password=abc");
+    assert_eq!((code, &*given), (0, "YWJj"), "{messages}");
+}

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use clap::ValueEnum;
-use netenf_derive::{Derivation, EdgeEnd, FindingKind, Language, Policy, backend};
+use netenf_client::{Applier, ApplyOptions, Conflicts, Connection};
+use netenf_derive::{Derivation, EdgeEnd, FindingKind, Language, Policy, Unknown, backend};
 
 use crate::error::CommandError;
 use crate::output::list_some;
-use crate::wiring::derivation::Inputs;
+use crate::wiring::derivation::{DeriveArgs, Inputs};
 
 /// The most examples in a message.
 const MAX_EXAMPLES: usize = 5;
@@ -25,6 +26,8 @@ pub(super) enum Check {
     Uncovered,
     /// A controller installs workloads that are not rendered; their namespace gets no default-deny
     Unrendered,
+    /// The chart generates new values for Secrets that exist
+    Secrets,
 }
 
 /// Fails if a check fails that is not accepted. `namespace` is the one that the user may always list.
@@ -52,6 +55,9 @@ pub(super) fn run(
     let unrendered =
         derivation.findings.iter().filter(|finding| finding.kind == FindingKind::Unrendered);
     let uncovered = policies.iter().flat_map(|policy| &policy.uncovered).map(|item| item.edge);
+    let uncovered = uncovered
+        .chain(&derivation.gaps)
+        .filter(|edge| !matches!(edge.source, EdgeEnd::Unknown(Unknown::Unrendered(_))));
     let failures: [(Check, BTreeSet<String>); 5] = [
         (Check::Unrendered, unrendered.map(|finding| finding.subject.clone()).collect()),
         (
@@ -60,7 +66,7 @@ pub(super) fn run(
         ),
         (Check::Replaced, replaced(derivation, policies, language, inputs)),
         (Check::Isolated, isolated.map(|finding| finding.subject.clone()).collect()),
-        (Check::Uncovered, uncovered.chain(&derivation.gaps).map(ToString::to_string).collect()),
+        (Check::Uncovered, uncovered.map(ToString::to_string).collect()),
     ];
     let mut failures = failures
         .into_iter()
@@ -75,6 +81,41 @@ pub(super) fn run(
     Err(failures.fold(error, |error, (check, found)| {
         error.with_hint(check.hint(&list_some(found, MAX_EXAMPLES)))
     }))
+}
+
+/// Fails if a chart would replace the passwords or keys of Secrets that exist. A second rendering
+/// shows which values it generates.
+pub(super) fn secrets(
+    args: &DeriveArgs,
+    inputs: &Inputs,
+    (cluster, namespace): (&Connection, &str),
+    accepted: &[Check],
+) -> Result<(), CommandError> {
+    let secrets = inputs.manifests.objects.iter().filter(|object| object.is("", "Secret"));
+    let secrets: Vec<_> = secrets.collect();
+    if secrets.is_empty() || accepted.contains(&Check::Secrets) {
+        return Ok(());
+    }
+    let again = args.render_chart(namespace)?;
+    let options = ApplyOptions { conflicts: Conflicts::Fail, is_dry_run: true };
+    let mut applier = Applier::new(cluster.clone(), options);
+    let mut replaced = BTreeSet::new();
+    for secret in secrets {
+        let is_generated = again.objects.iter().any(|other| {
+            other.describe() == secret.describe()
+                && ["data", "stringData"]
+                    .iter()
+                    .any(|field| other.value[field] != secret.value[field])
+        });
+        if is_generated && applier.exists(&secret.value, &secret.namespace)? {
+            replaced.insert(secret.describe());
+        }
+    }
+    if replaced.is_empty() {
+        return Ok(());
+    }
+    Err(CommandError::negative("nothing was applied, since the chart generates values of Secrets")
+        .with_hint(Check::Secrets.hint(&list_some(replaced, MAX_EXAMPLES))))
 }
 
 /// The existing policies that a derived one would change by more than adding rules.
@@ -119,6 +160,9 @@ impl Check {
             ),
             Self::Uncovered => format!(
                 "these have no rule: {examples}; follow the warnings above, see derive --form intent, or add --accept uncovered"
+            ),
+            Self::Secrets => format!(
+                "these would get new ones: {examples}; give the present ones with --values, or add --accept secrets"
             ),
             Self::Unrendered => format!(
                 "the workloads of these are unknown: {examples}; add their manifests, or add --accept unrendered"

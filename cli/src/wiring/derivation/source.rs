@@ -33,7 +33,7 @@ pub(super) struct SourceArgs {
     kustomize: Vec<PathBuf>,
     /// Chart that helm template renders: a folder, an archive or a reference
     #[arg(long, value_name = "CHART", requires = "release")]
-    pub(super) chart: Option<PathBuf>,
+    chart: Option<PathBuf>,
     /// Name of the chart's release, which names and labels depend on
     #[arg(long, value_name = "NAME", requires = "chart")]
     release: Option<String>,
@@ -106,6 +106,15 @@ impl SourceArgs {
             cause.unwrap_or_default()
         ))
         .with_hint("give YAML or JSON files, a kustomization with -k, or a chart with --chart"))
+    }
+
+    pub(super) fn render_chart(&self, namespace: &str) -> Result<Documents, CommandError> {
+        let mut documents = Documents::default();
+        if let Some(helm) = self.helm(namespace) {
+            // Reading from memory does not fail.
+            drop(documents.read(&helm.name(), helm.run()?.as_slice(), Detail::All, namespace));
+        }
+        Ok(documents)
     }
 
     fn helm(&self, namespace: &str) -> Option<Renderer<'_>> {

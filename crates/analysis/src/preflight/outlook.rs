@@ -230,7 +230,10 @@ impl<'a> Outlook<'a> {
         let selector = selector.unwrap_or_else(|| {
             let labels =
                 pods().fold(pod.labels.clone(), |common, pod| common.intersection(&pod.labels));
-            Selector::of_labels(netenf_learn::label::stable(&labels))
+            let rules = self.index.label_rules();
+            Selector::of_labels(
+                rules.split(&labels, netenf_learn::label::PodOrigin::Unknown).labels,
+            )
         });
         if selector.is_empty() {
             return Vec::new();

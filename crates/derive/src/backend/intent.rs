@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_api::{GROUP, VERSION};
+use netenf_objects::Language;
 
 use crate::derivation::Derivation;
 use crate::peer::{EdgeEnd, Unknown, WorkloadId};
@@ -10,18 +11,24 @@ use crate::peer::{EdgeEnd, Unknown, WorkloadId};
 const INSTRUCTIONS: &str = "\
 # Remove the # before each line that applies, and add this file to the manifests.
 # PEER is [NAMESPACE/]KIND/NAME, NAMESPACE/KEY=VALUE, namespace/NAME, all-pods, a CIDR, world or monitoring.
-# Under ignore belong the ports that need no client, and the peers that need no further rule.
+# Under ignore belong the ports that need no client, the peers that need no further rule, and wrong guesses.
 ";
 
 /// The entries of each list of an intent.
 type Lists = BTreeMap<&'static str, BTreeSet<String>>;
 
-/// A NetworkIntent for each workload with gaps or hints, as YAML; empty if there is none. All
+/// A NetworkIntent for each workload with gaps, hints or domain names that its
+/// enforcer cannot match, as YAML; empty if there is none. All
 /// entries are comments, so that the text as it is changes nothing.
 pub fn templates(derivation: &Derivation<'_>) -> String {
     let mut intents: BTreeMap<&WorkloadId, Lists> = BTreeMap::new();
     let hints = derivation.edges.iter().filter(|edge| !derivation.is_accepted(edge));
-    for edge in derivation.gaps.iter().chain(hints) {
+    let names = derivation.edges.iter().filter(|edge| {
+        derivation.enforcer.language == Language::NetworkPolicy
+            && derivation.is_accepted(edge)
+            && derivation.lacks_addresses(edge)
+    });
+    for edge in derivation.gaps.iter().chain(hints).chain(names) {
         let number = edge.port.map(|port| port.to_string());
         let port = number.as_ref().map(|port| format!(":{port}")).unwrap_or_default();
         let (workload, entries) = match (&edge.source, &edge.destination) {
@@ -32,12 +39,29 @@ pub fn templates(derivation: &Derivation<'_>) -> String {
                     ("ignore", quoted(&number.unwrap_or_default())),
                 ],
             ),
+            (EdgeEnd::Unknown(peer), EdgeEnd::Workload(server)) => {
+                let name = quoted(peer.name());
+                (
+                    server,
+                    vec![("from", format!("{}  # for {name}", quoted("PEER"))), ("ignore", name)],
+                )
+            }
+            (EdgeEnd::Workload(client), EdgeEnd::DomainName(name))
+                if derivation.is_accepted(edge) =>
+            {
+                let name = quoted(name);
+                let entry = format!("{}  # for {name}", quoted(&format!("CIDR{port}")));
+                (client, vec![("to", entry), ("ignore", name)])
+            }
             (EdgeEnd::Workload(client), EdgeEnd::Unknown(peer)) => {
                 let name = quoted(peer.name());
                 let entry = format!("{}  # for {name}", quoted(&format!("PEER{port}")));
                 (client, vec![("to", entry), ("ignore", name)])
             }
-            (EdgeEnd::Workload(client), server) => (client, vec![("to", guess(server, &port))]),
+            (EdgeEnd::Workload(client), server) => (
+                client,
+                vec![("to", guess(server, &port)), ("ignore", quoted(&server.to_string()))],
+            ),
             (client, EdgeEnd::Workload(server)) => (server, vec![("from", guess(client, &port))]),
             _ => continue,
         };

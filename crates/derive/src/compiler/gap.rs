@@ -62,14 +62,23 @@ impl Compiler<'_, '_> {
         let has_only_egress = self.options.default_deny.directions() == [Direction::Egress];
         let mut edges = Edges::new();
         for gap in &all {
-            if self.is_closed(gap, &all) || (has_only_egress && gap.peer == Unknown::Clients) {
+            if self.is_closed(gap) || (has_only_egress && gap.peer.is_client()) {
+                continue;
+            }
+            if let Some(server) = self.intended_server(gap, &all) {
+                let (name, subject) = (gap.peer.name(), EdgeEnd::Workload(gap.workload.clone()));
+                let message = format!(
+                    "{name} is taken for {server}, which an intent has with its port; \
+                     if that is right, add it to ignore"
+                );
+                self.report(FindingKind::Ambiguous, subject, message);
                 continue;
             }
             self.findings.insert(gap.finding.clone());
             let own = EdgeEnd::Workload(gap.workload.clone());
             let peer = EdgeEnd::Unknown(gap.peer.clone());
             let key = match gap.peer {
-                Unknown::Clients => (peer, own, gap.port),
+                _ if gap.peer.is_client() => (peer, own, gap.port),
                 _ if has_egress => (own, peer, gap.port),
                 _ => continue,
             };
@@ -78,7 +87,7 @@ impl Compiler<'_, '_> {
         edges
     }
 
-    fn is_closed(&self, gap: &Gap, all: &[Gap]) -> bool {
+    fn is_closed(&self, gap: &Gap) -> bool {
         let own = EdgeEnd::Workload(gap.workload.clone());
         let mut intended = self.edges.iter().filter(|((source, ..), evidence)| {
             *source == own && evidence.iter().any(|place| place.rule == Rule::Intent)
@@ -92,18 +101,38 @@ impl Compiler<'_, '_> {
             Unknown::Backends | Unknown::ScrapeTargets => {
                 intended.any(|((_, server, _), _)| *server == EdgeEnd::AllPods)
             }
-            // The port shows which host an intent means, unless two hosts have it.
-            Unknown::Host(_) => {
-                let is_rival = |other: &Gap| {
-                    (&other.workload, other.port) == (&gap.workload, gap.port)
-                        && other.peer != gap.peer
-                        && other.peer != Unknown::Clients
+            Unknown::Unrendered(_) => self.edges.iter().any(|((client, server, _), evidence)| {
+                let is_wide = match client {
+                    EdgeEnd::Pods(namespace, labels) => {
+                        labels.is_empty() && *namespace == gap.workload.namespace
+                    }
+                    other => *other == EdgeEnd::AllPods,
                 };
-                gap.port.is_some()
-                    && intended.any(|((.., port), _)| *port == gap.port)
-                    && !all.iter().any(is_rival)
-            }
+                is_wide && *server == own && evidence.iter().any(|place| place.rule == Rule::Intent)
+            }),
+            Unknown::Host(_) => false,
         };
         is_declared || self.ignored.contains(&(gap.workload.clone(), gap.peer.name().to_owned()))
+    }
+
+    /// The server of an intent that stands for an unknown host. The port shows it, unless two hosts
+    /// have that port, or the server has a name of its own or another reason for its rule.
+    fn intended_server(&self, gap: &Gap, all: &[Gap]) -> Option<EdgeEnd> {
+        let is_host = |gap: &Gap| matches!(gap.peer, Unknown::Host(_));
+        let is_rival = |other: &Gap| {
+            (&other.workload, other.port) == (&gap.workload, gap.port)
+                && other.peer != gap.peer
+                && is_host(other)
+        };
+        if !is_host(gap) || gap.port.is_none() || all.iter().any(is_rival) {
+            return None;
+        }
+        let own = EdgeEnd::Workload(gap.workload.clone());
+        let found = self.edges.iter().find(|((client, server, port), evidence)| {
+            (client, *port) == (&own, gap.port)
+                && evidence.iter().all(|place| place.rule == Rule::Intent)
+                && !matches!(server, EdgeEnd::DomainName(name) if name != gap.peer.name())
+        });
+        found.map(|((_, server, _), _)| server.clone())
     }
 }

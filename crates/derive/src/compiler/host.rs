@@ -80,6 +80,9 @@ impl<'a, 'b> Compiler<'a, 'b> {
             (None, [_, second]) if self.inventory.namespaces.contains_key(*second) => {
                 Host::UnknownService
             }
+            (None, [pod, name] | [pod, name, _]) if is_member(pod, name, &parts) => {
+                Host::UnknownService
+            }
             (None, [.., last]) if !is_domain_name(host) || LOCAL_ENDINGS.contains(last) => {
                 Host::Other
             }
@@ -105,6 +108,16 @@ impl<'a, 'b> Compiler<'a, 'b> {
             None => Host::Outside(EdgeEnd::Block(address.into())),
         }
     }
+}
+
+/// Whether the `parts` of a name begin with a pod of a StatefulSet and its Service, as `pg-0.pg` does.
+fn is_member(pod: &str, service: &str, parts: &[&str]) -> bool {
+    let set = pod.rsplit_once('-').map_or(pod, |(set, _)| set);
+    is_pod_name(pod)
+        && (service.starts_with(set) || set.starts_with(service))
+        && parts
+            .last()
+            .is_some_and(|last| !TOP_DOMAINS.contains(last) && (parts.len() == 2 || last.len() > 2))
 }
 
 /// Whether a name ends like that of a pod of a StatefulSet.

@@ -6,7 +6,7 @@ use serde::Deserialize;
 
 use crate::compiler::{Compiler, Host};
 use crate::document::Document;
-use crate::edge::{Evidence, Rule};
+use crate::edge::{Confidence, Evidence, Rule};
 use crate::finding::FindingKind;
 use crate::json::{Fields as _, to_text};
 use crate::peer::{Binding, EdgeEnd, Symbol, WorkloadId, split_port};
@@ -65,6 +65,19 @@ pub(super) fn add_documents(compiler: &mut Compiler<'_, '_>) {
             );
         }
     }
+}
+
+/// Removes the guesses whose server the intent of the client lists under `ignore`.
+pub(super) fn dismiss_hints(compiler: &mut Compiler<'_, '_>) {
+    let Compiler { edges, ignored, .. } = compiler;
+    if ignored.is_empty() {
+        return;
+    }
+    edges.retain(|(client, server, _), evidence| {
+        let EdgeEnd::Workload(client) = client else { return true };
+        evidence.iter().any(|place| place.confidence != Confidence::Hint)
+            || !ignored.contains(&(client.clone(), server.to_string()))
+    });
 }
 
 /// Adds the edges of `text`, which is `PEER[:PORT]`.

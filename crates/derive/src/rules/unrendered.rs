@@ -7,10 +7,12 @@ use netenf_learn::name::is_namespace_name;
 
 use crate::compiler::Compiler;
 use crate::document::Document;
+use crate::edge::{Evidence, Rule};
 use crate::finding::{Finding, FindingKind};
 use crate::inventory::Inventory;
 use crate::json::Fields as _;
 use crate::options::DefaultDeny;
+use crate::peer::{EdgeEnd, Unknown};
 use crate::workload::{Origin, Workload};
 
 /// A kind that installs workloads.
@@ -72,7 +74,9 @@ pub(super) fn report(compiler: &mut Compiler<'_, '_>) -> BTreeSet<Arc<str>> {
                  add their manifests, or derive from the cluster with --running"
             );
             let finding = Finding::new(FindingKind::Unrendered, document.describe(), message);
-            compiler.findings.insert(finding.about(target.unwrap_or("any namespace")));
+            let finding = finding.about(target.unwrap_or("any namespace"));
+            add_clients(compiler, document, (installer.target, target), &finding);
+            compiler.findings.insert(finding);
             let managed = inventory.managed.iter().cloned();
             namespaces.extend(managed.filter(|name| target.is_none_or(|target| **name == *target)));
         }
@@ -81,6 +85,24 @@ pub(super) fn report(compiler: &mut Compiler<'_, '_>) -> BTreeSet<Arc<str>> {
         report_unknown_pods(compiler, &inventory.managed.difference(&namespaces).collect());
     }
     namespaces
+}
+
+/// The workloads of `document` may call each server in their namespace, which `field` names.
+fn add_clients(
+    compiler: &mut Compiler<'_, '_>,
+    document: &Document,
+    (field, namespace): (&str, Option<&str>),
+    finding: &Finding,
+) {
+    let services = compiler.inventory.all_services();
+    let services =
+        services.filter(|service| namespace.is_none_or(|own| own == &*service.namespace));
+    let evidence = Evidence::new(Rule::UnknownClients, document, field);
+    for server in services.flat_map(|service| &service.backends).collect::<BTreeSet<_>>() {
+        let clients = Unknown::Unrendered(document.describe());
+        let server = EdgeEnd::Workload(server.clone());
+        compiler.add_gap(&server, clients, None, &evidence, finding.clone());
+    }
 }
 
 // === impl Installer ===

@@ -6,13 +6,16 @@ use crate::inventory::Inventory;
 use crate::key::Key;
 use crate::workload::Workload;
 
+/// Settings beside which a plain `LABEL` selects objects to load.
+const LOADER_KEYS: [&str; 4] = ["FOLDER", "LABEL_VALUE", "METHOD", "RESOURCE"];
+
 /// The files of the objects with the label that a setting such as `LABEL` or `--configmap-label` names.
 pub(super) fn files<'a>(
     inventory: &Inventory<'a>,
     workload: &Workload<'a>,
     settings: &[Setting<'a>],
 ) -> Vec<Setting<'a>> {
-    let Some(label) = settings.iter().find(|setting| names_label(&setting.key)) else {
+    let Some(label) = settings.iter().find(|setting| names_label(&setting.key, settings)) else {
         return Vec::new();
     };
     let text = |name: &str| {
@@ -29,17 +32,25 @@ pub(super) fn files<'a>(
         own.is_some_and(|own| value.is_none_or(|value| value == own))
             && namespaces.split(',').any(|name| name == "ALL" || *name == *document.namespace)
     };
-    let objects = inventory.of_kind("ConfigMap").chain(inventory.of_kind("Secret"));
+    let resource = text("RESOURCE").unwrap_or("ConfigMap");
+    let kinds = ["ConfigMap", "Secret"].into_iter();
+    let kinds = kinds.filter(|kind| resource.eq_ignore_ascii_case(kind) || resource == "both");
+    let objects = kinds.flat_map(|kind| inventory.of_kind(kind));
     let files = objects.filter(is_loaded).flat_map(values);
     // Dashboards are full of links that only a browser follows.
     files.filter(|file| !file.text.contains("\"panels\"")).collect()
 }
 
-fn names_label(name: &str) -> bool {
+fn names_label(name: &str, settings: &[Setting<'_>]) -> bool {
     if !name.contains("abel") && !name.contains("ABEL") {
         return false;
     }
     let words = Key::new(name).words().concat();
     let subject = words.trim_end_matches("selector").strip_suffix("label");
-    subject.is_some_and(|subject| subject.is_empty() || subject.ends_with("configmap"))
+    let is_of_loader = |setting: &Setting<'_>| {
+        LOADER_KEYS.iter().any(|key| setting.key.trim_start_matches('-').eq_ignore_ascii_case(key))
+    };
+    subject.is_some_and(|subject| {
+        subject.ends_with("configmap") || (subject.is_empty() && settings.iter().any(is_of_loader))
+    })
 }

@@ -142,3 +142,18 @@ fn the_policy_for_a_hook_isolates_no_server() {
         );
     });
 }
+
+#[rstest]
+#[case::through_any_node("Cluster", "192.0.2.0/24 80, 198.51.100.0/24 80, !Node")]
+#[case::through_its_own_node("Local", "192.0.2.0/24 80, 198.51.100.0/24 80")]
+fn a_network_policy_with_source_ranges_cannot_admit_the_nodes(
+    #[case] policy: &str,
+    #[case] expected: &str,
+) {
+    let manifests = exposed(&format!(
+        "type: LoadBalancer, externalTrafficPolicy: {policy}, \
+         loadBalancerSourceRanges: [192.0.2.0/24, 198.51.100.0/24]"
+    ));
+    let ingress = |derivation: &Derivation<'_>| rules(derivation, "deployment-web-ingress");
+    assert_eq!(with(&manifests, "", &enforced_by("gke-dataplane-v2"), ingress), expected);
+}

@@ -63,7 +63,22 @@ fn a_variable_declares(#[case] name: &str, #[case] value: &str, #[case] expected
     "",
     "web > db 5432, web > db 8080, !dangling, !broad"
 )]
-#[case::related_port("args: [--db-host=db, --db-admin-port=80]", "", "web > db 8080")]
+#[case::related_port("args: [--db-host=db, --db-http-port=80]", "", "web > db 8080")]
+#[case::port_beside_a_built_in_one(
+    "args: [--db-host=db, --db-admin-port=80]",
+    "",
+    "web > db 5432, web > db 8080, !broad"
+)]
+#[case::port_beside_a_given_one(
+    "args: [--db-host=db, --db-port=5432, --db-admin-port=80]",
+    "",
+    "web > db 5432, web > db 8080"
+)]
+#[case::host_named_like_a_side_port(
+    "args: [--admin-host=db, --admin-http-port=80]",
+    "",
+    "web > db 8080"
+)]
 #[case::port_for_scrapers(
     "args: [--db-host=db, --db-port=5432, --db-metrics-port=80]",
     "",
@@ -353,4 +368,17 @@ fn a_controller_forwards_to_the_services_in_its_config_map() {
     let map = object("v1 ConfigMap edge/tcp", "data: {'15432': 'shop/db:5432:PROXY'}");
     let controller = deployment("edge/nginx", "args: [--tcp-services-configmap=edge/tcp]");
     assert_eq!(derived(&(map + &controller + &DB)), "edge/nginx > db 5432");
+}
+
+#[rstest]
+#[case::config_maps("{name: FOLDER, value: /etc}", "web > db 8080")]
+#[case::secrets("{name: RESOURCE, value: secret}", "web > db 5432, !undeclared")]
+#[case::both("{name: RESOURCE, value: both}", "web > db 5432, web > db 8080")]
+#[case::another_use_of_labels("{name: TEAM, value: a}", "!undeclared")]
+fn a_loader_reads_the_objects_with_its_label(#[case] beside: &str, #[case] expected: &str) {
+    let labelled = |head, data| with_metadata(&object(head, data), "labels: {source: a}");
+    let manifests = deployment("web", &format!("env: [{{name: LABEL, value: source}}, {beside}]"))
+        + &labelled("v1 ConfigMap c", "data: {a.yaml: 'url: http://db'}")
+        + &labelled("v1 Secret s", "stringData: {b.yaml: 'url: postgres://db'}");
+    assert_eq!(derived(&(manifests + &DB)), expected);
 }

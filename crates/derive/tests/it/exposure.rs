@@ -56,17 +56,17 @@ fn only_a_public_load_balancer_admits_the_world(
 #[case::class(
     INGRESS,
     "ingressClassName: public, rules: [{http: {paths: [{backend: {service: {name: db, port: {number: 80}}}}]}}]",
-    "edge/nginx > db 8080"
+    "edge/nginx > db 8080, !dynamic"
 )]
 #[case::default_class(
     INGRESS,
     "defaultBackend: {service: {name: db, port: {name: sql}}}",
-    "edge/nginx > db 5432"
+    "edge/nginx > db 5432, !dynamic"
 )]
 #[case::name_of_the_class(
     INGRESS,
     "ingressClassName: traefik, backend: {serviceName: db, servicePort: http}",
-    "edge/traefik > db 8080"
+    "edge/traefik > db 8080, !dynamic"
 )]
 #[case::unknown_class(
     INGRESS,
@@ -82,12 +82,12 @@ fn only_a_public_load_balancer_admits_the_world(
 #[case::gateway(
     HTTP_ROUTE,
     "parentRefs: [{name: g, namespace: edge}], rules: [{backendRefs: [{name: db, port: 80}], filters: [{requestMirror: {backendRef: {name: db, port: 5432}}}]}]",
-    "edge/envoy > db 5432, edge/envoy > db 8080"
+    "edge/envoy > db 5432, edge/envoy > db 8080, !dynamic"
 )]
 #[case::granted(
     "gateway.networking.k8s.io/v1 GRPCRoute edge/r",
     "parentRefs: [{name: g}], rules: [{backendRefs: [{name: db, namespace: shop, port: 80}]}]",
-    "edge/envoy > db 8080"
+    "edge/envoy > db 8080, !dynamic"
 )]
 #[case::not_granted(
     "gateway.networking.k8s.io/v1 TCPRoute edge/r",
@@ -112,12 +112,12 @@ fn only_a_public_load_balancer_admits_the_world(
 #[case::traefik(
     "traefik.io/v1alpha1 IngressRoute r",
     "routes: [{services: [{name: db, port: http}]}]",
-    "edge/traefik > db 8080"
+    "edge/traefik > db 8080, !dynamic"
 )]
 #[case::contour(
     "projectcontour.io/v1 HTTPProxy r",
     "tcpproxy: {services: [{name: db, port: 5432}]}",
-    "edge/envoy > db 5432"
+    "edge/envoy > db 5432, !dynamic"
 )]
 fn the_controller_of_a_route_is_the_client(
     #[case] head: &str,
@@ -141,10 +141,15 @@ fn the_controller_of_a_route_is_the_client(
             "spec: {from: [{kind: GRPCRoute, namespace: edge}], to: [{kind: Service}]}",
         ),
     ];
-    // The findings about the backends of controllers have tests of their own.
-    let found = derived(&(object(head, &format!("spec: {{{spec}}}")) + &others.concat() + &DB));
-    let others = found.split(", ").filter(|part| *part != "!dynamic");
-    assert_eq!(others.collect::<Vec<_>>().join(", "), expected);
+    // A controller without a route would have a finding of its own.
+    let intents = ["nginx", "traefik", "envoy", "istio"].map(|name| {
+        object(
+            &format!("networkenforcer.kubewarden.io/v1alpha1 NetworkIntent edge/{name}"),
+            &format!("spec: {{workload: deployment/{name}, ignore: [backends]}}"),
+        )
+    });
+    let route = object(head, &format!("spec: {{{spec}}}"));
+    assert_eq!(derived(&(route + &others.concat() + &intents.concat() + &DB)), expected);
 }
 
 #[test]

@@ -75,6 +75,11 @@ fn only_the_ports_without_a_client_are_opened_on_request() {
 #[case::missing_token(&deployment("web", "env: [{name: TOKEN, valueFrom: {secretKeyRef: {name: s, key: a}}}]"), "")]
 #[case::agent_on_the_node(&deployment("web", "env: [{name: AGENT_HOST, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}]"), "web > AGENT_HOST")]
 #[case::intent_for_the_port(&(web("X", "pg.data.svc:5432") + &intent("web", "to: ['data/app=pg:5432']")), "")]
+#[case::intent_for_another_name(&(web("X", "pg.data.svc:443") + &intent("web", "to: ['api.example.com:443']")), "web > pg.data.svc 443")]
+#[case::intent_for_a_known_server(&(web("X", "pg.data.svc:80,api:80") + &deployment("api", "") + &service("api", "ports: [{port: 80}]") + &intent("web", "to: ['svc/api:80']")), "web > pg.data.svc 80")]
+#[case::pod_of_a_missing_service(&web("X", "pg-0.pg:5432"), "web > pg-0.pg 5432")]
+#[case::pod_in_another_namespace(&web("X", "pg-0.pg-headless.data:5432"), "web > pg-0.pg-headless.data 5432")]
+#[case::numbered_outside_host(&web("X", "example-1.example.io:5432"), "")]
 #[case::intent_for_one_of_two(&(web("X", "a.data.svc:1,b.data.svc:1") + &intent("web", "to: ['data/app=a:1'], ignore: [a.data.svc]")), "web > b.data.svc 1")]
 #[case::creates_jobs(&(deployment("web", "") + &role("apiGroups: [batch], resources: [jobs], verbs: ['*']")), "web > created-pods")]
 #[case::reads_pods(&(deployment("web", "") + &role("apiGroups: [''], resources: [pods], verbs: [list]")), "")]
@@ -133,4 +138,46 @@ fn the_printed_intents_change_nothing_until_they_are_completed() {
 fn a_test_pod_gives_its_rules_to_no_other_pod(#[case] labels: &str, #[case] expected: &str) {
     let db = deployment("db", "") + &service("db", "ports: [{port: 80, targetPort: 8080}]");
     assert_eq!(derived(&(test_pod(labels) + &db)), expected);
+}
+
+#[test]
+fn an_intent_that_is_taken_for_an_unknown_host_is_named_until_it_is_confirmed() {
+    let result = |fields| derived(&(web("X", "pg.data.svc:5432") + &intent("web", fields)));
+    assert_eq!(result("to: ['data/app=pg:5432']"), "web > data/app=pg 5432, !ambiguous");
+    assert_eq!(result("to: ['data/app=pg:5432'], ignore: [pg.data.svc]"), "web > data/app=pg 5432");
+}
+
+#[rstest]
+#[case::none("to: []", 2)]
+#[case::world("to: ['world:443']", 0)]
+#[case::another_port("to: ['world:80']", 2)]
+#[case::network_of_either("to: ['192.0.2.0/24:443']", 2)]
+#[case::network_of_one("to: ['192.0.2.0/24:443'], ignore: [a.example.com]", 1)]
+fn an_intent_gives_a_domain_name_its_addresses(#[case] fields: &str, #[case] open: usize) {
+    let manifests = web("URLS", "a.example.com:443,b.example.com:443") + &intent("web", fields);
+    with(&manifests, "", &CALICO, |derivation| {
+        let policies = derivation.policies(netenf_derive::Language::NetworkPolicy);
+        assert_eq!(policies.iter().map(|policy| policy.uncovered.len()).sum::<usize>(), open);
+        assert_eq!(templates(derivation).matches("CIDR:443").count(), open);
+    });
+}
+
+#[test]
+fn an_intent_dismisses_a_wrong_guess() {
+    let manifests = web("CALLBACK_URL", "db:80") + &DB;
+    let text = with(&manifests, "", &CALICO, templates);
+    assert!(text.contains("  ignore:\n  # - \"shop/deployment/db\""), "{text}");
+    assert_eq!(derived(&(manifests + &intent("web", "ignore: [shop/deployment/db]"))), "");
+}
+
+#[rstest]
+#[case::open("from: []", "helmrelease/r > db")]
+#[case::its_namespace("from: [namespace/shop]", "")]
+#[case::ignored("ignore: [shop/helmrelease/r]", "")]
+fn workloads_that_are_not_rendered_may_call_each_server(#[case] fields: &str, #[case] open: &str) {
+    let manifests = web("X", "db:80,db:5432")
+        + &DB
+        + &object("helm.toolkit.fluxcd.io/v2 HelmRelease r", "spec: {}")
+        + &intent("db", fields);
+    assert_eq!(with(&manifests, "", &CALICO, gaps), open);
 }

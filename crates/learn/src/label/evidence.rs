@@ -6,14 +6,17 @@ use super::PodOrigin;
 use super::table::{is_listed, is_one_of, last_word};
 
 /// Labels that name an application. Tools such as Pulumi generate their values once.
-const APPLICATION_KEYS: [&str; 7] = [
+const APPLICATION_KEYS: [&str; 10] = [
     "app",
     "app.kubernetes.io/component",
     "app.kubernetes.io/instance",
     "app.kubernetes.io/name",
     "app.kubernetes.io/part-of",
     "k8s-app",
+    "kubevirt.io/domain",
+    "kubevirt.io/vm",
     "name",
+    "vm.kubevirt.io/name",
 ];
 
 /// Words of labels that keep the pods of different users apart, often by a UUID.
@@ -56,13 +59,17 @@ pub(super) fn is_transient(key: &str, value: &str, labels: &Labels, pod: PodOrig
 /// Whether a label that is known to change has the same value. Short values, such as `v1` or the
 /// name of a Job, can be the same by chance.
 fn repeats_revision(key: &str, value: &str, is_generated: bool, labels: &Labels) -> bool {
-    let is_numbered = value.bytes().rev().take_while(u8::is_ascii_digit).count() >= 5;
     labels.iter().any(|(other, repeated)| {
         repeated == value
             && other != key
             && (other == "serving.knative.dev/revision"
-                || ((is_numbered || is_generated) && is_listed(other, labels)))
+                || ((is_numbered(value) || is_generated) && is_listed(other, labels)))
     })
+}
+
+/// Whether a name ends with a counter, as that of a revision or a run does.
+pub(super) fn is_numbered(name: &str) -> bool {
+    name.bytes().rev().take_while(u8::is_ascii_digit).count() >= 5
 }
 
 fn names_application(key: &str) -> bool {

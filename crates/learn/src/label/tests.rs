@@ -63,6 +63,9 @@ fn parse(text: &str) -> Labels {
 #[case::counters("app=web team-id=42 shard=0 job=backup | ci/run-id=7 buildNumber=12 attempt=2")]
 #[case::words_with_digits("a=web-http2 b=k8s2prod c=log4j2 d=eu-west-1 e=postgres16 f=ed25519 | ")]
 #[case::generated_once("app=web-3f1c2a9b tenant-id=5d1c2b3a-1111-4222-8333-444455556666 | ")]
+#[case::virtual_machine(
+    "kubevirt.io=virt-launcher vm.kubevirt.io/name=vm-x2k4m | kubevirt.io/nodeName=n1"
+)]
 #[case::last_label("run=web-x2k4m | version=1")]
 fn recognizes_volatile_labels(#[case] text: &str) {
     let (stable, _) = text.split_once('|').unwrap();

@@ -61,6 +61,17 @@ impl ClusterLookup for Index {
         self.workloads.get(workload).map(|entry| entry.left_out.clone()).unwrap_or_default()
     }
 
+    fn exposing_service(
+        &self,
+        workload: &Workload,
+        port: u16,
+        protocol: Protocol,
+    ) -> Option<String> {
+        let pods = (&workload.namespace, &self.workloads.get(workload)?.labels);
+        let is_named = |name: &Arc<str>| self.port_names(workload, port, protocol).contains(name);
+        self.services_hiding_clients_at(pods, (protocol, port), is_named).into_iter().next()
+    }
+
     fn linkerd_namespace(&self, workload: &Workload) -> Option<Arc<str>> {
         // Linkerd labels the pods when it adds the proxy, and not their template.
         let mut keys = Vec::new();

@@ -19,19 +19,32 @@ impl Index {
         pod: &PodEndpoint,
         (protocol, port): (Protocol, u16),
     ) -> Vec<String> {
+        let is_named = |name: &Arc<str>| {
+            pod.ports.contains(&netenf_policy::NamedPort {
+                name: name.clone(),
+                protocol,
+                number: port,
+            })
+        };
+        self.services_hiding_clients_at((&pod.namespace, &pod.labels), (protocol, port), is_named)
+    }
+
+    /// The same for pods with these labels; `is_named` says whether their port has a name.
+    pub(super) fn services_hiding_clients_at(
+        &self,
+        (namespace, labels): (&Arc<str>, &Labels),
+        (protocol, port): (Protocol, u16),
+        is_named: impl Fn(&Arc<str>) -> bool,
+    ) -> Vec<String> {
         let forwards = |own: &ServicePort| {
             own.protocol == protocol
                 && match &own.target {
                     Target::Number(number) => *number == port,
-                    Target::Name(name) => pod.ports.contains(&netenf_policy::NamedPort {
-                        name: name.clone(),
-                        protocol,
-                        number: port,
-                    }),
+                    Target::Name(name) => is_named(name),
                 }
         };
-        self.hiding_services(&pod.namespace, |service| {
-            pod.labels.contains_all(&service.selector) && service.ports.iter().any(forwards)
+        self.hiding_services(namespace, |service| {
+            labels.contains_all(&service.selector) && service.ports.iter().any(forwards)
         })
     }
 

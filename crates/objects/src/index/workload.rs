@@ -67,9 +67,9 @@ impl Index {
             .map(|selector| translation::selector(selector).0)
             .filter(|own| !own.is_empty());
         let controller = controller(metadata);
-        let is_managed = controller.is_some_and(|owner| !workload.is_part_of(&owner.kind));
+        let operator = controller.filter(|owner| !workload.is_part_of(&owner.kind));
         let (selector, left_out) = match own_selector.clone() {
-            Some(own) => self.lasting_selector(own, &pods, is_managed),
+            Some(own) => self.lasting_selector(own, &pods, operator.map(|owner| &*owner.name)),
             // A Job's selector contains its UID, which the pods of the next run do not have.
             None => stable_selector(&self.label_rules, &pods, PodOrigin::Unknown),
         };
@@ -90,7 +90,7 @@ impl Index {
             host_network,
             origin,
         };
-        let owner = controller.filter(|_| !is_managed).map(|owner| Owner {
+        let owner = controller.filter(|_| operator.is_none()).map(|owner| Owner {
             workload: Workload::new(workload.namespace.clone(), &*owner.kind, &*owner.name),
             dependent: Dependent::Present(entry.inferred_owner(own_selector, &self.label_rules)),
         });
@@ -101,11 +101,17 @@ impl Index {
 
     /// The selector of an object, and the labels that are left out of it. An operator that puts a
     /// revision into the selector makes a new object for the next one, as Knative does.
-    fn lasting_selector(&self, own: Selector, pods: &Labels, is_managed: bool) -> (Selector, Keys) {
+    fn lasting_selector(
+        &self,
+        own: Selector,
+        pods: &Labels,
+        owner: Option<&str>,
+    ) -> (Selector, Keys) {
         let rules = &self.label_rules;
         let is_replaced = own.labels.iter().any(|(key, _)| rules.is_ignored(key))
-            || (is_managed && rules.selects_one_revision(&own.labels, pods));
-        let stable = is_replaced.then(|| stable_selector(rules, pods, PodOrigin::Unknown));
+            || (owner.is_some() && rules.selects_one_revision(&own.labels, pods));
+        let origin = owner.map_or(PodOrigin::Unknown, PodOrigin::of_owner);
+        let stable = is_replaced.then(|| stable_selector(rules, pods, origin));
         match stable.filter(|(selector, _)| !selector.is_empty()) {
             Some((selector, left_out)) => {
                 (Selector { requirements: own.requirements, ..selector }, left_out)

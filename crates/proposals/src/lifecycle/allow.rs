@@ -110,6 +110,8 @@ fn add_node_port(
         Direction::Ingress => Warning::OpenPort { port },
         Direction::Egress => Warning::AnyAddress { port },
     });
+    let has_one_port = servers.windows(2).all(|pair| pair[0].port == pair[1].port);
+    allowed.warnings.extend((!has_one_port).then_some(Warning::SeveralServerPorts));
     Ok(allowed)
 }
 

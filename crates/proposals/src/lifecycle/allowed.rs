@@ -76,6 +76,11 @@ pub enum Warning {
         /// The node port.
         port: u16,
     },
+    /// The Service was called on several node ports.
+    #[error(
+        "the flows do not show which port of the pods belongs to this node port, so the rules allow each that was used; remove those that this client does not need"
+    )]
+    SeveralServerPorts,
     /// A node may replace the address of the client.
     #[error(
         "unless the Service has externalTrafficPolicy: Local, the pods see a node as the client; allow the network of the nodes too"

@@ -48,6 +48,7 @@ const C: &str = "10.0.0.3";
 #[case::none_is_listed(policy(&[A], &[A]), &[], policy(&[A], &[A]))]
 #[case::a_person_removed_one(policy(&[A], &[A, B]), &[A, B], policy(&[A], &[A, B]))]
 #[case::a_person_removed_all(policy(&[], &[A]), &[B], policy(&[], &[A]))]
+#[case::the_last_rule_stays(policy(&[A], &[A, B]), &[B], policy(&[A], &[A, B]))]
 #[case::a_rule_of_a_person_stays(policy(&[A, C], &[A]), &[B], policy(&[B, C], &[B]))]
 #[case::without_evidence(policy(&[A], &[]), &[B], policy(&[A], &[]))]
 fn rules_for_the_api_server_follow_it(

@@ -14,6 +14,13 @@ use crate::peer::EdgeEnd;
 use crate::port::Port;
 use crate::service::{PortChoice, Service};
 
+/// A port that stands neither in an address nor under the key for its port.
+struct FurtherPort {
+    number: u16,
+    /// Whether its key says that the client uses another port too.
+    is_beside_main: bool,
+}
+
 pub(super) fn add<'a>(
     compiler: &mut Compiler<'a, '_>,
     reader: Reader<'a, '_>,
@@ -97,23 +104,30 @@ fn numbers(
     let is_possible = |number: &u16| is_open || known.contains(number);
     let beside = address.sibling_port.filter(|number| is_direct || known.contains(number));
     let main = beside.or(address.default_port().filter(is_possible));
-    main.into_iter().chain(further_ports(reader, address).into_iter().filter(is_possible)).collect()
+    let mut further = further_ports(reader, address);
+    further.retain(|port| is_possible(&port.number));
+    // The client has its main port built in.
+    if main.is_none() && !known.is_empty() && further.iter().all(|port| port.is_beside_main) {
+        return BTreeSet::new();
+    }
+    main.into_iter().chain(further.iter().map(|port| port.number)).collect()
 }
 
 /// The ports under keys that begin like the host's, and those of the URLs that it is put into.
-fn further_ports(reader: Reader<'_, '_>, address: &Address) -> Vec<u16> {
+fn further_ports(reader: Reader<'_, '_>, address: &Address) -> Vec<FurtherPort> {
     let (key, is_inserted) = (Key::new(&address.key), reader.inserted.contains(&address.key));
     let mut ports = Vec::new();
     for setting in reader.siblings {
         if let Ok(number) = setting.text.trim().parse() {
-            if Key::new(&setting.key).is_related_port_of(&key) {
-                ports.push(number);
+            let own = Key::new(&setting.key);
+            if own.is_related_port_of(&key) {
+                ports.push(FurtherPort { number, is_beside_main: own.is_side_port_of(&key) });
             }
         } else if is_inserted && setting.text.contains(&address.host) {
             let urls = dialed_addresses(setting).into_iter().filter(|url| url.host == address.host);
-            ports.extend(
-                urls.filter_map(|url| url.port.or(url.sibling_port).or(url.default_port())),
-            );
+            let numbers =
+                urls.filter_map(|url| url.port.or(url.sibling_port).or(url.default_port()));
+            ports.extend(numbers.map(|number| FurtherPort { number, is_beside_main: false }));
         }
     }
     ports

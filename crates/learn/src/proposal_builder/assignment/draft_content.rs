@@ -14,6 +14,7 @@ use super::{Assigner, Assignment, Side, TrafficEntry, TrafficSummary};
 use crate::cluster_lookup::{AddressOwner, ClusterLookup};
 use crate::config::PeerKind;
 use crate::identity::{Identity, WorkloadSelector};
+use crate::label::looks_generated;
 use crate::learner::Learner;
 use crate::mesh::Tunnel;
 use crate::observation::{Direction, Network};
@@ -28,6 +29,9 @@ use crate::wording::list_some;
 
 /// The note on rules for a service's own port.
 const SERVICE_PORT_NOTE: &str = "compat: the network plugin checks the service's own port too";
+
+const GENERATED_NOTE: &str =
+    "its labels look generated, so its next pods may not match: give them a lasting label";
 
 /// How many node addresses a note lists.
 const MAX_NODES_IN_NOTE: usize = 5;
@@ -93,6 +97,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
                 details.provenance = details.provenance.max(Some(provenance));
                 details.notes.extend(self.note_also_allowed(side.peer));
                 details.notes.extend(self.note_left_out(side.peer));
+                details.notes.extend(self.note_generated(side.peer));
                 if port == (Protocol::Tcp, Tunnel::Linkerd.port())
                     && self.has_linkerd_proxies(traffic.source, traffic.destination)
                 {
@@ -125,6 +130,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
                 details.notes.extend(note.map(Arc::from));
                 let tunnel = traffic.port.and_then(|port| self.tunnel(side, port));
                 details.notes.extend(tunnel.map(|tunnel| Arc::from(tunnel.note())));
+                details.notes.extend(self.note_exposed(traffic, direction));
                 details.rule = self.pods_rule(side.peer);
                 let (key, details) = self.uncovered_entry(entry, side.peer, peer, details);
                 draft.add_uncovered(key, details);
@@ -153,6 +159,28 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         let listed = || list_some(keys, MAX_LABELS_IN_NOTE);
         (!keys.is_empty())
             .then(|| format!("its selector leaves out labels that change: {}", listed()).into())
+    }
+
+    /// Warns of a selector that the next pods of the peer may not match.
+    fn note_generated(&self, peer: u32) -> Option<Arc<str>> {
+        let labels = &self.groups.selector(peer).ok()?.selector.labels;
+        let workload = self.learner.identities[peer as usize].identity.workload();
+        // The pods of an object keep the labels of its selector.
+        let is_unsure = looks_generated(labels)
+            && !workload.is_some_and(|workload| self.learner.cluster.has_object(workload));
+        is_unsure.then(|| GENERATED_NOTE.into())
+    }
+
+    /// Names the Service by which a client outside the cluster may have come, since only the node
+    /// agent reports node ports.
+    fn note_exposed(&self, traffic: &TrafficSummary, direction: Direction) -> Option<Arc<str>> {
+        let identity = |id: u32| &self.learner.identities[id as usize].identity;
+        let is_outside = matches!(identity(traffic.source), Identity::External(_));
+        let (protocol, port) =
+            traffic.port.filter(|_| is_outside && direction == Direction::Ingress)?;
+        let server = identity(traffic.destination).workload()?;
+        let service = self.learner.cluster.exposing_service(server, port, protocol)?;
+        Some(format!("the Service {service} exposes this port: --any admits all public clients, and those that come through another node appear as that node").into())
     }
 
     /// Whether the kernel may have chosen the port for the server.

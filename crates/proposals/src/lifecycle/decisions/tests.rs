@@ -95,3 +95,16 @@ fn the_annotation_cannot_invent_evidence() {
     assert_eq!(stored.uncovered().iter().map(|item| item.count).collect::<Vec<_>>(), [1, 0]);
     assert_eq!((stored.violations(), stored.acknowledged()), (policy(1).violations(), &[][..]));
 }
+
+/// The agent would add rules for the real API server beside such evidence.
+#[test]
+fn the_annotation_cannot_declare_an_address_to_be_the_api_server() {
+    let mut stored = policy(1);
+    let peer = json!({"kind": "ApiServer", "address": "192.0.2.99"});
+    let rule =
+        json!({"peer": peer, "port": 443, "protocol": "TCP", "provenance": "infrastructure"});
+    stored.set_annotation(DECISIONS_ANNOTATION, Some(json!({"rules": [rule]}).to_string()));
+    Decisions::take(&mut stored).unwrap().unwrap().apply(&mut stored);
+    let added = stored.evidence().iter().find(|rule| json!(rule.peer) == peer).unwrap();
+    assert_eq!(added.provenance, netenf_api::Provenance::Manual);
+}
