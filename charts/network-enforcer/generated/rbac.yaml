@@ -32,7 +32,16 @@ rules:
   resources: [adminnetworkpolicies, baselineadminnetworkpolicies, clusternetworkpolicies]
   verbs: [list, watch]
 - apiGroups: [security.istio.io]
-  resources: [authorizationpolicies]
+  resources: [authorizationpolicies, peerauthentications]
+  verbs: [list, watch]
+- apiGroups: [cilium.io]
+  resources: [ciliumcidrgroups, ciliumclusterwidenetworkpolicies, ciliumnetworkpolicies]
+  verbs: [list, watch]
+- apiGroups: [crd.projectcalico.org]
+  resources: [globalnetworkpolicies, globalnetworksets, hostendpoints, networkpolicies, networksets, stagedglobalnetworkpolicies, stagedkubernetesnetworkpolicies, stagednetworkpolicies, tiers]
+  verbs: [list, watch]
+- apiGroups: [projectcalico.org]
+  resources: [globalnetworkpolicies, globalnetworksets, hostendpoints, networkpolicies, networksets, stagedglobalnetworkpolicies, stagedkubernetesnetworkpolicies, stagednetworkpolicies, tiers]
   verbs: [list, watch]
 # End of the generated rules.
 # Writes proposals and policies, and the native policies that enforce them.

@@ -90,9 +90,14 @@ fn evaluates_our_policies_for_istio() {
         environment.write("istio.yaml", format!("{ISTIO}---\n{}\n", native(mark)));
         assert!(!environment.run(check).stderr.contains("ignored"), "{mark}");
     }
-    // An object of someone else may decide differently.
-    environment.write("istio.yaml", format!("{ISTIO}---\n{}\n", native("labels: {}")));
-    assert!(environment.run(check).stderr.contains("ignored"));
+    // Only an object of someone else is evaluated beside the policy.
+    let ambient =
+        "{kind: Namespace, metadata: {name: shop, labels: {istio.io/dataplane-mode: ambient}}}";
+    for (mark, is_evaluated) in [(owner, false), ("labels: {}", true)] {
+        environment.write("istio.yaml", format!("{ISTIO}---\n{}\n---\n{ambient}", native(mark)));
+        let run = environment.run(check);
+        assert_eq!(run.stdout.contains("AuthorizationPolicy shop/"), is_evaluated, "{run}");
+    }
     environment.write("istio.yaml", ISTIO);
     insta::assert_snapshot!(environment.run(check), @"
     exit 1

@@ -8,7 +8,8 @@ use serde_json::Value;
 use crate::environment::{Environment, Run};
 
 /// Parts of the warnings that these manifests may cause, each with its reason.
-const EXPECTED_WARNINGS: [(&str, &str); 7] = [
+const EXPECTED_WARNINGS: [(&str, &str); 8] = [
+    ("asks an external service", "Kubeflow has a policy of Istio with the action CUSTOM"),
     ("are not supported", "Kubeflow has policies of its service mesh"),
     (
         "not a Kubernetes object: it has no kind",

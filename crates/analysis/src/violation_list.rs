@@ -126,12 +126,13 @@ pub fn denials_by_others(
         (only_evaluated, "allowed, and policies of the cluster deny"),
     ];
     let warnings = differences.into_iter().filter_map(|(edges, what)| {
-let first = edges.first()?;
-let [source, destination] = [&first.source, &first.destination].map(|end| end.peer.name.as_deref().map(str::to_owned).or(end.peer.address.map(|address| address.to_string())).unwrap_or_else(|| "?".to_owned()));
-let example = format!("{source} -> {destination} {}/{}", first.port, first.protocol.name());
-let message = format!("connections that it reports as {what}: {}, such as {example}; the objects may be from another time", edges.len());
-Some(Diagnostic { location: "the flow source".to_owned(), message })
-});
+        let example = monitor::describe_edge(edges.first()?);
+        let count = edges.len();
+        let message = format!(
+            "connections that it reports as {what}: {count}, such as {example}; the objects may be from another time"
+        );
+        Some(Diagnostic { location: "the flow source".to_owned(), message })
+    });
     (monitor::merge_violations(attributed), warnings.collect())
 }
 

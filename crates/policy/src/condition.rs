@@ -1,7 +1,7 @@
 //! Conditions on an endpoint, for languages that say more than lists of peers can.
 //!
 //! A condition may be undecided, because an endpoint is not known well enough or a field cannot be
-//! evaluated. Both evaluators then deny, and [`Policies::doubt`](crate::Policies::doubt) says
+//! evaluated. Both evaluators then deny, and `Policies::doubt` says
 //! whether the verdict depends on it.
 //!
 //! Conditions apply to described endpoints. Verdicts on packets are for Kubernetes' own policies,
@@ -12,13 +12,9 @@ use std::sync::Arc;
 use ipnet::IpNet;
 
 use crate::dns::NameGlob;
-use crate::endpoint::{Endpoint, MeshMode};
-use crate::peer::{PodSet, Principal};
+use crate::mesh::{MeshMode, Principal};
+use crate::pod_set::PodSet;
 use crate::selector::Selector;
-
-mod evaluate;
-
-pub(crate) use evaluate::Candidate;
 
 /// A statement about one endpoint.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -177,11 +173,6 @@ impl Condition {
             }
         })
     }
-
-    /// Whether it holds for an endpoint of which no resolved names are known.
-    pub fn evaluate(&self, endpoint: &Endpoint) -> Truth<'_> {
-        Candidate::new(endpoint, None).meets(self)
-    }
 }
 
 impl ValueTest {
@@ -231,7 +222,7 @@ impl Truth<'_> {
         Self::all(parts.into_iter().map(Self::negated)).negated()
     }
 
-    fn negated(self) -> Self {
+    pub(crate) fn negated(self) -> Self {
         match self {
             Self::No => Self::Yes,
             Self::Maybe(_) => self,

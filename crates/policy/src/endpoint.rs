@@ -7,7 +7,8 @@ use crate::direction::Direction;
 use crate::dns::DomainName;
 use crate::explanation::DecisionReason;
 use crate::label::Labels;
-use crate::peer::PodLabels;
+use crate::mesh::MeshMode;
+use crate::pod_set::PodLabels;
 use crate::port::{NamedPort, Protocol};
 
 /// The name of [`Endpoint::api_server`]. No node can have it.
@@ -85,17 +86,6 @@ pub struct PodTraits {
     pub waypoint: Option<Waypoint>,
     /// Whether policies also decide about connections from its own node.
     pub restricts_own_node: bool,
-}
-
-/// What enforces the policies of a mesh for a pod.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum MeshMode {
-    /// Nothing: the pod is not in the mesh.
-    Outside,
-    /// The proxy of its node.
-    Ambient,
-    /// A proxy in the pod.
-    Sidecar,
 }
 
 /// A proxy that connections pass on their way to a pod.

@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 
-use crate::condition::{Candidate, Truth};
+use crate::candidate::Candidate;
+use crate::condition::Truth;
 use crate::direction::Direction;
 use crate::dns::DomainCache;
 use crate::endpoint::{Connection, Endpoint, unrestricted_reason};

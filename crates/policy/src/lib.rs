@@ -40,6 +40,7 @@
 //!   belongs to the first by namespace and name.
 
 pub mod address_range;
+mod candidate;
 pub mod cluster;
 pub mod condition;
 pub mod connectivity;
@@ -50,8 +51,10 @@ pub mod engine;
 pub mod explanation;
 pub mod interpreter;
 pub mod label;
+mod mesh;
 pub mod packet;
 pub mod peer;
+mod pod_set;
 pub mod policy;
 pub mod port;
 pub mod rule;
@@ -65,13 +68,14 @@ pub use condition::{Condition, Locality, Property, Truth, ValueTest};
 pub use connectivity::TransportDecision;
 pub use direction::Direction;
 pub use dns::{DomainCache, DomainPattern, NameGlob};
-pub use endpoint::{Connection, Endpoint, MeshMode, PodEndpoint, PodTraits, Waypoint};
+pub use endpoint::{Connection, Endpoint, PodEndpoint, PodTraits, Waypoint};
 pub use engine::{CompiledEndpoint, Decision, Engine, MatchingRules, PairRules, Snapshot, Verdict};
 pub use explanation::{
     DecisionReason, Doubt, ExplainedDecision, Explanation, Mismatch, NearestRule, RuleId,
 };
 pub use interpreter::Policies;
 pub use label::Labels;
+pub use mesh::MeshMode;
 pub use packet::{Packet, Transport};
 pub use peer::{Entity, Namespaces, Peer, PodSet, Principal};
 pub use policy::{Policy, PolicyObject};

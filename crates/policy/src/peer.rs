@@ -1,4 +1,4 @@
-//! The subjects of policies and the peers of rules.
+//! The peers of rules.
 
 use std::sync::Arc;
 
@@ -6,7 +6,8 @@ use ipnet::IpNet;
 
 use crate::condition::Condition;
 use crate::dns::DomainPattern;
-use crate::label::Labels;
+pub use crate::mesh::Principal;
+pub use crate::pod_set::{Namespaces, PodLabels, PodSet};
 use crate::selector::Selector;
 
 /// A peer of a rule.
@@ -35,39 +36,6 @@ pub enum Peer {
     /// A peer that this version does not know.
     Unknown,
 }
-
-/// Selects pods by their namespace and labels. Host-network pods are never selected.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct PodSet {
-    /// Selects the namespaces.
-    pub namespaces: Namespaces,
-    /// Selects the pods.
-    pub pods: Selector,
-}
-
-/// Selects namespaces.
-#[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub enum Namespaces {
-    /// The namespace with this name.
-    Named(Arc<str>),
-    /// The namespaces with these labels.
-    Labels(Selector),
-}
-
-/// The properties of a pod that selectors match.
-#[derive(Debug, Clone, Copy)]
-pub struct PodLabels<'a> {
-    /// Name of its namespace.
-    pub namespace: &'a str,
-    /// Labels of its namespace.
-    pub namespace_labels: &'a Labels,
-    /// Its own labels.
-    pub labels: &'a Labels,
-}
-
-/// A SPIFFE identity without `spiffe://`, or a pattern of them: `prefix*`, `*suffix` or `*`.
-#[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub struct Principal(pub Arc<str>);
 
 /// A class of endpoints that needs no selector.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -117,51 +85,5 @@ impl Peer {
     /// The domain names that it names.
     pub fn domains(&self) -> &[DomainPattern] {
         if let Self::Domains(patterns) = self { patterns } else { &[] }
-    }
-}
-
-impl PodSet {
-    /// The pods of one namespace that `pods` selects.
-    pub fn in_namespace(namespace: &str, pods: Selector) -> Self {
-        Self { namespaces: Namespaces::Named(namespace.into()), pods }
-    }
-
-    /// The pods that `pods` selects, in the namespaces that `namespaces` selects.
-    pub fn by_labels(namespaces: Selector, pods: Selector) -> Self {
-        Self { namespaces: Namespaces::Labels(namespaces), pods }
-    }
-
-    /// Whether the set contains a pod.
-    pub fn contains(&self, pod: PodLabels<'_>) -> bool {
-        let is_in_namespace = match &self.namespaces {
-            Namespaces::Named(name) => **name == *pod.namespace,
-            Namespaces::Labels(selector) => selector.matches(pod.namespace_labels),
-        };
-        is_in_namespace && self.pods.matches(pod.labels)
-    }
-}
-
-impl Default for Namespaces {
-    /// All namespaces.
-    fn default() -> Self {
-        Self::Labels(Selector::default())
-    }
-}
-
-impl Principal {
-    /// Whether it matches an identity, as Istio does. A client without an identity matches no
-    /// principal, not even `*`.
-    pub fn matches(&self, identity: &str) -> bool {
-        !identity.is_empty()
-            && match (self.0.strip_prefix('*'), self.0.strip_suffix('*')) {
-                (Some(suffix), _) => identity.ends_with(suffix),
-                (None, Some(prefix)) => identity.starts_with(prefix),
-                (None, None) => *self.0 == *identity,
-            }
-    }
-
-    /// Whether it can match more than one identity.
-    pub(crate) fn is_pattern(&self) -> bool {
-        self.0.starts_with('*') || self.0.ends_with('*')
     }
 }

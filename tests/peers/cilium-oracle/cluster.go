@@ -28,6 +28,7 @@ var logger = slog.New(slog.DiscardHandler)
 type cluster struct {
 	namespaces map[string]*corev1.Namespace
 	pods       map[string]*corev1.Pod
+	hostLabels map[string]string
 	groups     []*ciliumv2.CiliumCIDRGroup
 	entries    types.PolicyEntries
 	rejected   map[string]string
@@ -77,6 +78,7 @@ func newCluster(objects []json.RawMessage) (*cluster, error) {
 func configure(settings map[string]string) error {
 	config := option.Config
 	config.EnableIPv4, config.EnableIPv6, config.EnableL7Proxy = true, true, true
+	config.EnableHostFirewall = settings["enable-host-firewall"] == "true"
 	config.EnableNodeSelectorLabels = settings["enable-node-selector-labels"] == "true"
 	config.EnableNonDefaultDenyPolicies = settings["enable-non-default-deny-policies"] != "false"
 	config.UnsafeDaemonConfigOption.AllowLocalhost = cmp.Or(settings["allow-localhost"], option.AllowLocalhostAlways)
@@ -96,6 +98,11 @@ func (c *cluster) add(kind string, object json.RawMessage) error {
 		pod := &corev1.Pod{}
 		err = json.Unmarshal(object, pod)
 		c.pods[pod.Namespace+"/"+pod.Name] = pod
+	case "Node":
+		node := &corev1.Node{}
+		if err = json.Unmarshal(object, node); node.Name == "host" {
+			c.hostLabels = node.Labels
+		}
 	case "CiliumCIDRGroup":
 		group := &ciliumv2.CiliumCIDRGroup{}
 		err = json.Unmarshal(object, group)

@@ -73,7 +73,7 @@ func (e *evaluator) lookUp(f flow) (verdict, error) {
 	if err != nil {
 		return verdict{}, err
 	}
-	source, destination := e.cluster.pods[f.Source], e.cluster.pods[f.Destination]
+	destination := e.cluster.pods[f.Destination]
 	numbers := map[u8proto.U8proto]map[string]uint16{u8proto.TCP: {}, u8proto.UDP: {}, u8proto.SCTP: {}}
 	for name, port := range namedPorts(destination) {
 		numbers[port.Proto][name] = port.Port
@@ -83,9 +83,14 @@ func (e *evaluator) lookUp(f flow) (verdict, error) {
 		NamedPortsTCP: numbers[u8proto.TCP], NamedPortsUDP: numbers[u8proto.UDP],
 	})
 	return verdict{
-		Egress:  source == nil || result.Egress == types.DecisionAllowed,
-		Ingress: destination == nil || result.Ingress == types.DecisionAllowed,
+		Egress:  !e.cluster.isSubject(f.Source) || result.Egress == types.DecisionAllowed,
+		Ingress: !e.cluster.isSubject(f.Destination) || result.Ingress == types.DecisionAllowed,
 	}, err
+}
+
+// isSubject reports whether policies can apply to an end of a flow.
+func (c *cluster) isSubject(end string) bool {
+	return c.pods[end] != nil || end == "host"
 }
 
 func namedPorts(pod *corev1.Pod) porttypes.NamedPortMap {
@@ -106,7 +111,11 @@ func namedPorts(pod *corev1.Pod) porttypes.NamedPortMap {
 func (c *cluster) identity(end string, number identity.NumericIdentity) (*identity.Identity, error) {
 	switch end {
 	case "host":
-		return identity.NewIdentity(identity.ReservedIdentityHost, labels.LabelHost), nil
+		all := maps.Clone(labels.LabelHost)
+		maps.Copy(all, labels.Map2Labels(c.hostLabels, labels.LabelSourceK8s))
+		return identity.NewIdentity(identity.ReservedIdentityHost, all), nil
+	case "ingress":
+		return identity.NewIdentity(identity.ReservedIdentityIngress, labels.LabelIngress), nil
 	case "remote-node":
 		return identity.NewIdentity(identity.ReservedIdentityRemoteNode, labels.LabelRemoteNode), nil
 	case "kube-apiserver":

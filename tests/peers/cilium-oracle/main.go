@@ -17,8 +17,9 @@ const usage = `usage: cilium-oracle judge
 
 It reads a document a line from standard input,
   {"objects": [...], "flows": [{"source": END, "destination": END, "protocol": "TCP", "port": 80}]}
-END is NAMESPACE/POD, host, remote-node, kube-apiserver (a remote node with the API server), an address
-outside the cluster, or NAME=ADDRESS for an address that the DNS proxy saw in an answer for the name.
+END is NAMESPACE/POD, host (with the labels of the Node of that name), remote-node, kube-apiserver (a
+remote node with the API server), ingress (Cilium's own proxy), an address outside the cluster, or
+NAME=ADDRESS for an address that the DNS proxy saw in an answer for the name.
 It answers each at once with a line,
   {"verdicts": [{"egress": true, "ingress": false}], "rejected": {"NAME": "WHY"}, "seconds": 0.1}
 or with {"error": "..."}. The seconds are those of the verdicts alone.
@@ -38,7 +39,7 @@ type flow struct {
 	Port        uint16 `json:"port"`
 }
 
-// verdict says whether each direction allows a flow. A direction whose subject is not a pod does.
+// verdict says whether each direction allows a flow. A direction whose subject is neither a pod nor the host does.
 type verdict struct {
 	Egress  bool `json:"egress"`
 	Ingress bool `json:"ingress"`

@@ -64,6 +64,15 @@ pub fn compare_with_source(
     comparison
 }
 
+/// A connection in a few words, such as `web -> api 80/TCP`.
+pub fn describe_edge(edge: &ObservedEdge) -> String {
+    let [source, destination] = [&edge.source.peer, &edge.destination.peer].map(|peer| {
+        let address = || peer.address.map(|address| address.to_string());
+        peer.name.as_deref().map(str::to_owned).or_else(address).unwrap_or_else(|| "?".to_owned())
+    });
+    format!("{source} -> {destination} {}/{}", edge.port, edge.protocol.name())
+}
+
 fn attribute(denial: &Denial, direction: Direction, reason: &DecisionReason) -> Option<Violation> {
     let (policy, rule) = match reason {
         DecisionReason::Rule(rule) => (&rule.policy, Some(rule)),

@@ -78,7 +78,7 @@ impl<'a> EndpointResolver<'a> {
             {
                 addresses
                     .into_iter()
-                    .map(Endpoint::Address)
+                    .map(|address| self.index.endpoint_at(address))
                     .chain([Endpoint::api_server()])
                     .collect()
             }

@@ -18,7 +18,9 @@ use crate::reachability::Reachability;
 const PUBLIC_ADDRESS: IpAddr = IpAddr::V4(Ipv4Addr::new(198, 51, 100, 201));
 
 /// Warns about each of the `others` that allows a connection which `policy` would deny.
-pub(super) fn check(index: &Index, others: &Reachability, policy: &Policy) -> Option<Check> {
+pub(super) fn check(index: &Index, others: &Reachability, policy: &Arc<Policy>) -> Option<Check> {
+    // The tier of a policy depends on the network plugin.
+    let policy = &index.as_evaluated(policy)?;
     let namespace =
         policy.object.namespace.as_ref().filter(|_| policy.tier.layer == Layer::Network)?;
     let workloads = index.workload_labels(namespace);

@@ -54,6 +54,12 @@ impl Index {
         self.translation().is_for_cilium()
     }
 
+    /// One of Kubernetes' policies, or of ours, as the network plugin evaluates it; `None` if the
+    /// plugin ignores it.
+    pub fn as_evaluated(&self, policy: &Arc<Policy>) -> Option<Arc<Policy>> {
+        self.translation().adapt(policy)
+    }
+
     /// Whether a policy is for waypoints.
     pub fn has_waypoint_policies(&self) -> bool {
         self.translation().has_waypoint_policies

@@ -4,7 +4,8 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use super::rule_set::{RuleSet, RuleSetUnion};
-use crate::condition::{Candidate, Condition, Truth};
+use crate::candidate::Candidate;
+use crate::condition::{Condition, Truth};
 use crate::endpoint::Endpoint;
 use crate::policy::Policy;
 use crate::rule::{Action, Rule};

@@ -6,7 +6,8 @@
 use std::iter::successors;
 use std::sync::Arc;
 
-use crate::condition::{Candidate, Locality};
+use crate::candidate::Candidate;
+use crate::condition::Locality;
 use crate::direction::Direction;
 use crate::dns::{DnsClient, DomainCache, DomainName, DomainPattern};
 use crate::endpoint::Endpoint;

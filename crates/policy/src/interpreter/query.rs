@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use ipnet::IpNet;
 
-use crate::condition::{Candidate, Locality, Truth};
+use crate::candidate::Candidate;
+use crate::condition::{Locality, Truth};
 use crate::direction::Direction;
 use crate::dns::{DnsClient, DomainCache, DomainPattern};
 use crate::endpoint::Endpoint;

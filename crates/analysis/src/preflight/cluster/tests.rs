@@ -105,7 +105,7 @@ fn counts_the_details_that_it_does_not_list() {
     let policies: Vec<String> =
         (10..22).map(|number| CLUSTER_WIDE.replace("base", &format!("p{number}"))).collect();
     let warnings = warnings(&policies.join("\n---\n"), "web", "Egress", TO_DB);
-    assert!(warnings[0].ends_with("GlobalNetworkPolicy p19; and 2 more"), "{warnings:?}");
+    assert!(warnings[0].ends_with("ClusterNetworkPolicy p19; and 2 more"), "{warnings:?}");
 }
 
 #[rstest]

@@ -4,10 +4,10 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use ipnet::IpNet;
 
-use super::{Condition, Locality, Property, Truth, ValueTest};
+use crate::condition::{Condition, Locality, Property, Truth, ValueTest};
 use crate::dns::{DnsClient, DomainCache, NameGlob};
-use crate::endpoint::{Endpoint, MeshMode, PodEndpoint};
-use crate::peer::Principal;
+use crate::endpoint::{Endpoint, PodEndpoint};
+use crate::mesh::{MeshMode, Principal};
 
 const UNKNOWN_ACCOUNT: &str = "the service account of a pod is not known";
 const UNKNOWN_ACCOUNT_LABELS: &str = "the ServiceAccount of a pod is not among the objects";
@@ -31,6 +31,13 @@ pub(crate) struct Candidate<'e> {
     endpoint: &'e Endpoint,
     domains: Option<&'e DomainCache>,
     pub(crate) locality: Locality,
+}
+
+impl Condition {
+    /// Whether it holds for an endpoint of which no resolved names are known.
+    pub fn evaluate(&self, endpoint: &Endpoint) -> Truth<'_> {
+        Candidate::new(endpoint, None).meets(self)
+    }
 }
 
 impl<'e> Candidate<'e> {
