@@ -1093,7 +1093,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "running replaced isolated uncovered unrendered" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "running replaced isolated uncovered unrendered secrets" -- "${cur}"))
                     return 0
                     ;;
                 --settle)

@@ -299,7 +299,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l 
 replaced\t'A policy of the same name has rules that the derived one lacks'
 isolated\t'Default-deny blocks pods that get no rules'
 uncovered\t'Declared or guessed connections have no rule, a port has no client, or a peer is unknown'
-unrendered\t'A controller installs workloads that are not rendered; their namespace gets no default-deny'"
+unrendered\t'A controller installs workloads that are not rendered; their namespace gets no default-deny'
+secrets\t'The chart generates new values for Secrets that exist'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l settle -d 'Time that nodes get to program the policies, unless netenf\'s node agents enforce them' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"

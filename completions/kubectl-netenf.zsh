@@ -264,7 +264,8 @@ protect\:"WorkloadNetworkPolicy in protect mode, which the agent enforces and ac
 replaced\:"A policy of the same name has rules that the derived one lacks"
 isolated\:"Default-deny blocks pods that get no rules"
 uncovered\:"Declared or guessed connections have no rule, a port has no client, or a peer is unknown"
-unrendered\:"A controller installs workloads that are not rendered; their namespace gets no default-deny"))' \
+unrendered\:"A controller installs workloads that are not rendered; their namespace gets no default-deny"
+secrets\:"The chart generates new values for Secrets that exist"))' \
 '--settle=[Time that nodes get to program the policies, unless netenf'\''s node agents enforce them]:TIME:_default' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
