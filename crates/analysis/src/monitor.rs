@@ -25,6 +25,7 @@ pub use comparison::{Comparison, compare_with_source, describe_edge};
 pub use compiled::Monitor;
 pub use denial_by_others::denials_by_others;
 use traffic::TrafficEvaluator;
+pub use traffic::{EdgeVerdict, SideVerdict};
 pub use violation::{merge_violations, record_violations, to_violation, unacknowledged_violations};
 
 /// A `WorkloadNetworkPolicy`, prepared for evaluation.

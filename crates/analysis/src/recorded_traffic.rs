@@ -56,9 +56,16 @@ impl RecordedTraffic {
 
     /// The time in which flows were recorded for an object.
     pub fn time_of(&self, object: &Resource) -> RecordedTime {
-        match &self.coverage {
-            Coverage::Recordings(time) => time.clone(),
-            Coverage::AgentUntil(end) => evidence::recorded(object, *end),
+        self.coverage.time_of(object)
+    }
+}
+
+impl Coverage {
+    /// The time in which flows were recorded for an object.
+    pub fn time_of(&self, object: &Resource) -> RecordedTime {
+        match self {
+            Self::Recordings(time) => time.clone(),
+            Self::AgentUntil(end) => evidence::recorded(object, *end),
         }
     }
 }

@@ -46,6 +46,18 @@ impl Monitor {
         monitor
     }
 
+    /// Compiles policies that are already as the network plugin evaluates them, for
+    /// [`Self::verdicts`]. The staged ones count as monitoring.
+    pub fn of_policies(policies: impl IntoIterator<Item = Arc<Policy>>) -> Self {
+        let compiled = Arc::new(CompiledPolicies::new(Engine::of_policies(policies)));
+        Self { compiled, ..Self::default() }
+    }
+
+    /// The compiled policies.
+    pub fn engine(&self) -> &Engine {
+        &self.compiled.engine
+    }
+
     /// Applies what changed in `monitored` and in the policies of the cluster. `index` must be the
     /// same in each call. If it is a lock guard, it is released before anything is compiled.
     pub fn update(&mut self, index: impl Deref<Target = Index>, monitored: &[MonitoredPolicy]) {

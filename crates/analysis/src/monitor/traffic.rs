@@ -25,6 +25,10 @@ use netenf_proposals::render;
 use super::endpoint::EndpointResolver;
 use super::{DeniedTraffic, Monitor};
 
+mod verdict;
+
+pub use verdict::{EdgeVerdict, SideVerdict};
+
 /// Evaluates one batch of recorded traffic.
 pub(super) struct TrafficEvaluator<'a> {
     monitor: &'a Monitor,

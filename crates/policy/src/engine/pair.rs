@@ -8,7 +8,7 @@ use crate::explanation::{DecisionReason, ExplainedDecision, RuleId};
 use crate::packet::Transport;
 use crate::policy::{Policy, PolicyObject};
 use crate::port::NamedPort;
-use crate::rule::Action;
+use crate::rule::{Action, Rule};
 use crate::tier::Layer;
 use crate::transport_set::TransportSet;
 
@@ -51,6 +51,22 @@ impl Engine {
         let (table, index) = self.table(direction);
         let (subject, peer) = direction.subject_and_peer(source, destination);
         PairRules { direction, table, index, subject, peer, staged: None, locality: None }
+    }
+
+    /// The rules in force of `subject` whose peers match `peer`, whatever their ports are.
+    pub fn matching_rules(
+        &self,
+        direction: Direction,
+        (subject, peer): (&CompiledEndpoint, &CompiledEndpoint),
+        locality: Locality,
+    ) -> Vec<&Rule> {
+        let (source, destination) = direction.subject_and_peer(subject, peer);
+        let mut matching = MatchingRules::default();
+        let rules = self.between(direction, source, destination).with_locality(locality);
+        rules.find_matching(&mut matching);
+        let (table, _) = self.table(direction);
+        let found = matching.positions().filter_map(|position| table.rule(direction, position));
+        found.map(|(.., rule)| rule).collect()
     }
 }
 

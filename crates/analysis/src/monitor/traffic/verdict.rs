@@ -1,0 +1,132 @@
+//! The verdicts of all policies on recorded connections, whoever wrote them.
+
+use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
+use netenf_objects::index::Index;
+use netenf_policy::{
+    Connection, Decision, Direction, Doubt, Endpoint, ExplainedDecision, Layer, Locality, Policies,
+    Rule,
+};
+
+use super::{CompiledEdge, Monitor, SideDecision, TrafficEvaluator};
+
+/// What the policies decide about a recorded connection.
+#[derive(Debug, Clone)]
+pub struct EdgeVerdict<'a> {
+    /// The decision at the client; `None` if it is not a pod.
+    pub egress: Option<SideVerdict>,
+    /// The decision at the server; `None` if it is not a pod.
+    pub ingress: Option<SideVerdict>,
+    /// Set if the policies in force deny it only because something is not known.
+    pub doubt: Option<Doubt>,
+    /// The rules in force that match it, also those that come too late to decide.
+    pub matching: Vec<&'a Rule>,
+}
+
+/// The decision that explains one direction best: a denial in force, or else what a staged policy
+/// would decide, or else the permission in force.
+#[derive(Debug, Clone)]
+pub struct SideVerdict {
+    /// The decision.
+    pub decision: ExplainedDecision,
+    /// The layer that made it.
+    pub layer: Layer,
+    /// Whether it is that of a staged policy.
+    pub is_staged: bool,
+}
+
+impl Monitor {
+    /// The verdict on each of `edges`.
+    pub fn verdicts<'a>(&'a self, index: &Index, edges: &[&ObservedEdge]) -> Vec<EdgeVerdict<'a>> {
+        let mut evaluator = TrafficEvaluator::new(self, index, edges.iter().copied());
+        let policies = &self.engine().cluster().policies;
+        let has_conditions = policies.values().any(|policy| policy.conditions().next().is_some());
+        let verdict = |edge: &&ObservedEdge| {
+            let compiled = evaluator.compile(edge);
+            let [egress, ingress] = Direction::BOTH.map(|direction| compiled.verdict(direction));
+            let matching = compiled.matching(self);
+            let mut verdict = EdgeVerdict { egress, ingress, doubt: None, matching };
+            if has_conditions && verdict.is_denied() {
+                verdict.doubt = evaluator.doubt(edge, &compiled);
+            }
+            verdict
+        };
+        edges.iter().map(verdict).collect()
+    }
+}
+
+impl EdgeVerdict<'_> {
+    /// The directions that deny the connection, or would.
+    pub fn denials(&self) -> impl Iterator<Item = (Direction, &SideVerdict)> {
+        let sides = Direction::BOTH.into_iter().zip([&self.egress, &self.ingress]);
+        let sides = sides.filter_map(|(direction, side)| Some((direction, side.as_ref()?)));
+        sides.filter(|(_, side)| !side.decision.is_allowed)
+    }
+
+    /// Whether the policies in force deny the connection, or may.
+    pub fn is_denied(&self) -> bool {
+        self.denials().any(|(_, side)| !side.is_staged)
+    }
+}
+
+impl CompiledEdge<'_> {
+    fn verdict(&self, direction: Direction) -> Option<SideVerdict> {
+        let in_force = Layer::ALL
+            .into_iter()
+            .filter_map(|layer| Some((layer, false, self.in_force(layer, direction)?)));
+        let staged = Layer::ALL.into_iter().flat_map(|layer| {
+            self.staged(layer, direction).map(move |(_, side)| (layer, true, side))
+        });
+        let rank = |(.., side): &(Layer, bool, SideDecision<'_>)| {
+            (side.decision.is_allowed(), side.decision == Decision::Default)
+        };
+        let (layer, is_staged, side) = in_force.chain(staged).min_by_key(rank)?;
+        Some(SideVerdict { decision: side.describe(), layer, is_staged })
+    }
+
+    /// The rules that match any of the endpoints that the peer may have been.
+    fn matching<'m>(&self, monitor: &'m Monitor) -> Vec<&'m Rule> {
+        let mut found = Vec::new();
+        for direction in Direction::BOTH {
+            let (subject, peer) = direction.subject_and_peer(&self.source, &self.destination);
+            let localities = [Locality::Remote, Locality::Own];
+            for candidate in peer.endpoints.iter().chain(&peer.mesh_client) {
+                for locality in &localities[..if peer.are_pods { 1 } else { 2 }] {
+                    let engine = monitor.engine();
+                    let ends = (&subject.endpoints[0], candidate);
+                    found.extend(engine.matching_rules(direction, ends, *locality));
+                }
+            }
+        }
+        found.retain(|rule| rule.transports(&self.named_ports).contains(self.transport));
+        found
+    }
+}
+
+impl TrafficEvaluator<'_> {
+    fn doubt(&self, edge: &ObservedEdge, compiled: &CompiledEdge<'_>) -> Option<Doubt> {
+        let engine = self.monitor.engine();
+        let egress = engine.selecting(Direction::Egress, &compiled.source.endpoints[0]);
+        let ingress = engine.selecting(Direction::Ingress, &compiled.destination.endpoints[0]);
+        let mut destination = self.first_endpoint(&edge.destination)?;
+        if let Endpoint::Pod(pod) = &mut destination {
+            pod.ports.clone_from(&compiled.named_ports);
+        }
+        let source = self.first_endpoint(&edge.source)?;
+        let policies = Policies::new(egress.chain(ingress).map(|policy| &**policy));
+        let (protocol, port) = (edge.protocol, edge.port);
+        policies.with_domains(&self.domains, std::time::Duration::ZERO).doubt(&Connection {
+            source,
+            destination,
+            protocol,
+            port,
+        })
+    }
+
+    fn first_endpoint(&self, recorded: &ObservedEndpoint) -> Option<Endpoint> {
+        let endpoints = match self.resolver.pod(recorded) {
+            Some(pod) => self.resolver.pods(&recorded.peer, pod),
+            None => self.resolver.outside(&recorded.peer),
+        };
+        endpoints.into_iter().next()
+    }
+}
