@@ -62,7 +62,103 @@ never\:"Never"))' \
         (( CURRENT += 1 ))
         curcontext="${curcontext%:*:*}:kubectl-netenf-command-$line[1]:"
         case $line[1] in
-            (learn)
+            (audit)
+_arguments "${_arguments_options[@]}" : \
+'*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
+'--fail-on=[Exit with 1 if there is a finding of this severity or a higher one that is not accepted]:SEVERITY:(low medium high)' \
+'-o+[Output\: text, json, markdown (for a pull request) or sarif (for code scanning)]:FORMAT:(text json markdown sarif)' \
+'--output=[Output\: text, json, markdown (for a pull request) or sarif (for code scanning)]:FORMAT:(text json markdown sarif)' \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
+&& ret=0
+;;
+(map)
+_arguments "${_arguments_options[@]}" : \
+'*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
+'-o+[Output\: html, svg, mermaid, dot or json]:FORMAT:(html svg mermaid dot json)' \
+'--output=[Output\: html, svg, mermaid, dot or json]:FORMAT:(html svg mermaid dot json)' \
+'--output-file=[File to write; - is standard output]:FILE:_files' \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
+&& ret=0
+;;
+(learn)
 _arguments "${_arguments_options[@]}" : \
 '*--input-file=[File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)]:FILE:_files' \
 '--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
@@ -374,6 +470,8 @@ _arguments "${_arguments_options[@]}" : \
 egress\:"Out of the workload"))' \
 '-f+[Older folder to compare with the one of --dir]:DIR:_files' \
 '--filename=[Older folder to compare with the one of --dir]:DIR:_files' \
+'*--draft=[File or folder with policies of any kind to try; each replaces the one of its name, and - is standard input (repeatable)]:PLACE:_files' \
+'*--delete=[Policy to try deleting, such as networkpolicy/db or shop/cnp/web (repeatable)]:[NAMESPACE/]KIND/NAME:_default' \
 '*--cluster-state=[File or folder with the cluster'\''s objects, whose policies also apply; - is standard input (repeatable)]:PLACE:_files' \
 '-o+[Output\: text, markdown, json, dot (a graph, with --connectivity) or yaml (a plain diff of the objects, by kubectl'\''s external diff program if one is set)]:FORMAT:(text markdown json dot yaml)' \
 '--output=[Output\: text, markdown, json, dot (a graph, with --connectivity) or yaml (a plain diff of the objects, by kubectl'\''s external diff program if one is set)]:FORMAT:(text markdown json dot yaml)' \
@@ -1696,7 +1794,15 @@ _arguments "${_arguments_options[@]}" : \
         (( CURRENT += 1 ))
         curcontext="${curcontext%:*:*}:kubectl-netenf-help-command-$line[1]:"
         case $line[1] in
-            (learn)
+            (audit)
+_arguments "${_arguments_options[@]}" : \
+&& ret=0
+;;
+(map)
+_arguments "${_arguments_options[@]}" : \
+&& ret=0
+;;
+(learn)
 _arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
@@ -1844,6 +1950,8 @@ esac
 (( $+functions[_kubectl-netenf_commands] )) ||
 _kubectl-netenf_commands() {
     local commands; commands=(
+'audit:Show how exposed each namespace is, and what is wrong with anybody'\''s policies' \
+'map:Draw the workloads, their traffic and what policies allow, as one HTML file' \
 'learn:Learn from traffic and propose policies' \
 'derive:Derive policies from manifests, before there is any traffic' \
 'apply:Apply manifests with their derived policies, policies first' \
@@ -1896,6 +2004,11 @@ _kubectl-netenf__subcmd__allow_commands() {
 _kubectl-netenf__subcmd__apply_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf apply commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__audit_commands] )) ||
+_kubectl-netenf__subcmd__audit_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf audit commands' commands "$@"
 }
 (( $+functions[_kubectl-netenf__subcmd__check_commands] )) ||
 _kubectl-netenf__subcmd__check_commands() {
@@ -1957,6 +2070,8 @@ _kubectl-netenf__subcmd__get_commands() {
 (( $+functions[_kubectl-netenf__subcmd__help_commands] )) ||
 _kubectl-netenf__subcmd__help_commands() {
     local commands; commands=(
+'audit:Show how exposed each namespace is, and what is wrong with anybody'\''s policies' \
+'map:Draw the workloads, their traffic and what policies allow, as one HTML file' \
 'learn:Learn from traffic and propose policies' \
 'derive:Derive policies from manifests, before there is any traffic' \
 'apply:Apply manifests with their derived policies, policies first' \
@@ -2009,6 +2124,11 @@ _kubectl-netenf__subcmd__help__subcmd__allow_commands() {
 _kubectl-netenf__subcmd__help__subcmd__apply_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf help apply commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__help__subcmd__audit_commands] )) ||
+_kubectl-netenf__subcmd__help__subcmd__audit_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf help audit commands' commands "$@"
 }
 (( $+functions[_kubectl-netenf__subcmd__help__subcmd__check_commands] )) ||
 _kubectl-netenf__subcmd__help__subcmd__check_commands() {
@@ -2097,6 +2217,11 @@ _kubectl-netenf__subcmd__help__subcmd__man_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf help man commands' commands "$@"
 }
+(( $+functions[_kubectl-netenf__subcmd__help__subcmd__map_commands] )) ||
+_kubectl-netenf__subcmd__help__subcmd__map_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf help map commands' commands "$@"
+}
 (( $+functions[_kubectl-netenf__subcmd__help__subcmd__options_commands] )) ||
 _kubectl-netenf__subcmd__help__subcmd__options_commands() {
     local commands; commands=()
@@ -2171,6 +2296,11 @@ _kubectl-netenf__subcmd__learn_commands() {
 _kubectl-netenf__subcmd__man_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf man commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__map_commands] )) ||
+_kubectl-netenf__subcmd__map_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf map commands' commands "$@"
 }
 (( $+functions[_kubectl-netenf__subcmd__options_commands] )) ||
 _kubectl-netenf__subcmd__options_commands() {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Usage: lint.sh go|shell
+# Usage: lint.sh go|shell|script
 #
-# Checks the Go files with gofmt and go vet, or the shell scripts with shellcheck.
+# Checks the Go files with gofmt and go vet, the shell scripts with shellcheck, or the map's script with Biome.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -32,6 +32,15 @@ lint_shell() {
   fi
   tests/require.sh "$program"
   files '*.sh' | xargs "$program" .ci/run
+}
+
+lint_script() {
+  local program=biome
+  if command -v micromamba >/dev/null; then
+    program=$(NETENF_TEST_VERSIONS=current tests/peers/build.sh biome)
+  fi
+  tests/require.sh "$program"
+  env --chdir=crates/map "$program" lint --error-on-warnings src/page/script.js
 }
 
 "lint_$1"

@@ -170,6 +170,7 @@ lint_and_fuzz() {
   if has lint; then
     step "lint rustfmt" cargo fmt --all --check
     step "lint shell" tests/lint.sh shell
+    step "lint script" tests/lint.sh script
     step "lint go" tests/lint.sh go
     step "lint clippy" "${idle[@]}" cargo clippy "${workspace[@]}" --all-targets -- -D warnings
     step "lint doc" "${idle[@]}" env RUSTDOCFLAGS="-D warnings" \

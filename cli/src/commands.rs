@@ -6,6 +6,7 @@ use crate::error::{CommandError, Exit};
 mod ack;
 mod allow;
 mod apply;
+mod audit;
 mod check;
 mod complete;
 mod completion;
@@ -22,6 +23,7 @@ mod ignore;
 mod install;
 mod learn;
 mod man;
+mod map;
 mod options;
 mod promote;
 mod reference;
@@ -69,6 +71,10 @@ macro_rules! verbs {
 // above, and add a line to its group: `Name: name(INPUTS)`. INPUTS are the fields of `Context` that `run`
 // takes before `&Args`.
 verbs! {
+    ["Overview Commands"]
+    Audit: audit(global),
+    Map: map(global),
+
     ["Proposal Commands"]
     Learn: learn(global),
     Derive: derive(global),

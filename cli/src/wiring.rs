@@ -12,6 +12,7 @@ pub(crate) mod learned_state;
 pub(crate) mod learning_window;
 pub(crate) mod live_flows;
 pub(crate) mod manifest;
+pub(crate) mod object_source;
 pub(crate) mod policies;
 mod progress;
 pub(crate) mod recording;

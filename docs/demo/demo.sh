@@ -21,3 +21,6 @@ while read -r -a words; do
   # Exit code 1 means differences, a denied connection or a failed preflight.
   [ "$status" -le 1 ] || exit "$status"
 done < <(grep -E '^(## |\$ kubectl netenf )' "$here/../tutorial.md")
+
+mv map.html "$1/netenf-map.html"
+printf '\n# Open the map in a browser: file://%s\n' "$1/netenf-map.html"

@@ -35,6 +35,7 @@ mod many_proposals;
 mod metrics;
 mod namespace;
 mod objects;
+mod overview;
 mod peers;
 mod promotion;
 mod proxy;

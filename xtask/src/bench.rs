@@ -28,6 +28,7 @@ mod folder;
 mod languages;
 mod measure;
 mod objects;
+mod overview;
 mod page;
 mod recording;
 mod verdicts;
@@ -36,11 +37,12 @@ mod verdicts;
 type Section = (&'static str, Benchmark);
 
 /// The sections of a run that names none.
-const DEFAULT_SECTIONS: [Section; 12] = [
+const DEFAULT_SECTIONS: [Section; 13] = [
     ("recording", Function(recording::compare)),
     ("memory", Function(recording::measure_memory)),
     ("folder", Function(folder::run)),
     ("objects", Function(objects::run)),
+    ("overview", Function(overview::run)),
     ("derive", Function(derive::run)),
     ("verdicts", Function(verdicts::run)),
     ("languages", Function(languages::run)),

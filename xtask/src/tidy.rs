@@ -11,7 +11,7 @@ mod import_cycle;
 mod markdown;
 
 /// The crates of this repository that each of them may depend on, tests aside. ARCHITECTURE.md explains them.
-pub const ALLOWED: [(&str, &[&str]); 27] = [
+pub const ALLOWED: [(&str, &[&str]); 29] = [
     ("netenf-policy", &[]),
     ("netenf-learn", &["netenf-policy"]),
     ("netenf-api", &[]),
@@ -41,6 +41,18 @@ pub const ALLOWED: [(&str, &[&str]); 27] = [
         "netenf-derive",
         &["netenf-api", "netenf-learn", "netenf-objects", "netenf-policy", "netenf-proposals"],
     ),
+    (
+        "netenf-overview",
+        &[
+            "netenf-analysis",
+            "netenf-api",
+            "netenf-learn",
+            "netenf-objects",
+            "netenf-policy",
+            "netenf-proposals",
+        ],
+    ),
+    ("netenf-map", &["netenf-overview", "netenf-proposals"]),
     ("netenf-proto", &[]),
     ("netenf-input", &[]),
     ("netenf-tls", &[]),
@@ -96,7 +108,9 @@ pub const ALLOWED: [(&str, &[&str]); 27] = [
             "netenf-flows",
             "netenf-input",
             "netenf-learn",
+            "netenf-map",
             "netenf-objects",
+            "netenf-overview",
             "netenf-policy",
             "netenf-proposals",
             "netenf-proto",

@@ -9,11 +9,13 @@ use netenf_store::{DirStore, Listing, StoreError, Stored};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{print, report};
+use crate::wiring::policies::overview::Draft;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::{self, Session};
 
 mod compare;
 mod connectivity;
+mod draft;
 mod external;
 mod format;
 mod line;
@@ -30,7 +32,8 @@ use pair::{Pair, pair_with_older, pair_with_policies};
 /// one. Each line is a rule: + is new, - is removed, ~ is another port of a known peer or another
 /// mode, and ? is traffic without a rule, such as a violation. Exits with 1 if there is a
 /// difference. With --against-traffic, lists the recorded connections that the policies and
-/// proposals would deny if they protected.
+/// proposals would deny if they protected. With --draft or --delete, lists what a change of any
+/// policies would deny of the recorded connections, and what it would newly allow.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # What promoting a workload's proposals would allow
@@ -38,6 +41,9 @@ use pair::{Pair, pair_with_older, pair_with_policies};
 
   # What protecting everything would have denied
   kubectl netenf diff --against-traffic --dir policies
+
+  # What a policy of any kind would deny and allow, before it is applied
+  kubectl netenf diff --draft default-deny.yaml -n shop --dir policies --cluster-state state.yaml
 
   # A table for a pull request: this folder against the one on the main branch
   kubectl netenf diff --dir policies -f ../main/policies -o markdown
@@ -58,6 +64,8 @@ pub(crate) struct Args {
     #[arg(long, group = "evaluation", conflicts_with = "selector")]
     connectivity: bool,
     #[command(flatten)]
+    draft: Draft,
+    #[command(flatten)]
     evaluation: connectivity::EvaluationArgs,
     /// Output: text, markdown, json, dot (a graph, with --connectivity) or yaml (a plain diff of
     /// the objects, by kubectl's external diff program if one is set)
@@ -77,6 +85,9 @@ enum Format {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    if !args.draft.is_empty() {
+        return args.compare_draft(global);
+    }
     if args.connectivity {
         return args.compare_connectivity(global);
     }

@@ -16,6 +16,7 @@ use netenf_objects::{Diagnostic, Index, Object};
 use netenf_workflow::UserMessage;
 
 use super::declared::Declarations;
+use super::object_source::{self, Origin};
 use crate::error::CommandError;
 use crate::output::Reporter;
 
@@ -38,7 +39,9 @@ pub(super) struct ClusterObjects {
     /// Whether the user may not list some objects of the cluster.
     pub(super) is_incomplete: bool,
     /// The objects that may declare connections, if they are wanted.
-    declarations: Option<Declarations>,
+    pub(super) declarations: Option<Declarations>,
+    /// The files and annotations of policies and Namespaces, if they are wanted.
+    pub(super) origins: Option<Vec<Origin>>,
     count: usize,
     /// The file of each policy of a network plugin or mesh, by the name of the policy.
     files: BTreeMap<String, String>,
@@ -154,6 +157,7 @@ impl ClusterObjects {
     ) -> Result<(), CommandError> {
         read_files(path, flag, &mut |location, text| {
             let known = self.policies.len();
+            let known_origins = self.origins.as_ref().map_or(0, Vec::len);
             if self.declarations.is_none() {
                 read_objects(location, text, Detail::Used, &mut |entry| {
                     self.add(entry, namespace);
@@ -169,6 +173,10 @@ impl ClusterObjects {
             }
             let names = self.policies[known..].iter().filter_map(plugin_policy_name);
             self.files.extend(names.map(|name| (name, location.to_owned())));
+            let origins = self.origins.iter_mut().flat_map(|origins| &mut origins[known_origins..]);
+            for (_, source) in origins.filter(|_| path != Path::new("-")) {
+                source.file = Some(location.to_owned());
+            }
             Ok(())
         })
     }
@@ -183,7 +191,7 @@ impl ClusterObjects {
         })
     }
 
-    fn declare(&mut self, text: &[u8]) {
+    pub(super) fn declare(&mut self, text: &[u8]) {
         if let Some(declarations) = &mut self.declarations {
             declarations.read(text);
         }
@@ -204,6 +212,9 @@ impl ClusterObjects {
         };
         if let Some(namespace) = namespace {
             object.set_default_namespace(namespace);
+        }
+        if let Some(origins) = &mut self.origins {
+            origins.extend(object_source::origin(&object));
         }
         self.count += usize::from(!matches!(object, Object::Broken { .. }));
         match &object {

@@ -4,9 +4,11 @@ use std::sync::Arc;
 
 use netenf_analysis::endpoint::EndpointPattern;
 use netenf_analysis::preflight::DeclaredConnection;
-use netenf_derive::{Document, Documents, Edge, EdgeEnd, Options, Plugin, Rule, Symbol};
+use netenf_derive::{Document, Documents, Edge, EdgeEnd, Options, Origin, Plugin, Rule, Symbol};
+use netenf_learn::{ClusterLookup as _, Workload};
+use netenf_objects::Index;
 use netenf_objects::object::{Detail, RawEntry, read_documents, take_items};
-use netenf_policy::Protocol;
+use netenf_policy::{NamedPort, PodEndpoint, Protocol};
 use serde_json::Value;
 
 /// The objects that may declare connections.
@@ -15,6 +17,14 @@ pub(super) struct Declarations {
     documents: Documents,
     /// The namespace of objects without one.
     namespace: Arc<str>,
+}
+
+/// What objects declare.
+#[derive(Debug, Default)]
+pub(super) struct Declared {
+    pub(super) connections: Vec<DeclaredConnection>,
+    /// The workloads that operators will create for custom resources, each with a pod.
+    pub(super) operands: Vec<(Workload, PodEndpoint)>,
 }
 
 impl Declarations {
@@ -32,10 +42,35 @@ impl Declarations {
     }
 
     pub(super) fn into_connections(self) -> Vec<DeclaredConnection> {
+        self.into_declared(&Index::default()).connections
+    }
+
+    /// The connections, and the workloads of operators that are not in `index` yet.
+    pub(super) fn into_declared(self, index: &Index) -> Declared {
         // The network plugin decides about rules, and not about connections.
         let options = Options { enforcer: Plugin::named("calico"), ..Options::default() };
-        let derivation = netenf_derive::derive(&self.documents, &[], &options);
-        derivation.iter().flat_map(|derivation| &derivation.edges).filter_map(connection).collect()
+        let Ok(derivation) = netenf_derive::derive(&self.documents, &[], &options) else {
+            return Declared::default();
+        };
+        let operands = derivation.workloads.values().filter(|workload| {
+            matches!(workload.origin, Origin::Operand)
+                && !workload.is_host_network
+                && index.selected_by(&workload.id.namespace, &workload.selector).is_empty()
+        });
+        let operands = operands.map(|workload| {
+            let named = |(name, port): &(String, netenf_derive::Port)| NamedPort {
+                name: name.as_str().into(),
+                protocol: port.protocol,
+                number: port.first,
+            };
+            let (labels, ports) = (workload.labels.clone(), workload.ports.iter().map(named));
+            let pod = index.pod_in(&workload.id.namespace);
+            (workload.id.clone(), PodEndpoint { labels, ports: ports.collect(), ..pod })
+        });
+        Declared {
+            operands: operands.collect(),
+            connections: derivation.edges.iter().filter_map(connection).collect(),
+        }
     }
 
     /// Leaves out what only repeats the template of its owner, which is most of a cluster.
@@ -56,7 +91,9 @@ impl Declarations {
                             | "StatefulSet"
                     )
                 );
-        if !is_made_from_template && value["metadata"]["name"].is_string() {
+        // A policy gives only hints, and finding them costs more than all the rest.
+        let is_policy = value["kind"] == "NetworkPolicy";
+        if !is_made_from_template && !is_policy && value["metadata"]["name"].is_string() {
             let namespace = value["metadata"]["namespace"].as_str();
             let namespace = namespace.map_or_else(|| self.namespace.clone(), Arc::from);
             self.documents.objects.push(Document { file: "".into(), line: 0, namespace, value });

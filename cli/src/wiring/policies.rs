@@ -27,6 +27,7 @@ use crate::error::{CommandError, Exit};
 use crate::output::{escaped, pluralize, report};
 
 mod ignored;
+pub(crate) mod overview;
 
 use ignored::{IgnoredPolicy, find_ignored, ignore_istio_policies};
 

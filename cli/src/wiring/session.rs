@@ -79,6 +79,32 @@ impl Session {
         }
     }
 
+    /// Like [`Self::open`], for verbs that also work without a store: `None` without a folder, and on
+    /// a cluster without the CRDs. What the user may not list is added to `unread`.
+    pub(crate) fn open_if_installed(
+        global: &GlobalArgs,
+        unread: &mut Vec<String>,
+    ) -> Result<Option<Self>, CommandError> {
+        let Some(cluster) = &global.cluster else {
+            return global.folder().map(|_| Self::open(global)).transpose();
+        };
+        if !cluster.serves_our_resources()? {
+            return Ok(None);
+        }
+        for scope in [Scope::All, global.scope()] {
+            let store = OpenStore::Cluster(ClusterStore::new(cluster.clone()));
+            match Self::list(store, scope, &global.reporter) {
+                Err(StoreError::Cluster { code: Some(403), .. }) => {}
+                other => return Ok(Some(other?)),
+            }
+            if scope == Scope::All {
+                let text = "you may not list all proposals and policies of netenf, which also hold the traffic";
+                unread.push(format!("the cluster: {text}"));
+            }
+        }
+        Ok(None)
+    }
+
     /// Opens the store for reading, and lists only the selected namespace of a cluster.
     pub(crate) fn open_namespace(global: &GlobalArgs) -> Result<Self, CommandError> {
         let Some(cluster) = &global.cluster else { return Self::open(global) };

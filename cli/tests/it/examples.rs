@@ -24,6 +24,7 @@ fn prepare(command: &str) -> Environment {
     packed.write_all(recording::demo().as_bytes()).unwrap();
     environment.write("flows.jsonl.gz", packed.finish().unwrap());
     environment.write("policy.yaml", POLICY);
+    environment.write("default-deny.yaml", crate::draft::WALL);
     let learn = "learn --cluster-state state.yaml --input-file";
     environment.run_ok(&format!("{learn} flows.jsonl --dir policies"));
     environment.run_ok(&format!("{learn} flows.jsonl.gz --dir ../main/policies"));

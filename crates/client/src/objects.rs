@@ -101,6 +101,12 @@ impl Connection {
         self.list_if_allowed(&Collection::new("v1", "configmaps", namespace), &mut add).map(drop)
     }
 
+    /// Whether the CRDs of netenf are installed. Every user may ask that.
+    pub fn serves_our_resources(&self) -> Result<bool, ClientError> {
+        let is_ours = |version: &String| version.split('/').next() == Some(netenf_api::GROUP);
+        Ok(self.served_versions()?.iter().any(is_ours))
+    }
+
     /// The names of all namespaces.
     pub fn namespaces(&self) -> Result<Vec<String>, ClientError> {
         let (api, all) = (kube::Api::<Namespace>::all(self.client()), ListParams::default());

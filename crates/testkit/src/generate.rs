@@ -27,6 +27,7 @@ mod goldmane;
 mod hubble;
 pub mod objects;
 pub mod random;
+pub mod with_policies;
 mod ztunnel;
 
 /// The number of simultaneous conversations. Their events are mixed, as in a real recording.

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 pub mod background;
 pub mod benchmark;
 pub mod binary;
+pub mod browser;
 pub mod cluster;
 pub mod collector;
 pub mod command;

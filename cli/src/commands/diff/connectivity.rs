@@ -22,10 +22,11 @@ use crate::wiring::policies::{LoadedPolicies, PolicyInput};
 /// The flags for `--connectivity` and `--against-traffic`.
 #[derive(Debug, Clone, Default, clap::Args)]
 #[group(skip)]
+#[command(group = clap::ArgGroup::new("with_objects").multiple(true).args(["against_traffic", "connectivity", "draft", "delete"]))]
 pub(super) struct EvaluationArgs {
     /// File or folder with the cluster's objects, whose policies also apply; - is standard input
     /// (repeatable)
-    #[arg(long, value_name = "PLACE", requires = "evaluation")]
+    #[arg(long, value_name = "PLACE", requires = "with_objects")]
     pub(super) cluster_state: Vec<PathBuf>,
     /// Evaluate monitoring policies and proposals of both folders as if they protected; needs
     /// --connectivity and -f
@@ -129,7 +130,7 @@ fn ports(change: &ReachabilityChange) -> String {
     }
 }
 
-fn text(changes: &[ReachabilityChange]) -> String {
+pub(super) fn text(changes: &[ReachabilityChange]) -> String {
     let endpoints: Vec<String> = changes
         .iter()
         .map(|change| {
@@ -145,7 +146,7 @@ fn text(changes: &[ReachabilityChange]) -> String {
     changes.iter().zip(&endpoints).map(line).collect()
 }
 
-fn markdown(changes: &[ReachabilityChange]) -> String {
+pub(super) fn markdown(changes: &[ReachabilityChange]) -> String {
     let row = |change: &ReachabilityChange| {
         let [source, destination] = [&change.source, &change.destination].map(endpoint_text);
         vec![kind_of(change).symbol().to_owned(), source, destination, ports(change)]
@@ -162,17 +163,18 @@ fn as_json(
     changes: &[ReachabilityChange],
     left_out: &BTreeSet<&str>,
 ) -> Result<String, CommandError> {
-    let item = |change: &ReachabilityChange| {
-        json!({
-            "change": kind_of(change).name(),
-            "from": endpoint_json(&change.source),
-            "to": endpoint_json(&change.destination),
-            "before": output::ports_json(&change.before),
-            "after": output::ports_json(&change.after),
-        })
-    };
-    let items: Vec<Value> = changes.iter().map(item).collect();
+    let items: Vec<Value> = changes.iter().map(change_json).collect();
     output::json(&json!({ "items": items, "leftOut": left_out }))
+}
+
+pub(super) fn change_json(change: &ReachabilityChange) -> Value {
+    json!({
+        "change": kind_of(change).name(),
+        "from": endpoint_json(&change.source),
+        "to": endpoint_json(&change.destination),
+        "before": output::ports_json(&change.before),
+        "after": output::ports_json(&change.after),
+    })
 }
 
 /// A graph for Graphviz. Removed connections are dashed.

@@ -68,7 +68,7 @@ impl Session {
         self.traffic_with(self.index(cluster_state, global)?)
     }
 
-    fn traffic_with(&self, index: Index) -> Result<RecordedTraffic, CommandError> {
+    pub(crate) fn traffic_with(&self, index: Index) -> Result<RecordedTraffic, CommandError> {
         if let Some(store) = self.cluster() {
             let last_flow = store.connection().last_flow();
             return Ok(RecordedTraffic::of_cluster(&self.listing.objects, index, last_flow));

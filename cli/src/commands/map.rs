@@ -1,0 +1,98 @@
+//! `map`: draws the workloads, their traffic and what policies allow.
+
+use std::io::IsTerminal as _;
+use std::path::{Path, PathBuf};
+
+use crate::args::GlobalArgs;
+use crate::error::{CommandError, Exit};
+use crate::output::{self, escaped_line, pluralize, print, report};
+use crate::wiring::policies::PolicyInput;
+use crate::wiring::policies::overview::{Declaring, Inventory};
+
+/// The file for a page that would otherwise go to a terminal.
+const DEFAULT_FILE: &str = "netenf-map.html";
+
+/// How many of the things that could not be read are also printed.
+const WARNINGS: usize = 5;
+
+/// Draw the workloads, their traffic and what policies allow, as one HTML file
+///
+/// The page opens without a server or network. It shows each workload as open, monitored or
+/// protected, and each connection as allowed, denied, to be denied, declared or unused. A click shows
+/// the ports, the evidence, the deciding rule, findings and the command to run next. It needs no
+/// agent, changes nothing, and covers all namespaces unless -n is given.
+///
+/// On a terminal the page is written to netenf-map.html, and otherwise to standard output.
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Examples:
+  # Map the cluster of the kubeconfig
+  kubectl netenf map
+
+  # Map saved objects together with the traffic that a folder has learned
+  kubectl netenf map --cluster-state state.yaml --dir policies --output-file map.html
+
+  # A diagram of what manifests declare, for a README
+  kubectl netenf map -f manifests -o mermaid")]
+pub(crate) struct Args {
+    #[command(flatten)]
+    input: PolicyInput,
+    /// Output: html, svg, mermaid, dot or json
+    #[arg(short, long, value_enum, default_value_t = Format::Html, value_name = "FORMAT")]
+    output: Format,
+    /// File to write; - is standard output
+    #[arg(long, value_name = "FILE", value_hint = clap::ValueHint::FilePath)]
+    output_file: Option<PathBuf>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+enum Format {
+    Html,
+    Svg,
+    Mermaid,
+    Dot,
+    Json,
+}
+
+/// Runs the command.
+pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    let inventory = Inventory::read(&args.input, global, Declaring::All)?;
+    let overview = inventory.analyze(netenf_overview::map);
+    for text in overview.unread.iter().take(WARNINGS) {
+        report(&format!("warning: {}", escaped_line(text)));
+    }
+    if overview.unread.len() > WARNINGS {
+        report(&format!(
+            "warning: and {} more; kubectl netenf audit lists all",
+            overview.unread.len() - WARNINGS
+        ));
+    }
+    let text = match args.output {
+        Format::Html => netenf_map::html(&overview),
+        Format::Svg => netenf_map::svg(&overview),
+        Format::Mermaid => netenf_map::mermaid(&overview),
+        Format::Dot => netenf_map::dot(&overview),
+        Format::Json => output::json(&overview)?,
+    };
+    let is_for_terminal = args.output == Format::Html && std::io::stdout().is_terminal();
+    let file = args.output_file.as_deref().or(is_for_terminal.then_some(Path::new(DEFAULT_FILE)));
+    match file.filter(|file| *file != Path::new("-")) {
+        None => print(&text)?,
+        Some(file) => {
+            std::fs::write(file, text).map_err(|error| {
+                CommandError::failed(format!("cannot write {}", file.display()))
+                    .with_cause(error)
+                    .with_hint("name another file with --output-file")
+            })?;
+            let workloads = overview.namespaces.iter().map(|namespace| namespace.workloads).sum();
+            let edges = overview.edges.iter().filter(|edge| !edge.folded).count();
+            let (workloads, edges) = (pluralize(workloads, "workload"), pluralize(edges, "edge"));
+            report(&escaped_line(&format!(
+                "{workloads} and {edges} written to {}",
+                file.display()
+            )));
+        }
+    }
+    let exit = inventory.fail_if_unread(Exit::Done);
+    std::mem::forget(inventory);
+    Ok(exit)
+}

@@ -1,0 +1,301 @@
+//! Loads all that `audit`, `map` and `diff --draft` evaluate: objects, policies and traffic.
+//!
+//! Unlike other verbs, these work on a cluster without netenf's CRDs, and in all namespaces unless
+//! one is named.
+
+use std::collections::BTreeMap;
+use std::mem;
+use std::path::PathBuf;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use netenf_analysis::query::{ApplicablePolicies, PolicyScope};
+use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_api::{Mode, Violation};
+use netenf_learn::ClusterLookup as _;
+use netenf_objects::object::Kind;
+use netenf_objects::{Diagnostic, Object};
+use netenf_overview::{Completeness, Input, Overview, Source};
+use netenf_policy::{Peer, Policy, PolicyObject, Rule};
+use netenf_store::Severity;
+
+use super::{LoadedPolicies, PolicyInput, Sources, equal_priorities};
+use crate::args::GlobalArgs;
+use crate::error::{CommandError, Exit};
+use crate::output::{self, report};
+use crate::wiring::cluster_state::ClusterObjects;
+use crate::wiring::declared::{Declarations, Declared};
+use crate::wiring::object_source;
+use crate::wiring::session::Session;
+
+mod draft;
+
+pub(crate) use draft::Draft;
+
+/// How diagnostics say that a policy is not enforced.
+const DECIDES_NOTHING: &str = "decides nothing";
+
+/// Which objects are searched for the connections that they declare.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Declaring {
+    /// None.
+    Nothing,
+    /// Files, which also show the pods that operators will create.
+    Files,
+    /// Files, or a cluster with its `ConfigMaps`.
+    All,
+}
+
+/// Objects, policies and traffic.
+pub(crate) struct Inventory {
+    /// The flags, with the namespace that the user named.
+    pub(crate) global: GlobalArgs,
+    /// The traffic; its objects are in `sources`.
+    pub(crate) traffic: RecordedTraffic,
+    input: PolicyInput,
+    sources: Sources,
+    denials: Vec<Violation>,
+    declared: Declared,
+    files: BTreeMap<PolicyObject, Source>,
+    /// What of the store could not be read.
+    unread: Vec<String>,
+    /// What is missing without making the result wrong.
+    notes: Vec<String>,
+}
+
+impl Inventory {
+    pub(crate) fn read(
+        input: &PolicyInput,
+        global: &GlobalArgs,
+        declaring: Declaring,
+    ) -> Result<Self, CommandError> {
+        // A user who may not list all namespaces gets that of the context, also with -A.
+        let with_store = input.with_store(global)?;
+        let with_store = GlobalArgs {
+            all_namespaces: with_store.all_namespaces && with_store.cluster.is_none(),
+            ..with_store
+        };
+        let (cluster, namespace) = (with_store.cluster.as_ref(), with_store.selected_namespace());
+        let (mut unread, mut notes) = (Vec::new(), Vec::new());
+        let session = Session::open_if_installed(&with_store, &mut unread)?;
+        let problems = session.iter().flat_map(|session| &session.listing().diagnostics);
+        unread.extend(
+            problems.filter(|problem| problem.severity == Severity::Error).map(ToString::to_string),
+        );
+        let mut objects = ClusterObjects::default();
+        objects.origins = Some(Vec::new());
+        if declaring == Declaring::All || (declaring == Declaring::Files && cluster.is_none()) {
+            objects.declarations = Some(Declarations::new(namespace));
+        }
+        if let Some(cluster) = cluster {
+            objects.fetch(cluster, namespace)?;
+            if objects.declarations.is_some() {
+                let declare = |list: &str| objects.declare(list.as_bytes());
+                let forbidden = cluster.list_in(
+                    global.selected_namespace(),
+                    &[("configmaps", &["v1"])],
+                    declare,
+                )?;
+                notes.extend(forbidden.iter().map(|kind| format!("not drawn: the connections that {kind} declare, since you may not list them")));
+            }
+        }
+        objects.read(&input.cluster_state, "--cluster-state", namespace)?;
+        objects.read(&input.filename, "--filename", namespace)?;
+        let mut diagnostics = mem::take(&mut objects.diagnostics);
+        diagnostics.extend(objects.policy_diagnostics());
+        let ClusterObjects { index, policies, is_incomplete, declarations, origins, .. } = objects;
+        let declared =
+            declarations.map(|declarations| declarations.into_declared(&index)).unwrap_or_default();
+        let (mut traffic, denials) = match &session {
+            Some(session) if cluster.is_some() => (session.traffic_with(index)?, Vec::new()),
+            Some(session) => {
+                let state = session.state()?;
+                unread.extend(state.warning());
+                (state.traffic(index), state.denied_by_others)
+            }
+            None => (RecordedTraffic::of_cluster(&[], index, None), Vec::new()),
+        };
+        let index = Rc::new(mem::take(&mut traffic.index));
+        let stored = session.iter().flat_map(|session| &session.listing().objects);
+        let ours = stored.filter_map(|stored| stored.object.as_policy());
+        let ours =
+            ours.map(|policy| object_source::namespaced("WorkloadNetworkPolicy", &policy.metadata));
+        let files = origins.into_iter().flatten().chain(ours).collect();
+        Ok(Self {
+            global: GlobalArgs { cluster: with_store.cluster, ..global.clone() },
+            files,
+            sources: Sources {
+                index,
+                session: session.map(Rc::new),
+                policies,
+                diagnostics,
+                is_incomplete,
+            },
+            input: input.clone(),
+            traffic,
+            denials,
+            declared,
+            unread,
+            notes,
+        })
+    }
+
+    /// The policies that count, with the objects.
+    pub(crate) fn policies(&self) -> LoadedPolicies {
+        let assumed = self.input.assume_protect;
+        self.sources.policies(if assumed {
+            PolicyScope::AssumeProtect
+        } else {
+            PolicyScope::InForce
+        })
+    }
+
+    /// Runs an analysis, such as [`netenf_overview::audit`].
+    pub(crate) fn analyze(&self, analysis: fn(&Input<'_>) -> Overview) -> Overview {
+        let loaded = self.policies();
+        let (idle, others): (Vec<_>, Vec<_>) = loaded
+            .diagnostics
+            .iter()
+            .map(|diagnostic| (self.idle_policy(diagnostic), diagnostic))
+            .partition(|(idle, _)| idle.is_some());
+        let others = others.into_iter().map(|(_, diagnostic)| diagnostic.clone());
+        let others = others.chain(equal_priorities(&loaded.index));
+        let unread =
+            others.map(|Diagnostic { location, message }| format!("{location}: {message}"));
+        let mut policies = loaded.policies.clone();
+        if !self.input.assume_protect {
+            policies.extend(monitoring(&loaded));
+        }
+        let mut overview = analysis(&Input {
+            context: loaded.query_context(&self.global),
+            policies,
+            completeness: self.completeness(),
+            operands: &self.declared.operands,
+            sources: &self.files,
+            idle: idle.into_iter().filter_map(|(idle, _)| idle).collect(),
+            unread: self.unread.iter().cloned().chain(unread).collect(),
+            edges: &self.traffic.edges,
+            coverage: &self.traffic.coverage,
+            has_all_edges: self.traffic.is_complete,
+            denials: &self.denials,
+            declared: &self.declared.connections,
+            store_flags: flags("--dir", self.global.folder().map(PathBuf::from).as_slice()),
+            object_flags: [
+                flags("--cluster-state", &self.input.cluster_state),
+                flags("-f", &self.input.filename),
+            ]
+            .concat(),
+            describe: |peer: &Peer| {
+                output::peers(&Rule::accept(Some(vec![peer.clone()]), None)).concat()
+            },
+        });
+        overview.notes.extend_from_slice(&self.notes);
+        // The process ends soon, and freeing thousands of policies takes a tenth of its time.
+        mem::forget(loaded);
+        overview
+    }
+
+    /// `exit`, or `Failed` if objects or policies are missing, so that the result may be wrong.
+    pub(crate) fn fail_if_unread(&self, exit: Exit) -> Exit {
+        let is_broken = |object: &Object| matches!(object, Object::Broken { .. });
+        let is_misspelled = || {
+            let ignored = super::find_ignored(&self.sources.policies, &[], &mut Vec::new());
+            ignored.iter().any(|policy| policy.is_unreadable)
+        };
+        if self.unread.is_empty()
+            && !self.sources.is_incomplete
+            && !self.sources.policies.iter().any(is_broken)
+            && !is_misspelled()
+        {
+            return exit;
+        }
+        report("error: some objects could not be read, so the result may be wrong");
+        Exit::Failed
+    }
+
+    /// What of the store could not be read.
+    pub(crate) fn unread(&self) -> &[String] {
+        &self.unread
+    }
+
+    /// The policy of a diagnostic which says that it is not enforced, and the reason.
+    fn idle_policy(&self, diagnostic: &Diagnostic) -> Option<(PolicyObject, String)> {
+        if !diagnostic.message.contains(DECIDES_NOTHING) {
+            return None;
+        }
+        let mut parts = diagnostic.location.split(": ");
+        let object = parts.find_map(|part| {
+            let (kind, name) = part.split_once(' ')?;
+            let object = match name.split_once('/') {
+                Some((namespace, name)) => PolicyObject::namespaced(kind, namespace, name),
+                None => PolicyObject::cluster_wide(kind, name),
+            };
+            self.files.contains_key(&object).then_some(object)
+        })?;
+        Some((object, format!("{} {}", parts.next().unwrap_or("it"), diagnostic.message)))
+    }
+
+    fn completeness(&self) -> Completeness {
+        let (index, has_pods) = (&self.sources.index, self.sources.index.has_kind(&Kind::Pod));
+        let is_whole = self.global.cluster.is_some()
+            || index.nodes().next().is_some()
+            || (has_pods && index.has_objects_in("kube-system"));
+        if is_whole && !self.sources.is_incomplete {
+            Completeness::Cluster
+        } else if !has_pods
+            && (self.sources.is_incomplete || self.sources.policies.iter().any(may_create_pods))
+        {
+            Completeness::WithOperator
+        } else {
+            Completeness::Namespaces
+        }
+    }
+}
+
+impl LoadedPolicies {
+    /// The policies in force.
+    pub(crate) fn in_force(&self) -> &[Arc<Policy>] {
+        &self.policies
+    }
+
+    /// The problems of objects and policies.
+    pub(crate) fn diagnostics(&self) -> &[Diagnostic] {
+        &self.diagnostics
+    }
+}
+
+/// Our policies in monitor mode, and Calico's staged ones.
+fn monitoring(loaded: &LoadedPolicies) -> Vec<Arc<Policy>> {
+    let mut ours = ApplicablePolicies::default();
+    for resource in
+        loaded.resources.iter().filter(|resource| resource.mode() == Some(Mode::Monitor))
+    {
+        ours.add(resource);
+    }
+    for policy in &mut ours.policies {
+        Arc::make_mut(policy).is_staged = true;
+    }
+    let mut all = loaded.index.policies_with(&ours.policies);
+    all.retain(|policy| policy.is_staged);
+    all
+}
+
+/// Whether the object is a role that may create pods or their controllers.
+fn may_create_pods(object: &Object) -> bool {
+    let Object::Other(document) = object else { return false };
+    let has = |list: &serde_json::Value, wanted: &[&str]| {
+        let mut items = list.as_array().into_iter().flatten().filter_map(serde_json::Value::as_str);
+        items.any(|item| item == "*" || wanted.contains(&item))
+    };
+    let resources = ["pods", "deployments", "statefulsets", "daemonsets", "jobs"];
+    let mut rules = document["rules"].as_array().into_iter().flatten();
+    rules.any(|rule| {
+        has(&rule["verbs"], &["create"])
+            && has(&rule["resources"], &resources)
+            && has(&rule["apiGroups"], &["", "apps", "batch"])
+    })
+}
+
+fn flags(flag: &str, paths: &[PathBuf]) -> Vec<String> {
+    paths.iter().flat_map(|path| [flag.to_owned(), path.display().to_string()]).collect()
+}

@@ -1,0 +1,169 @@
+//! Applies a draft of policies to what was loaded, without writing anything.
+
+use std::path::PathBuf;
+use std::rc::Rc;
+
+use netenf_analysis::suggestion::similar_names;
+use netenf_api::Mode;
+use netenf_learn::Timestamp;
+use netenf_objects::Object;
+use netenf_objects::index::is_written_by_us;
+use netenf_objects::object::PolicyDocument;
+use netenf_policy::PolicyObject;
+
+use super::Inventory;
+use crate::error::CommandError;
+use crate::wiring::cluster_state::ClusterObjects;
+use crate::wiring::object_source::origin;
+
+/// kubectl's short names of the kinds of policies.
+const SHORT_NAMES: [(&str, &str); 7] = [
+    ("anp", "AdminNetworkPolicy"),
+    ("banp", "BaselineAdminNetworkPolicy"),
+    ("ccnp", "CiliumClusterwideNetworkPolicy"),
+    ("cnp", "CiliumNetworkPolicy"),
+    ("gnp", "GlobalNetworkPolicy"),
+    ("netpol", "NetworkPolicy"),
+    ("wnp", OURS),
+];
+
+const OURS: &str = "WorkloadNetworkPolicy";
+
+/// The flags that describe a change of policies.
+#[derive(Debug, Clone, Default, clap::Args)]
+#[group(multiple = true, conflicts_with_all = ["evaluation", "filename", "selector", "direction"])]
+pub(crate) struct Draft {
+    /// File or folder with policies of any kind to try; each replaces the one of its name, and - is
+    /// standard input (repeatable)
+    #[arg(long, value_name = "PLACE")]
+    draft: Vec<PathBuf>,
+    /// Policy to try deleting, such as networkpolicy/db or shop/cnp/web (repeatable)
+    #[arg(long, value_name = "[NAMESPACE/]KIND/NAME")]
+    delete: Vec<String>,
+}
+
+impl Draft {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.draft.is_empty() && self.delete.is_empty()
+    }
+}
+
+impl Inventory {
+    /// Changes the policies. No result of [`Self::policies`] may exist meanwhile.
+    pub(crate) fn apply(&mut self, draft: &Draft) -> Result<(), CommandError> {
+        let of_context = self.global.cluster.as_ref().map(netenf_client::Connection::namespace);
+        let namespace = self.global.namespace.as_deref().or(of_context);
+        let sources = &mut self.sources;
+        // The store's policies become ordinary objects, which a draft can replace.
+        let stored = sources.session.take();
+        let stored = stored.iter().flat_map(|session| &session.listing().objects);
+        sources.policies.extend(
+            stored.filter_map(|stored| stored.object.as_policy()).cloned().map(Object::Policy),
+        );
+        let index = Rc::get_mut(&mut sources.index)
+            .ok_or_else(|| CommandError::failed("the objects are in use"))?;
+        for text in &draft.delete {
+            let wanted = find(text, namespace, &sources.policies)?;
+            let is_deleted = |object: &mut Object| {
+                origin(object).is_some_and(|(own, _)| {
+                    own == wanted
+                        || (&*wanted.kind == OURS && own.key() == wanted.key() && is_ours(object))
+                })
+            };
+            for object in sources.policies.extract_if(.., is_deleted) {
+                index.delete(&object, Timestamp(0));
+            }
+        }
+        let mut objects = ClusterObjects::default();
+        objects.index = std::mem::take(index);
+        objects.read(&draft.draft, "--draft", namespace)?;
+        for object in &mut objects.policies {
+            match object {
+                Object::Policy(policy) => policy.spec.mode = Mode::Protect,
+                Object::Proposal(_) => {
+                    return Err(CommandError::usage(
+                        "--draft has a proposal, which decides nothing",
+                    )
+                    .with_hint(
+                        "see what proposals would deny with kubectl netenf diff --against-traffic",
+                    ));
+                }
+                _ => {}
+            }
+        }
+        sources.diagnostics.append(&mut objects.diagnostics);
+        sources.diagnostics.extend(objects.policy_diagnostics());
+        sources.policies.append(&mut objects.policies);
+        *index = objects.index;
+        Ok(())
+    }
+}
+
+/// Whether a native policy was written for the `WorkloadNetworkPolicy` of its name.
+fn is_ours(object: &Object) -> bool {
+    match object {
+        Object::NetworkPolicy(policy) => {
+            is_written_by_us(&serde_json::json!({"metadata": policy.metadata}))
+        }
+        Object::PolicyDocument(PolicyDocument { document, .. }) | Object::Other(document) => {
+            is_written_by_us(document)
+        }
+        _ => false,
+    }
+}
+
+/// The one policy that `[NAMESPACE/]KIND/NAME` names.
+fn find(
+    text: &str,
+    namespace: Option<&str>,
+    objects: &[Object],
+) -> Result<PolicyObject, CommandError> {
+    let (namespace, kind, name) = match text.split('/').collect::<Vec<_>>()[..] {
+        [kind, name] => (namespace, kind, name),
+        [namespace, kind, name] => (Some(namespace), kind, name),
+        _ => {
+            return Err(CommandError::usage(format!("{text:?} is not a policy")).with_hint(
+                "write KIND/NAME or NAMESPACE/KIND/NAME, for example shop/networkpolicy/db",
+            ));
+        }
+    };
+    let short = SHORT_NAMES.iter().find(|(short, _)| short.eq_ignore_ascii_case(kind));
+    let kind =
+        short.map_or(kind, |(_, long)| long).to_ascii_lowercase().replace("policies", "policy");
+    let mut known: Vec<PolicyObject> =
+        objects.iter().filter_map(origin).map(|(object, _)| object).collect();
+    known.sort();
+    known.dedup();
+    let is_meant = |object: &&PolicyObject| {
+        object.kind.eq_ignore_ascii_case(&kind)
+            && *object.name == *name
+            && object.namespace.as_deref().zip(namespace).is_none_or(|(own, wanted)| own == wanted)
+    };
+    match known.iter().filter(is_meant).collect::<Vec<_>>()[..] {
+        [found] => Ok(found.clone()),
+        [] => {
+            let similar = similar_names(name, known.iter().map(|object| &*object.name));
+            let near =
+                known.iter().filter(|object| similar.contains(&&*object.name)).map(|object| {
+                    let namespace =
+                        object.namespace.as_ref().map(|namespace| format!("{namespace}/"));
+                    format!(
+                        "{}{}/{}",
+                        namespace.unwrap_or_default(),
+                        object.kind.to_lowercase(),
+                        object.name
+                    )
+                });
+            let near: Vec<String> = near.take(3).collect();
+            let error =
+                CommandError::failed(format!("cannot delete {text}: there is no such policy"));
+            Err(if near.is_empty() {
+                error
+            } else {
+                error.with_hint(format!("did you mean {}?", near.join(" or ")))
+            })
+        }
+        [..] => Err(CommandError::usage(format!("{text} is in several namespaces"))
+            .with_hint("add -n, or write NAMESPACE/KIND/NAME")),
+    }
+}

@@ -1,0 +1,143 @@
+//! Each check on the objects of the demo: a mistake that it finds, and similar policies that are right.
+
+use rstest::rstest;
+
+use super::{AUDIT, FLANNEL, audit, findings, policy, with_policy};
+
+const DNS: &str = "{to: [{namespaceSelector: {}, podSelector: {matchLabels: {k8s-app: kube-dns}}}], ports: [{port: 53, protocol: UDP}]}";
+const MONITORING: &str =
+    "namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}";
+
+fn pods(app: &str) -> String {
+    format!("podSelector: {{matchLabels: {{app: {app}}}}}")
+}
+
+fn from(app: &str, port: u16) -> String {
+    format!("{{from: [{{{}}}], ports: [{{port: {port}}}]}}", pods(app))
+}
+
+fn to(app: &str, port: u16) -> String {
+    from(app, port).replace("from", "to")
+}
+
+fn ingress(app: &str, rules: &[&str]) -> String {
+    policy(app, &format!("ingress: [{}]", rules.join(", ")))
+}
+
+fn egress(app: &str, rules: &[&str]) -> String {
+    policy(app, &format!("policyTypes: [Egress], egress: [{}]", rules.join(", ")))
+}
+
+fn object(version: &str, kind: &str, spec: &str) -> String {
+    format!(
+        "---\n{{apiVersion: {version}, kind: {kind}, metadata: {{name: other, namespace: shop}}, spec: {{{spec}}}}}\n"
+    )
+}
+
+fn cilium(rules: &str) -> String {
+    object(
+        "cilium.io/v2",
+        "CiliumNetworkPolicy",
+        &format!("endpointSelector: {{matchLabels: {{app: api}}}}, {rules}"),
+    )
+}
+
+fn calico(rules: &str) -> String {
+    object("projectcalico.org/v3", "NetworkPolicy", &format!("selector: app == 'api', {rules}"))
+}
+
+fn host_pods() -> String {
+    FLANNEL
+        .replace("kube-flannel-ds, namespace: kube-flannel", "agent, namespace: shop")
+        .replace("flannel", "agent")
+}
+
+#[rstest]
+#[case::a_right_policy(ingress("api", &[&from("web", 8080)]), &[])]
+#[case::no_pod(ingress("apii", &[]), &["medium no-pod apii"])]
+#[case::a_wall_before_its_pods(object("networking.k8s.io/v1", "NetworkPolicy", "podSelector: {}").replace("shop", "new"), &[])]
+#[case::empty_peer(ingress("api", &[&from("gone", 8080)]), &["medium empty-peer api spec.ingress[0]"])]
+#[case::a_label_that_no_namespace_has(
+    ingress("api", &["{from: [{namespaceSelector: {matchLabels: {name: monitoring}}}]}"]),
+    &["medium empty-peer api spec.ingress[0]"]
+)]
+#[case::split_peer(
+    ingress("api", &[&format!("{{from: [{{{MONITORING}}}, {{{}}}]}}", pods("prometheus"))]),
+    &["high split-peer api spec.ingress[0]"]
+)]
+#[case::two_peers_that_are_meant(ingress("api", &[&format!("{{from: [{{{MONITORING}}}, {{{}}}]}}", pods("web"))]), &[])]
+#[case::service_port_at_the_server(ingress("api", &[&from("web", 80)]), &["high service-port api spec.ingress[0]"])]
+#[case::service_port_at_the_client(egress("web", &[DNS, &to("api", 80)]), &["high service-port web spec.egress[1]"])]
+#[case::both_ports(ingress("api", &[&from("web", 80), &from("web", 8080)]), &[])]
+#[case::everything_in(ingress("api", &["{}"]), &["high allows-everything api spec.ingress[0]"])]
+#[case::everything_out(egress("api", &["{}"]), &["medium allows-everything api spec.egress[0]"])]
+#[case::one_port_for_everyone(ingress("api", &["{ports: [{port: 8080}]}"]), &[])]
+#[case::shadowed_by_a_later_rule(
+    ingress("api", &[&from("web", 8080), "{from: [{podSelector: {}}], ports: [{port: 8000, endPort: 9000}]}"]),
+    &["low shadowed api spec.ingress[0]"]
+)]
+#[case::the_second_of_two_equal_rules(ingress("api", &[&from("web", 8080), &from("web", 8080)]), &["low shadowed api spec.ingress[1]"])]
+#[case::shadowed_by_a_guardrail(
+    ingress("api", &[&from("web", 8080)])
+        + "---\n{apiVersion: policy.networking.k8s.io/v1alpha1, kind: AdminNetworkPolicy, metadata: {name: all},
+           spec: {priority: 1, subject: {namespaces: {}}, ingress: [{action: Deny, from: [{namespaces: {}}]}]}}",
+    &["medium shadowed api spec.ingress[0]"]
+)]
+#[case::no_dns(egress("web", &[&to("api", 8080)]), &["high no-dns web"])]
+#[case::dns_over_tcp_only(egress("web", &[&DNS.replace("UDP", "TCP")]), &["high no-dns web"])]
+#[case::dns_by_another_policy(
+    egress("web", &[&to("api", 8080)]) + &object("networking.k8s.io/v1", "NetworkPolicy", &format!("podSelector: {{}}, policyTypes: [Egress], egress: [{DNS}]")),
+    &[]
+)]
+#[case::a_cache_on_the_node(egress("web", &["{to: [{ipBlock: {cidr: 169.254.20.10/32}}], ports: [{port: 53, protocol: UDP}]}"]), &[])]
+#[case::no_egress_at_all(egress("web", &[]), &[])]
+#[case::one_sided(egress("web", &[DNS, &to("db", 5432)]) + &ingress("db", &[&from("api", 5432)]), &["medium one-sided web spec.egress[1]"])]
+#[case::both_sides(egress("web", &[DNS, &to("db", 5432)]) + &ingress("db", &[&from("web", 5432)]), &[])]
+#[case::metadata(egress("web", &[DNS, "{to: [{ipBlock: {cidr: 0.0.0.0/0}}], ports: [{port: 80}]}"]), &["medium metadata web spec.egress[1]"])]
+#[case::metadata_excepted(egress("web", &[DNS, "{to: [{ipBlock: {cidr: 0.0.0.0/0, except: [169.254.0.0/16]}}]}"]), &[])]
+#[case::no_enforcer(ingress("api", &[]) + FLANNEL, &["high not-enforced api"])]
+#[case::host_network(ingress("agent", &[]) + &host_pods(), &["high not-enforced agent"])]
+#[case::cilium_everything(cilium("ingress: [{fromEntities: [all]}]"), &["high allows-everything other spec.ingress[0]"])]
+#[case::cilium_denies_first(
+    cilium("ingress: [{fromEndpoints: [{matchLabels: {app: web}}]}], ingressDeny: [{fromEndpoints: [{}]}]"),
+    &["medium shadowed other spec.ingress[0]"]
+)]
+#[case::cilium_refuses(cilium("ingress: [{fromEntities: [world], fromCIDR: [10.0.0.0/8]}]"), &["high not-enforced other"])]
+#[case::calico_empty_peer(calico("ingress: [{action: Allow, source: {selector: app == 'gone'}}]"), &["medium empty-peer other spec.ingress[0]"])]
+#[case::calico_after_a_denial(
+    calico("ingress: [{action: Deny}, {action: Allow, source: {selector: app == 'web'}}]"),
+    &["medium shadowed other spec.ingress[1]"]
+)]
+#[case::calico_on_another_plugin(
+    calico("ingress: []") + &FLANNEL.replace("kube-flannel-ds", "cilium").replace("flannel", "cilium"),
+    &["high not-enforced other"]
+)]
+#[case::istio_outside_the_mesh(object("security.istio.io/v1", "AuthorizationPolicy", ""), &["high not-enforced other"])]
+fn finds_mistakes_and_nothing_else(#[case] objects: String, #[case] expected: &[&str]) {
+    let report = audit(&with_policy(&objects), AUDIT);
+    assert_eq!(findings(&report), expected, "{report:#}");
+}
+
+#[rstest]
+#[case::no_workloads("", "gone", &[])]
+#[case::manifests("-f manifests", "gone", &["medium no-pod gone"])]
+#[case::an_operator("-f manifests -f role.yaml", "gone", &[])]
+#[case::a_typing_error_beside_an_operator("-f manifests -f role.yaml", "apii", &["medium no-pod apii"])]
+fn a_selector_is_judged_only_if_its_pods_would_be_known(
+    #[case] files: &str,
+    #[case] app: &str,
+    #[case] expected: &[&str],
+) {
+    let environment = with_policy(&ingress(
+        app,
+        &[&format!("{{from: [{{{MONITORING}, {}}}]}}", pods("prometheus"))],
+    ));
+    environment.write(
+        "role.yaml",
+        "{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: operator},
+          rules: [{apiGroups: [''], resources: [pods], verbs: [create]}]}",
+    );
+    let report = audit(&environment, &format!("audit -f policy.yaml {files} -n shop"));
+    assert_eq!(findings(&report), expected, "{report:#}");
+    assert!(report["notes"].to_string().contains("without a match"), "{report:#}");
+}

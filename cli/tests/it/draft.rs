@@ -1,0 +1,119 @@
+//! `diff --draft` and `--delete`: what a change of any policies would deny and newly allow.
+
+use rstest::rstest;
+use serde_json::Value;
+
+use crate::audit::policy;
+use crate::environment::Environment;
+
+const DIFF: &str = "diff --dir policies --cluster-state state.yaml";
+
+pub(crate) const WALL: &str = "{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: default-deny}, spec: {podSelector: {}}}";
+
+fn cilium(rule: &str) -> String {
+    format!(
+        "{{apiVersion: cilium.io/v2, kind: CiliumNetworkPolicy, metadata: {{name: api, namespace: shop}},
+          spec: {{endpointSelector: {{matchLabels: {{app: api}}}}, ingress: [{rule}]}}}}"
+    )
+}
+
+/// The denied connections and the newly allowed pairs, by the names of their ends.
+fn effect(environment: &Environment, flags: &str) -> Vec<String> {
+    let run = environment.run(&format!("{DIFF} {flags} -o json"));
+    let result: Value = serde_json::from_str(&run.stdout).expect(&run.stderr);
+    let name = |end: &Value| end["name"].as_str().unwrap_or("other").to_owned();
+    let denied = result["denied"].as_array().unwrap().iter();
+    let denied = denied.map(|item| {
+        format!(
+            "{} {} > {}",
+            item["verdict"].as_str().unwrap(),
+            name(&item["source"]),
+            name(&item["dest"])
+        )
+    });
+    let allowed = result["allowed"].as_array().unwrap().iter();
+    let all: Vec<String> = denied
+        .chain(allowed.map(|item| format!("allow {} > {}", name(&item["from"]), name(&item["to"]))))
+        .collect();
+    assert_eq!(run.code, i32::from(!all.is_empty()), "{run}");
+    all
+}
+
+#[test]
+fn a_wall_shows_the_traffic_that_it_would_deny_and_changes_nothing() {
+    let environment = Environment::with_proposals();
+    environment.write("wall.yaml", WALL);
+    let before = environment.files(".");
+    insta::assert_snapshot!(environment.run(&format!("{DIFF} --draft wall.yaml -n shop")));
+    assert_eq!(environment.files("."), before);
+}
+
+#[rstest]
+#[case::a_guardrail(
+    String::new(),
+    "{apiVersion: policy.networking.k8s.io/v1alpha1, kind: AdminNetworkPolicy, metadata: {name: quiet}, spec: {priority: 1,
+      subject: {namespaces: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}, egress: [{action: Deny, to: [{namespaces: {}}]}]}}".to_owned(),
+    &["deny prometheus > api"]
+)]
+#[case::a_changed_policy_of_cilium(
+    cilium("{fromEndpoints: [{matchLabels: {app: web}}]}"),
+    cilium("{fromEndpoints: [{matchLabels: {app: cache}}]}"),
+    &["deny web > api", "allow cache > api"]
+)]
+#[case::an_undecided_rule(
+    cilium("{fromEndpoints: [{matchLabels: {app: web}}]}"),
+    cilium("{fromEndpoints: [{matchLabels: {app: web}}], onTuesdays: true}"),
+    &["unknown web > api"]
+)]
+#[case::the_same_policy(policy("api", "ingress: []"), policy("api", "ingress: []"), &[])]
+fn only_the_change_counts(
+    #[case] current: String,
+    #[case] draft: String,
+    #[case] expected: &[&str],
+) {
+    let environment = Environment::with_proposals();
+    environment.write("state.yaml", format!("{}\n---\n{current}", environment.read("state.yaml")));
+    environment.write("draft.yaml", draft);
+    assert_eq!(effect(&environment, "--draft draft.yaml"), expected);
+}
+
+#[test]
+fn a_deletion_can_deny_and_allow() {
+    let environment = Environment::with_proposals();
+    let from_web = policy("api", "ingress: [{from: [{podSelector: {matchLabels: {app: web}}}]}]");
+    let wall = WALL.replace("default-deny", "default-deny, namespace: shop");
+    environment.write(
+        "state.yaml",
+        format!("{}\n---\n{wall}\n{from_web}", environment.read("state.yaml")),
+    );
+    assert_eq!(effect(&environment, "--delete netpol/api"), ["deny web > api"]);
+    let opened = effect(&environment, "--delete shop/networkpolicy/default-deny");
+    assert!(
+        opened.contains(&"allow web > db".to_owned())
+            && !opened.contains(&"allow db > api".to_owned()),
+        "{opened:?}"
+    );
+    insta::assert_snapshot!(environment.run(&format!("{DIFF} --delete netpol/apii")), @"
+    exit 3
+    ----- stderr -----
+    error: cannot delete netpol/apii: there is no such policy
+    hint: did you mean shop/networkpolicy/api?
+    ");
+}
+
+#[test]
+fn a_draft_replaces_the_policy_of_the_store_and_counts_as_protecting() {
+    let environment = Environment::with_proposals();
+    environment.run_ok("promote deployment/api -n shop --direction ingress --dir policies");
+    let stored = environment.read("policies/shop/deployment-api-ingress.policy.yaml");
+    environment.write("draft.yaml", stored.replace("port: 8080", "port: 8081"));
+    assert_eq!(effect(&environment, "--draft draft.yaml"), ["deny web > api"]);
+}
+
+#[test]
+fn says_that_nothing_is_known_without_traffic() {
+    let environment = Environment::new();
+    environment.write("wall.yaml", WALL);
+    let run = environment.run("diff --cluster-state state.yaml --draft wall.yaml -n shop");
+    assert!(run.stderr.contains("no traffic is recorded, so it is unknown"), "{run}");
+}

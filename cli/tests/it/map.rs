@@ -1,0 +1,164 @@
+//! `map`: the states of edges, the formats, and names that try to be markup.
+
+use rstest::rstest;
+use serde_json::{Value, json};
+
+use crate::audit::policy;
+use crate::environment::Environment;
+
+mod page;
+
+const MAP: &str = "map --cluster-state state.yaml --dir policies";
+
+/// Ends every context of every format.
+const HOSTILE: &str =
+    "</script><img src=x onerror=alert(1)>\"'`]]>-->%%{init}\\N|&amp;\u{1b}\u{202e}";
+
+/// The demo, in which `web` is monitored and has a violation.
+fn with_violation() -> Environment {
+    let environment = Environment::with_proposals();
+    environment.run_ok("promote deployment/web -n shop --direction egress --dir policies");
+    environment.run_ok("learn --input-file later.jsonl --cluster-state state.yaml --dir policies");
+    environment
+}
+
+/// A workload, a policy, a label, a domain name and an unreadable object with the hostile name.
+fn with_hostile_names() -> Environment {
+    let environment = Environment::new();
+    let (metadata, labels) =
+        (json!({"name": HOSTILE, "namespace": HOSTILE}), json!({"app": HOSTILE}));
+    let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [{"name": "a", "image": "a"}]}});
+    let rules = json!([{"from": [{"podSelector": {"matchLabels": {"app": "gone"}}}], "ports": [{"port": 80}]}]);
+    let objects = [
+        json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": {"selector": {"matchLabels": labels}, "template": template}}),
+        json!({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": metadata, "spec": {"podSelector": {}, "ingress": rules}}),
+        json!({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": 7}),
+    ];
+    environment.write("hostile.json", objects.map(|object| format!("{object}\n")).concat());
+    let flows =
+        environment.read("flows.jsonl").replace("\"api.example.com\"", &json!(HOSTILE).to_string());
+    environment.write("flows.jsonl", flows);
+    environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
+    environment
+}
+
+/// The edges, each as `STATE FROM > TO PORT`.
+fn edges(environment: &Environment, line: &str) -> String {
+    let map: Value = serde_json::from_str(&environment.run_ok(&format!("{line} -o json"))).unwrap();
+    let name = |node: &Value| {
+        map["nodes"][usize::try_from(node.as_u64().unwrap()).unwrap()]["name"].as_str().unwrap()
+    };
+    let line = |edge: &Value| {
+        let [state, ports] =
+            [&edge["state"], &edge["connections"][0]["ports"]].map(|text| text.as_str().unwrap());
+        let folded = if edge["folded"] == true { " (folded)" } else { "" };
+        format!("{state} {} > {} {ports}{folded}\n", name(&edge["from"]), name(&edge["to"]))
+    };
+    map["edges"].as_array().unwrap().iter().map(line).collect()
+}
+
+#[test]
+fn edges_have_the_state_that_traffic_and_policies_give_them() {
+    let environment = with_violation();
+    let rules = "ingress: [{from: [{podSelector: {matchLabels: {app: cache}}}, {ipBlock: {cidr: 192.0.2.0/24}}], ports: [{port: 5432}]}]";
+    environment.write("policy.yaml", policy("db", rules));
+    insta::assert_snapshot!("with_traffic", edges(&environment, &format!("{MAP} -f policy.yaml")));
+    insta::assert_snapshot!("declared", edges(&environment, "map -f manifests -f policy.yaml"));
+}
+
+#[test]
+fn the_rule_and_the_command_of_a_violation_allow_it() {
+    let environment = with_violation();
+    let map: Value = serde_json::from_str(&environment.run_ok(&format!("{MAP} -o json"))).unwrap();
+    let mut all = map["edges"].as_array().unwrap().iter().map(|edge| &edge["connections"][0]);
+    let violation = all.find(|connection| connection["ports"] == "6379/TCP").unwrap();
+    let rule: Value = serde_saphyr::from_str(violation["proposal"].as_str().unwrap()).unwrap();
+    environment.write("policy.yaml", policy("web", &format!("egress: {}", rule["egress"])));
+    assert!(edges(&environment, &format!("{MAP} -f policy.yaml")).contains("allowed web > cache"));
+    assert!(edges(&environment, MAP).contains("would-deny web > cache"));
+    environment.run_ok(
+        violation["commands"][0].as_str().unwrap().strip_prefix("kubectl netenf ").unwrap(),
+    );
+    assert!(edges(&environment, MAP).contains("allowed web > cache"));
+}
+
+#[test]
+fn a_denial_and_an_undecided_rule_have_their_own_states() {
+    let environment = Environment::with_proposals();
+    let accepted = "--accept-uncovered all --skip-monitor --yes --dir policies";
+    environment
+        .run_ok(&format!("promote deployment/web -n shop --direction egress --protect {accepted}"));
+    environment.run_ok("learn --input-file later.jsonl --cluster-state state.yaml --dir policies");
+    environment.write(
+        "policy.yaml",
+        "{apiVersion: cilium.io/v2, kind: CiliumNetworkPolicy, metadata: {name: db, namespace: shop},
+          spec: {endpointSelector: {matchLabels: {app: db}}, ingress: [{fromSomewhere: [{}]}]}}",
+    );
+    let all = edges(&environment, &format!("{MAP} -f policy.yaml"));
+    assert!(all.contains("\ndenied web > cache") && all.contains("unknown api > db"), "{all}");
+}
+
+#[test]
+fn a_namespace_is_shown_with_its_peers_only() {
+    assert_eq!(
+        edges(&with_violation(), &format!("{MAP} -n monitoring")),
+        "allowed prometheus > api 9102/TCP\n"
+    );
+}
+
+#[rstest]
+fn diagrams_show_namespaces_postures_and_states(#[values("mermaid", "dot")] format: &str) {
+    insta::assert_snapshot!(format, with_violation().run_ok(&format!("{MAP} -o {format}")));
+}
+
+#[rstest]
+fn the_same_input_gives_the_same_bytes(#[values("html", "json")] format: &str) {
+    let environment = Environment::new();
+    environment.write("large.json", netenf_testkit::generate::with_policies::objects(100));
+    environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
+    let before = environment.files(".");
+    for line in [MAP, "map --cluster-state large.json"] {
+        let maps = [0; 3].map(|_| environment.run_ok(&format!("{line} -o {format}")));
+        assert!(maps.iter().all(|map| *map == maps[0]), "{line}");
+    }
+    assert_eq!(environment.files("."), before);
+}
+
+#[rstest]
+#[case::html("html", &["<img", "</script><"])]
+#[case::svg("svg", &["<img", "]]>"])]
+#[case::mermaid("mermaid", &["<img", "%%", "`", "\"'"])]
+#[case::dot("dot", &[">\"'", "}\\N", "|&amp;\\"])]
+fn names_stay_text_and_what_is_unread_is_named(#[case] format: &str, #[case] markup: &[&str]) {
+    let run = with_hostile_names().run(&format!("{MAP} -f hostile.json -o {format}"));
+    assert_eq!(run.code, 3, "{run}");
+    assert!(
+        run.stdout.contains("onerror") && run.stdout.contains("or not evaluated")
+            || run.stdout.contains("read or evaluated"),
+        "{run}"
+    );
+    for text in markup.iter().chain(&["\u{1b}", "\u{202e}"]) {
+        assert!(!run.stdout.contains(text), "{format} has {text:?}");
+    }
+}
+
+#[rstest]
+fn a_map_without_workloads_says_so(#[values("html", "svg", "mermaid", "dot")] format: &str) {
+    let environment = Environment::new();
+    environment.write("empty.yaml", "{apiVersion: v1, kind: Namespace, metadata: {name: default}}");
+    assert!(
+        environment
+            .run_ok(&format!("map --cluster-state empty.yaml -o {format}"))
+            .contains("There are no workloads.")
+    );
+}
+
+#[test]
+fn a_file_that_cannot_be_written_is_named() {
+    insta::assert_snapshot!(Environment::new().run("map -f manifests --output-file nowhere/map.html"), @"
+    exit 3
+    ----- stderr -----
+    error: cannot write nowhere/map.html: No such file or directory (os error 2)
+    hint: name another file with --output-file
+    ");
+}

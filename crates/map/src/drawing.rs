@@ -1,0 +1,270 @@
+//! Draws the layout as SVG elements, for the picture and for the page.
+
+use std::collections::BTreeMap;
+
+use netenf_overview::{EdgeState, Node, NodeKind, Overview, Posture};
+use netenf_proposals::text::pluralize;
+
+use crate::layout::{
+    CARD, Group, Layout, MAX_KIND, MAX_NAME, Rect, Route, curve, label_width, text_width,
+};
+use crate::wording::{edge_label, posture_title, shortened, sign, subtitle, title, xml};
+
+/// With more lines between namespaces or in a grid, only those of problems are drawn; with more of
+/// these, none. The page draws the others for what is selected.
+pub(crate) const MAX_LINES: usize = 120;
+
+/// With more of these lines, they have no ports on them.
+pub(crate) const MAX_LABELS: usize = 12;
+
+const SHIELD: &str = "M0-6.5 5.5-4.5V0C5.5 3.5 2.8 5.5 0 6.5-2.8 5.5-5.5 3.5-5.5 0V-4.5Z";
+
+/// The icons of postures and the arrows of edges. Each differs from the others by its shape.
+pub(crate) fn definitions() -> String {
+    let arrow = |state: EdgeState| {
+        let shape = match state {
+            EdgeState::Denied => r#"class="tip hollow" d="M2 1 9 9M2 9 9 1""#,
+            EdgeState::Declared | EdgeState::Unused => r#"class="tip hollow" d="M3 1.5 9 5 3 8.5""#,
+            EdgeState::Allowed | EdgeState::WouldDeny | EdgeState::Unknown => {
+                r#"class="tip" d="M1 .8 10 5 1 9.2Z""#
+            }
+        };
+        format!(
+            r#"<marker id="to-{0}" class="{0}" viewBox="0 0 11 10" refX="9.5" refY="5" markerWidth="11" markerHeight="10" markerUnits="userSpaceOnUse" orient="auto"><path {shape}/></marker>"#,
+            state.name()
+        )
+    };
+    format!(
+        r#"<defs><path id="protected" class="protected solid" d="{SHIELD}"/><g id="monitored" class="monitored"><path class="ring" d="{SHIELD}"/><path class="solid" d="M0-6.5V6.5C-2.8 5.5-5.5 3.5-5.5 0V-4.5Z"/></g><circle id="open" class="open ring" r="4.5"/><path id="unknown" class="unknown ring" d="M-3-2.5A3 3 0 1 1 0 .5V2M0 5V5.2"/><rect id="host-network" class="open ring" x="-4.5" y="-4.5" width="9" height="9" rx="1"/>{}</defs>"#,
+        EdgeState::ALL.map(arrow).concat()
+    )
+}
+
+/// The frames, then the edges, then the nodes and cards. `is_page` adds what the script needs.
+pub(crate) fn scene(overview: &Overview, layout: &Layout, is_page: bool) -> String {
+    let mut problems = vec![0; layout.groups.len()];
+    for edge in overview.edges.iter().filter(|edge| edge.state.is_problem()) {
+        let [from, to] =
+            [edge.from, edge.to].map(|node| layout.places[node].map(|(group, _)| group));
+        for group in from.into_iter().chain(to.filter(|_| to != from)) {
+            problems[group] += 1;
+        }
+    }
+    let (mut frames, mut contents) = (String::new(), String::new());
+    for (number, group) in layout.groups.iter().enumerate() {
+        let Rect { x, y, .. } = group.frame;
+        let class = if group.is_folded { "group folded" } else { "group" };
+        let open =
+            format!(r#"<g class="{class}" data-group="{number}" transform="translate({x} {y})">"#);
+        let (has_body, has_card) =
+            (is_page || !group.is_folded, group.has_frame && (is_page || group.is_folded));
+        let shown_frame =
+            if has_body && group.has_frame { frame(group, is_page) } else { String::new() };
+        frames.push_str(&format!("{open}{shown_frame}</g>\n"));
+        contents.push_str(&open);
+        if has_card {
+            contents.push_str(&card(overview, group, problems[number], is_page));
+        }
+        for member in group.members.iter().filter(|_| has_body) {
+            let (_, place) = layout.places[*member].unwrap_or_default();
+            contents.push_str(&node(&overview.nodes[*member], place, is_page.then_some(*member)));
+        }
+        contents.push_str("</g>\n");
+    }
+    format!(
+        "<g id=\"frames\">\n{frames}</g>\n<g id=\"edges\">\n{}</g>\n<g id=\"nodes\">\n{contents}</g>\n",
+        lines(overview, layout).0
+    )
+}
+
+/// The edges that are drawn at first, and whether some are left out.
+pub(crate) fn lines(overview: &Overview, layout: &Layout) -> (String, bool) {
+    let mut routed = String::new();
+    let is_folded =
+        |node: usize| layout.places[node].is_some_and(|(group, _)| layout.groups[group].is_folded);
+    let mut curves: BTreeMap<(Rect, Rect), (EdgeState, Vec<usize>)> = BTreeMap::new();
+    for (number, edge) in overview.edges.iter().enumerate().filter(|(_, edge)| !edge.folded) {
+        let Some(ends) = layout.visible(edge.from).zip(layout.visible(edge.to)) else { continue };
+        if let Some(route) = layout.routes.get(&number).filter(|_| !is_folded(edge.from)) {
+            let group = layout.places[edge.from].filter(|_| layout.has_columns);
+            let origin = group.map(|(group, _)| layout.groups[group].frame).unwrap_or_default();
+            routed.push_str(&line(edge.state, route, &edge_label(edge), (origin.x, origin.y)));
+        } else if ends.0 != ends.1 || !is_folded(edge.from) {
+            let (state, edges) = curves.entry(ends).or_insert((edge.state, Vec::new()));
+            *state = edge.state.max(*state);
+            edges.push(number);
+        }
+    }
+    let all = curves.len();
+    if curves.len() > MAX_LINES {
+        curves.retain(|_, (state, _)| state.is_problem());
+    }
+    if curves.len() > MAX_LINES {
+        curves.clear();
+    }
+    let mut sorted: Vec<_> = curves.iter().collect();
+    sorted.sort_by_key(|(_, (state, _))| *state);
+    routed.extend(sorted.into_iter().map(|((from, to), (state, edges))| {
+        let edge = &overview.edges[edges[0]];
+        let is_bundle = edges.len() > 1 || (is_folded(edge.from) && is_folded(edge.to));
+        let label = if is_bundle || from == to || curves.len() > MAX_LABELS {
+            sign(*state).trim().to_owned()
+        } else {
+            edge_label(edge)
+        };
+        line(*state, &curve(*from, *to), &label, (0, 0))
+    }));
+    (routed, curves.len() < all)
+}
+
+/// An icon with its word.
+pub(crate) fn chip(posture: Posture, prefix: &str, (x, y): (i32, i32)) -> String {
+    format!(
+        r##"<use href="#{0}" x="{x}" y="{y}"/><text class="small {0}" x="{1}" y="{2}">{prefix}{3}</text>"##,
+        posture.name(),
+        x + 10,
+        y + 4,
+        posture_title(posture)
+    )
+}
+
+fn line(state: EdgeState, route: &Route, label: &str, (dx, dy): (i32, i32)) -> String {
+    let (Route { path, label: (x, y), .. }, width) = (route, label_width(label));
+    let mut text = format!(
+        r#"<g class="edge {}" transform="translate({dx} {dy})"><path class="line" d="{path}"/>"#,
+        state.name()
+    );
+    if !label.is_empty() {
+        let (left, top, label) = (x - width / 2, y - 8, xml(label));
+        text.push_str(&format!(r#"<rect x="{left}" y="{top}" width="{width}" height="16" rx="8"/><text x="{x}" y="{}">{label}</text>"#, y + 4));
+    }
+    text + "</g>\n"
+}
+
+fn button(is_page: bool, label: &str) -> String {
+    if is_page {
+        format!(r#" tabindex="0" role="button" aria-label="{}""#, xml(label))
+    } else {
+        String::new()
+    }
+}
+
+fn frame(group: &Group, is_page: bool) -> String {
+    let Rect { width, height, .. } = group.frame;
+    let (arrow, x) =
+        if is_page { (r#"<path class="chevron" d="M16 15l4 4 4-4"/>"#, 32) } else { ("", 16) };
+    format!(
+        r#"<rect class="frame" width="{width}" height="{height}" rx="14"/><g class="title"{}><rect width="{width}" height="30" rx="14"/>{arrow}<text x="{x}" y="22">{}</text></g>"#,
+        button(is_page, &format!("Fold {}", group.name)),
+        xml(&shortened(&group.name, MAX_NAME))
+    )
+}
+
+/// A folded group: its name, how much of it is protected, and the number of its problems.
+fn card(overview: &Overview, group: &Group, problems: usize, is_page: bool) -> String {
+    let nodes = || group.members.iter().map(|member| &overview.nodes[*member]);
+    let postures: Vec<Posture> = nodes()
+        .filter_map(|node| node.posture)
+        .flat_map(|both| [both.ingress, both.egress])
+        .collect();
+    let count = |wanted: Posture| postures.iter().filter(|posture| **posture == wanted).count();
+    let (width, height) = CARD;
+    let mut detail =
+        pluralize(group.members.len(), if postures.is_empty() { "peer" } else { "workload" });
+    let (mut bar, size) = (String::new(), if group.name.len() <= 15 { "large" } else { "" });
+    if !postures.is_empty() {
+        detail.push_str(&format!(
+            ", {}% protected",
+            count(Posture::Protected) * 100 / postures.len()
+        ));
+        let length =
+            |count: usize| usize::try_from(width - 28).unwrap_or_default() * count / postures.len();
+        let (protected, monitored) =
+            (length(count(Posture::Protected)), length(count(Posture::Monitored)));
+        bar = format!(
+            r#"<path class="bar open" d="M14 62H{}"/><path class="bar monitored" d="M{} 62h{monitored}"/><path class="bar protected" d="M14 62h{protected}"/>"#,
+            width - 14,
+            14 + protected
+        );
+    }
+    let class = match (problems, count(Posture::Protected)) {
+        (1.., _) => "has-problems",
+        (0, protected) if protected > 0 && protected == postures.len() => "is-protected",
+        (0, _) => "",
+    };
+    format!(
+        r#"<g class="card {class}"{}><rect width="{width}" height="{height}" rx="12"/><text class="name {size}" x="14" y="28">{}</text><text class="small muted" x="14" y="47">{detail}</text>{bar}{}</g>"#,
+        button(
+            is_page,
+            &format!("Unfold {}, {detail}, {}", group.name, pluralize(problems, "problem"))
+        ),
+        xml(&shortened(&group.name, 22)),
+        badge(
+            "problems",
+            if problems > 0 { format!("! {problems}") } else { String::new() }.as_str(),
+            width
+        )
+    )
+}
+
+/// A node. On the page it has its position among the nodes.
+fn node(node: &Node, Rect { x, y, width, height }: Rect, position: Option<usize>) -> String {
+    let (name, kind) =
+        (xml(&shortened(&title(node), MAX_NAME)), xml(&shortened(&node.kind, MAX_KIND)));
+    let (class, radius, content) = match node.posture {
+        Some(both) => {
+            let chips = if both.ingress == both.egress {
+                let kind = format!(
+                    r#"<text class="small muted end" x="{}" y="41">{kind}</text>"#,
+                    width - 12
+                );
+                chip(both.ingress, "", (19, 37)) + &kind
+            } else {
+                chip(both.ingress, "in ", (19, 37)) + &chip(both.egress, "out ", (115, 37))
+            };
+            let class = if both.ingress == both.egress { both.ingress.name() } else { "mixed" };
+            (
+                format!("is-{class}"),
+                10,
+                format!(r#"<text class="name" x="13" y="21">{name}</text>{chips}"#),
+            )
+        }
+        None => {
+            let (class, middle) =
+                (if node.category == NodeKind::Rule { "peer rule" } else { "peer" }, width / 2);
+            let texts = format!(
+                r#"<text class="name middle" x="{middle}" y="19">{name}</text><text class="small muted middle" x="{middle}" y="33">{kind}</text>"#
+            );
+            (class.to_owned(), 21, texts)
+        }
+    };
+    let data = position.map(|position| {
+        format!(
+            r#" data-node="{position}"{}"#,
+            button(true, &format!("{}, {}", node.name, subtitle(node)))
+        )
+    });
+    let findings = if node.findings.is_empty() {
+        String::new()
+    } else {
+        pluralize(node.findings.len(), "finding")
+    };
+    format!(
+        r#"<g class="node {class}" transform="translate({x} {y})"{}><rect width="{width}" height="{height}" rx="{radius}"/>{content}{}</g>"#,
+        data.unwrap_or_default(),
+        badge("findings", &findings, width)
+    )
+}
+
+/// A text on the upper edge of a box, at its right.
+fn badge(class: &str, text: &str, right: i32) -> String {
+    if text.is_empty() {
+        return String::new();
+    }
+    let width = text_width(text, 60) + 14;
+    let x = right - width - 10;
+    format!(
+        r#"<g class="badge {class}"><rect x="{x}" y="-8" width="{width}" height="16" rx="8"/><text x="{}" y="3.5">{text}</text></g>"#,
+        x + width / 2
+    )
+}

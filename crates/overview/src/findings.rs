@@ -1,0 +1,118 @@
+//! Runs the checks of the audit. A check reports only what the objects and the traffic prove.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use netenf_policy::{Policy, PolicyObject};
+
+use crate::cluster::Cluster;
+use crate::report::{Check, Finding, Severity};
+use crate::rule::WrittenRule;
+use crate::traffic::Traffic;
+
+mod egress;
+mod enforcement;
+mod one_sided;
+mod selectors;
+mod service_port;
+mod shadowed;
+mod usage;
+
+/// Collects the findings.
+struct Audit<'a> {
+    cluster: &'a Cluster<'a>,
+    traffic: &'a Traffic<'a>,
+    findings: Vec<Finding>,
+    notes: Vec<String>,
+    /// The rules with a finding that says why they do not work.
+    explained: BTreeSet<(PolicyObject, String)>,
+}
+
+/// The findings, the most severe first, and what was not checked.
+pub(crate) fn find<'a>(
+    cluster: &'a Cluster<'a>,
+    traffic: &'a Traffic<'a>,
+) -> (Vec<Finding>, Vec<String>) {
+    let (findings, notes, explained) = Default::default();
+    let mut audit = Audit { cluster, traffic, findings, notes, explained };
+    enforcement::check(&mut audit);
+    selectors::check(&mut audit);
+    service_port::check(&mut audit);
+    shadowed::check(&mut audit);
+    one_sided::check(&mut audit);
+    egress::check(&mut audit);
+    usage::check(&mut audit);
+    let Audit { mut findings, notes, .. } = audit;
+    findings.sort_by(|finding, other| order(finding).cmp(&order(other)));
+    findings.dedup_by(|finding, other| order(finding) == order(other));
+    (findings, notes)
+}
+
+fn order(finding: &Finding) -> impl Ord {
+    let Finding { severity, object, rule, check, message, .. } = finding;
+    // By their length, the paths of one list are in the order of their indexes.
+    let rule = rule.as_deref().map(|path| (path.split('[').next(), path.len(), path));
+    (Reverse(*severity), object, rule, *check, message)
+}
+
+impl<'a> Audit<'a> {
+    /// The rules that are reported.
+    fn rules(&self) -> impl Iterator<Item = &'a WrittenRule<'a>> + use<'a> {
+        let input = self.cluster.input;
+        self.cluster
+            .rules
+            .iter()
+            .filter(|rule| input.reports(rule.policy.object.namespace.as_deref()))
+    }
+
+    /// The policies that are reported.
+    fn policies(&self) -> impl Iterator<Item = &'a Policy> + use<'a> {
+        let input = self.cluster.input;
+        input.policies.iter().map(|policy| &**policy).filter(|policy| {
+            crate::rule::is_written(policy) && input.reports(policy.object.namespace.as_deref())
+        })
+    }
+
+    /// Adds a finding about an object.
+    fn add(
+        &mut self,
+        (check, severity): (Check, Severity),
+        object: &PolicyObject,
+        (message, fix): (String, String),
+    ) -> &mut Finding {
+        let source = self.cluster.input.sources.get(&object.whole());
+        let reason = source.and_then(|source| source.accepted.get(check.name()));
+        self.findings.push_mut(Finding {
+            check,
+            severity,
+            object: object.into(),
+            rule: None,
+            message,
+            fix,
+            proposal: None,
+            accepted: reason.filter(|reason| !reason.trim().is_empty()).cloned(),
+            file: source.and_then(|source| source.file.clone()),
+            workloads: Vec::new(),
+        })
+    }
+
+    /// Adds a finding about a rule, and so about the workloads of its policy.
+    fn add_for_rule(
+        &mut self,
+        kind: (Check, Severity),
+        rule: &WrittenRule<'_>,
+        texts: (String, String),
+    ) -> &mut Finding {
+        let mut workloads: Vec<usize> =
+            self.cluster.subjects(rule.policy).map(|(position, _)| position).collect();
+        workloads.dedup();
+        self.explained.insert((rule.policy.object.whole(), rule.path.clone()));
+        let finding = self.add(kind, &rule.policy.object, texts);
+        (finding.rule, finding.workloads) = (Some(rule.path.clone()), workloads);
+        finding
+    }
+
+    fn has_finding(&self, rule: &WrittenRule<'_>) -> bool {
+        self.explained.contains(&(rule.policy.object.whole(), rule.path.clone()))
+    }
+}

@@ -1,0 +1,241 @@
+//! Finds pods that cannot resolve names, and pods that can reach the cloud's metadata address.
+
+use std::collections::BTreeMap;
+use std::net::{IpAddr, Ipv4Addr};
+
+use netenf_learn::ClusterLookup as _;
+use netenf_learn::wording::pluralize;
+use netenf_policy::{
+    Action, DecisionReason, Direction, Endpoint, ExplainedDecision, Layer, NamedPort, Peer,
+    PodEndpoint, PodSet, Policy, PolicyObject, Protocol, Rule, Selector,
+};
+
+use super::Audit;
+use crate::cluster::{Cluster, Compiled, Verdict, only_namespace};
+use crate::report::{Check, Severity};
+use crate::rule::{self, Breadth, DNS_PORTS, WrittenRule, has_dns_port};
+
+/// Where AWS, Azure, Google Cloud and others give out the credentials of a node.
+const METADATA: IpAddr = IpAddr::V4(Ipv4Addr::new(169, 254, 169, 254));
+
+/// The cluster's DNS.
+struct Dns {
+    pods: PodSet,
+    server: Compiled,
+    port: u16,
+    /// Whether the objects show it. Otherwise it is taken to be the usual kube-dns.
+    is_known: bool,
+}
+
+pub(super) fn check(audit: &mut Audit<'_>) {
+    let cluster = audit.cluster;
+    let stand_ins = stand_ins(audit);
+    let members = cluster.members.iter().enumerate().filter(|(_, member)| {
+        !member.is_host_network && cluster.input.reports(Some(&member.id.namespace))
+    });
+    let known = members.map(|(position, member)| (Some(position), &member.pods[0]));
+    let pods: Vec<(Option<usize>, &Compiled)> =
+        known.chain(stand_ins.iter().map(|pod| (None, pod))).collect();
+    check_dns(audit, &pods);
+    check_metadata(audit, &pods);
+}
+
+/// A pod for each egress policy in a namespace whose workloads are not known.
+fn stand_ins(audit: &Audit<'_>) -> Vec<Compiled> {
+    let cluster = audit.cluster;
+    let stand_in = |policy: &Policy| {
+        let namespace =
+            only_namespace(&policy.subject).filter(|name| cluster.in_namespace(name).is_empty())?;
+        let labels = policy.subject.pods.labels.clone();
+        let pod = PodEndpoint { labels, ..cluster.index.pod_in(&namespace.into()) };
+        Some(cluster.compile(Endpoint::Pod(cluster.index.with_traits(pod, None))))
+    };
+    let is_whole = cluster.input.completeness == crate::input::Completeness::Cluster;
+    audit
+        .policies()
+        .filter(|policy| policy.egress.is_some() && !is_whole)
+        .filter_map(stand_in)
+        .collect()
+}
+
+fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
+    let cluster = audit.cluster;
+    let dns = find_dns(cluster);
+    // A pod that stands in may have more labels, by which another policy allows DNS.
+    let allowing = audit
+        .policies()
+        .filter(|policy| accepting(policy).any(|rule| rule.ports.is_some() && has_dns_port(rule)));
+    let allowing: std::collections::BTreeSet<Option<&str>> =
+        allowing.map(|policy| policy.object.namespace.as_deref()).collect();
+    let mut found: BTreeMap<PolicyObject, Vec<usize>> = BTreeMap::new();
+    for (position, pod) in pods {
+        let selecting = || {
+            cluster
+                .engine()
+                .selecting(Direction::Egress, &pod.rules)
+                .filter(|policy| !policy.is_staged)
+        };
+        // Pods that may not connect anywhere need no names.
+        let Some(policy) =
+            selecting().find(|policy| policy.tier.isolates() && accepting(policy).next().is_some())
+        else {
+            continue;
+        };
+        let own = pod.endpoint.as_pod();
+        let is_server = own.is_some_and(|pod| dns.pods.contains(pod.selectable()));
+        let has_other = position.is_none()
+            && (allowing.contains(&None) || allowing.contains(&own.map(|pod| &*pod.namespace)));
+        let may_allow =
+            selecting().flat_map(|policy| accepting(policy)).any(|rule| may_allow_dns(rule, &dns));
+        let verdict =
+            || cluster.decide(Direction::Egress, (pod, &dns.server), (Protocol::Udp, dns.port));
+        if !is_server && !has_other && !may_allow && matches!(verdict(), Verdict::Denied(_)) {
+            found.entry(policy.object.whole()).or_default().extend(position);
+        }
+    }
+    for (object, workloads) in found {
+        let (severity, message) = if workloads.is_empty() {
+            (
+                Severity::Medium,
+                "it restricts egress, and none of the given policies allows DNS for its pods"
+                    .to_owned(),
+            )
+        } else {
+            let names = cluster.names(&workloads);
+            (
+                Severity::High,
+                format!(
+                    "it restricts egress, and no policy allows DNS for {names}, so name lookups fail"
+                ),
+            )
+        };
+        let namespace = only_namespace(&dns.pods).unwrap_or_default();
+        let peer = rule::pods_peer(object.namespace.as_deref(), namespace, &dns.pods.pods);
+        let ports = [Protocol::Udp, Protocol::Tcp].map(|protocol| (protocol, dns.port));
+        let fix = format!("allow UDP and TCP port {} to the DNS pods in {namespace}", dns.port);
+        let finding = audit.add((Check::NoDns, severity), &object, (message, fix));
+        finding.workloads = workloads;
+        if &*object.kind == "NetworkPolicy" {
+            finding.proposal = Some(rule::yaml(
+                Direction::Egress,
+                &[rule::network_rule(Direction::Egress, &[peer], ports)],
+            ));
+        }
+    }
+}
+
+fn accepting(policy: &Policy) -> impl Iterator<Item = &Rule> {
+    policy.egress.iter().flatten().filter(|rule| rule.action == Action::Accept)
+}
+
+/// Whether a rule may allow a DNS server that the objects do not show: a cache on the nodes, a
+/// server outside, or the cluster's own if that is unknown.
+fn may_allow_dns(rule: &Rule, dns: &Dns) -> bool {
+    let may_be_server = |peer: &Peer| match peer {
+        Peer::Pods(pods) => {
+            let is_elsewhere = only_namespace(pods)
+                .is_none_or(|name| name.contains("dns") || name == "kube-system");
+            let is_cache = pods.pods.labels.iter().any(|(_, value)| value.contains("local-dns"));
+            is_cache || (!dns.is_known && (rule.ports.is_some() || is_elsewhere))
+        }
+        Peer::Domains(_) => false,
+        _ => {
+            peer.listed_names().next().is_none()
+                && (rule.ports.is_some()
+                    || peer.blocks().next().is_some() && dns.server.endpoint.addresses().is_empty())
+        }
+    };
+    has_dns_port(rule) && rule.peers.iter().any(may_be_server)
+}
+
+fn find_dns(cluster: &Cluster<'_>) -> Dns {
+    let target = cluster.index.dns();
+    let usual = || Selector::of_labels([("k8s-app", "kube-dns")].into_iter().collect());
+    let namespace =
+        target.as_ref().map_or_else(|| "kube-system".into(), |target| target.namespace.clone());
+    let port = target.as_ref().map_or(DNS_PORTS[0], |target| target.port);
+    let pods =
+        PodSet::in_namespace(&namespace, target.map_or_else(usual, |target| target.selector));
+    let known = cluster.pods(&pods).next().map(|(_, pod)| pod.endpoint.clone());
+    let is_known = known.is_some() && cluster.knows(&namespace);
+    let endpoint = known.unwrap_or_else(|| {
+        let ports = vec![NamedPort { name: "dns".into(), protocol: Protocol::Udp, number: port }];
+        let pod = PodEndpoint {
+            labels: pods.pods.labels.clone(),
+            ports,
+            ..cluster.index.pod_in(&namespace)
+        };
+        Endpoint::Pod(cluster.index.with_traits(pod, None))
+    });
+    Dns { pods, server: cluster.compile(endpoint), port, is_known }
+}
+
+fn check_metadata(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
+    let cluster = audit.cluster;
+    let server = cluster.compile(Endpoint::Address(METADATA));
+    let mut by_rule: BTreeMap<(PolicyObject, String), Vec<usize>> = BTreeMap::new();
+    let mut by_namespace: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+    for (position, pod) in pods {
+        match (cluster.decide(Direction::Egress, (pod, &server), (Protocol::Tcp, 80)), *position) {
+            (Verdict::Allowed(ExplainedDecision { reason: DecisionReason::Rule(rule), .. }), _) => {
+                let key = (rule.policy.clone(), rule::path(&rule, Direction::Egress));
+                by_rule.entry(key).or_default().extend(position);
+            }
+            (Verdict::Denied(_), _) if cluster.no_enforcer.is_none() => {}
+            (_, Some(position)) => by_namespace
+                .entry(&cluster.members[position].id.namespace)
+                .or_default()
+                .push(position),
+            (_, None) => {}
+        }
+    }
+    for written in audit.rules().filter(|rule| {
+        rule.direction == Direction::Egress && rule.policy.tier.layer == Layer::Network
+    }) {
+        if let Some(workloads) =
+            by_rule.remove(&(written.policy.object.whole(), written.path.clone()))
+        {
+            report_rule(audit, written, workloads);
+        }
+    }
+    for (namespace, workloads) in by_namespace {
+        let message = format!(
+            "no policy is known to keep {} from {METADATA}, where a cloud gives out the node's credentials",
+            if workloads.len() == 1 {
+                cluster.names(&workloads)
+            } else {
+                pluralize(workloads.len(), "workload")
+            }
+        );
+        let fix =
+            "protect their egress, or deny the address for all pods with a cluster-wide policy"
+                .to_owned();
+        let object = PolicyObject::cluster_wide("Namespace", namespace);
+        audit.add((Check::Metadata, Severity::Low), &object, (message, fix));
+    }
+}
+
+fn report_rule(audit: &mut Audit<'_>, rule: &WrittenRule<'_>, workloads: Vec<usize>) {
+    // The finding that a rule allows everything names the address.
+    if rule.parts.iter().any(|part| rule::breadth(part) == Some(Breadth::Everyone))
+        && audit.has_finding(rule)
+    {
+        return;
+    }
+    let is_named = rule.peers().flat_map(Peer::blocks).any(|block| block == METADATA.into());
+    let (severity, fix) = if is_named {
+        (
+            Severity::Low,
+            "remove the address, unless the pods need it for their identity in the cloud"
+                .to_owned(),
+        )
+    } else {
+        (
+            Severity::Medium,
+            format!("except {METADATA}/32 from the rule, or name the servers that are needed"),
+        )
+    };
+    let message =
+        format!("it allows port 80 of {METADATA}, where a cloud gives out the node's credentials");
+    audit.add_for_rule((Check::Metadata, severity), rule, (message, fix)).workloads = workloads;
+}

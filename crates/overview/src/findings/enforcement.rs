@@ -1,0 +1,152 @@
+//! Finds policies that nothing enforces, and rules that allow everything.
+
+use std::collections::BTreeSet;
+
+use netenf_api::{Backend, Mode};
+use netenf_objects::Enforcer;
+use netenf_policy::{Action, Direction, Layer, MeshMode, Policy, PolicyObject};
+
+use super::Audit;
+use crate::input::Completeness;
+use crate::report::{Check, Severity};
+use crate::rule::{Breadth, WrittenRule, breadth};
+
+const NOT_ENFORCED: (Check, Severity) = (Check::NotEnforced, Severity::High);
+
+pub(super) fn check(audit: &mut Audit<'_>) {
+    let (cluster, input) = (audit.cluster, audit.cluster.input);
+    for (object, why) in
+        input.idle.iter().filter(|(object, _)| input.reports(object.namespace.as_deref()))
+    {
+        let fix = "correct it, or write it in a kind that the cluster's network plugin enforces";
+        audit.add(NOT_ENFORCED, object, (why.clone(), fix.to_owned()));
+    }
+    for policy in audit.policies().filter(|policy| !policy.is_staged) {
+        check_policy(audit, policy);
+    }
+    for resource in
+        input.context.resources.iter().filter(|resource| resource.mode() == Some(Mode::Protect))
+    {
+        let key = resource.key();
+        if let Some(condition) = resource.condition("Enforced")
+            && condition.status == "False"
+            && cluster.no_enforcer.is_none()
+            && input.reports(Some(&key.namespace))
+        {
+            let object =
+                PolicyObject::namespaced("WorkloadNetworkPolicy", &key.namespace, &key.name);
+            let message =
+                format!("the agent reports that it is not enforced: {}", condition.message);
+            audit.add(
+                NOT_ENFORCED,
+                &object,
+                (message, "see its conditions with kubectl describe".to_owned()),
+            );
+        }
+    }
+    let is_unknown = cluster.index.enforcer(None, Backend::Kubernetes) == Enforcer::Unknown;
+    if is_unknown
+        && input.completeness == Completeness::Cluster
+        && audit.policies().next().is_some()
+    {
+        audit.notes.push(
+            "no known network plugin is among the objects; the policies are taken to be enforced"
+                .to_owned(),
+        );
+    }
+    // Cilium's denials are a policy of their own in the model, and come before all that it allows.
+    let denying = audit.rules().filter(|rule| rule.parts[0].action == Action::Deny);
+    let denying: BTreeSet<_> =
+        denying.map(|rule| (rule.policy.object.whole(), rule.direction)).collect();
+    for rule in audit.rules() {
+        let is_idle = cluster.select(&rule.policy.subject).is_empty()
+            && !cluster.with_labels(&rule.policy.subject).is_empty();
+        if !is_idle {
+            check_breadth(audit, rule, &denying);
+        }
+    }
+}
+
+fn check_policy(audit: &mut Audit<'_>, policy: &Policy) {
+    let cluster = audit.cluster;
+    let (labelled, selected) =
+        (cluster.with_labels(&policy.subject), cluster.select(&policy.subject));
+    let is_outside_mesh = |position: &usize| {
+        let mut pods = cluster.members[*position].selectable();
+        pods.all(|pod| cluster.index.mesh_mode(pod) == Some(MeshMode::Outside))
+    };
+    let (message, fix) = match (policy.tier.layer, cluster.no_enforcer) {
+        (Layer::Network, Some(why)) => (
+            format!("nothing enforces it: {why}"),
+            "turn on policies in the network plugin, or let netenf's node agents enforce them",
+        ),
+        (Layer::Network, None)
+            if selected.is_empty() && !labelled.is_empty() && !policy.subject.pods.is_empty() =>
+        {
+            (
+                format!(
+                    "it selects only {}, on the host's network, where it has no effect",
+                    cluster.names(&labelled)
+                ),
+                "protect the ports with a firewall of the nodes, or take the pods off the host's network",
+            )
+        }
+        (Layer::Mesh, _)
+            if cluster.input.completeness == Completeness::Cluster
+                && !cluster.index.has_waypoint_policies()
+                && !selected.is_empty()
+                && selected.iter().all(is_outside_mesh) =>
+        {
+            (
+                format!("it selects only pods outside the mesh: {}", cluster.names(&selected)),
+                "add the pods to the mesh, or write a NetworkPolicy",
+            )
+        }
+        (Layer::Network | Layer::Mesh, _) => return,
+    };
+    audit.add(NOT_ENFORCED, &policy.object, (message, fix.to_owned())).workloads =
+        labelled.to_vec();
+}
+
+fn check_breadth(
+    audit: &mut Audit<'_>,
+    rule: &WrittenRule<'_>,
+    denying: &BTreeSet<(PolicyObject, Direction)>,
+) {
+    // In a mesh, the condition on the pod only says which proxy it has.
+    let is_for_all = |part: &&&netenf_policy::Rule| {
+        part.subject_condition().is_none()
+            || (rule.policy.tier.layer == Layer::Mesh && rule.parts.len() == 1)
+    };
+    let Some(breadth) = rule.parts.iter().filter(is_for_all).filter_map(|part| breadth(part)).max()
+    else {
+        return;
+    };
+    let peers = match breadth {
+        Breadth::Everyone => "everyone",
+        Breadth::AllAddresses => "every address",
+        Breadth::AllPods => "all pods of all namespaces",
+    };
+    let (severity, preposition, fix) = match (rule.direction, breadth) {
+        (Direction::Ingress, Breadth::AllPods) => (Severity::Medium, "from", "clients"),
+        (Direction::Ingress, _) => (Severity::High, "from", "clients"),
+        (Direction::Egress, _) => (Severity::Medium, "to", "servers"),
+    };
+    let rules = rule.policy.rules(rule.direction).unwrap_or_default();
+    let mut earlier = rules.iter().take_while(|other| !std::ptr::eq(*other, rule.parts[0]));
+    let has_denials = if rule.policy.object.kind.starts_with("Cilium") {
+        denying.contains(&(rule.policy.object.whole(), rule.direction))
+    } else {
+        earlier.any(|other| other.action == Action::Deny)
+    };
+    let (severity, rest) = if has_denials {
+        (Severity::Low, ", unless another of its rules denies it")
+    } else if (rule.direction, breadth) == (Direction::Egress, Breadth::Everyone) {
+        (severity, ", including the cloud's metadata address")
+    } else {
+        (severity, "")
+    };
+    let message = format!("it allows every port {preposition} {peers}{rest}");
+    let fix = format!("name the {fix} and ports that are needed");
+    audit.add_for_rule((Check::AllowsEverything, severity), rule, (message, fix));
+}

@@ -1,0 +1,226 @@
+//! Finds selectors that select no pod, and peers that were split by mistake.
+//!
+//! A selector without a match is a fault only if all pods that it could match are known.
+
+use std::collections::BTreeSet;
+
+use netenf_analysis::suggestion::similar_names;
+use netenf_learn::wording::pluralize;
+use netenf_objects::NAMESPACE_NAME;
+use netenf_policy::{Condition, Namespaces, Operator, Peer, PodSet, Selector};
+
+use super::Audit;
+use crate::cluster::{Cluster, only_namespace};
+use crate::input::Completeness;
+use crate::report::{Check, Severity};
+use crate::rule::WrittenRule;
+
+/// What is known about a selector.
+enum Outcome {
+    Selects,
+    /// It selects no pod; this is what to do about it.
+    Empty(String),
+    /// It selects no known pod, and there may be others.
+    Unchecked,
+}
+
+pub(super) fn check(audit: &mut Audit<'_>) {
+    let cluster = audit.cluster;
+    let mut unchecked = BTreeSet::new();
+    for policy in audit.policies() {
+        // A policy for all pods of a namespace is also for those that come later.
+        let is_for_later = policy.subject.pods.is_empty()
+            && only_namespace(&policy.subject)
+                .is_some_and(|name| Some(name) == policy.object.namespace.as_deref());
+        if is_for_later
+            || policy.subject == PodSet::default()
+            || !cluster.with_labels(&policy.subject).is_empty()
+        {
+            continue;
+        }
+        match judge(cluster, &policy.subject) {
+            Outcome::Selects => {}
+            Outcome::Unchecked => drop(unchecked.insert(policy.subject.clone())),
+            Outcome::Empty(fix) => {
+                let message = format!(
+                    "it selects no pod: there are no {}",
+                    describe(cluster, &policy.subject)
+                );
+                audit.add((Check::NoPod, Severity::Medium), &policy.object, (message, fix));
+            }
+        }
+    }
+    for rule in audit.rules() {
+        let split = check_split(audit, rule);
+        check_peers(audit, rule, split, &mut unchecked);
+    }
+    if !unchecked.is_empty() {
+        audit.notes.push(format!(
+            "not checked: {} without a match, since pods may be missing from the objects",
+            pluralize(unchecked.len(), "selector")
+        ));
+    }
+}
+
+fn check_peers(
+    audit: &mut Audit<'_>,
+    rule: &WrittenRule<'_>,
+    reported: Option<&PodSet>,
+    unchecked: &mut BTreeSet<PodSet>,
+) {
+    let cluster = audit.cluster;
+    let outcome = |peer| pods_of(peer).map(|pods| (pods, judge(cluster, pods)));
+    let outcomes: Vec<Option<(&PodSet, Outcome)>> = rule.peers().map(outcome).collect();
+    // One selector of Calico also matches sets of addresses, which are further peers in the model.
+    let is_one_selector =
+        rule.parts[0].details.is_some() && !rule.policy.object.kind.starts_with("Cilium");
+    if is_one_selector
+        && outcomes.iter().any(|found| matches!(found, None | Some((_, Outcome::Selects))))
+    {
+        return;
+    }
+    for (pods, outcome) in
+        outcomes.into_iter().flatten().filter(|(pods, _)| Some(*pods) != reported)
+    {
+        match outcome {
+            Outcome::Selects => {}
+            Outcome::Unchecked => drop(unchecked.insert(pods.clone())),
+            Outcome::Empty(fix) => {
+                let message =
+                    format!("a peer selects nothing: there are no {}", describe(cluster, pods));
+                audit.add_for_rule((Check::EmptyPeer, Severity::Medium), rule, (message, fix));
+            }
+        }
+    }
+}
+
+/// Reports a `podSelector` that matches only in the namespaces of the peer beside it, and returns it.
+fn check_split<'r>(audit: &mut Audit<'_>, rule: &'r WrittenRule<'_>) -> Option<&'r PodSet> {
+    let (cluster, own) = (audit.cluster, rule.policy.object.namespace.as_deref()?);
+    let sets = || {
+        let peers = rule.peers().filter(|_| rule.parts[0].details.is_none());
+        peers.filter_map(|peer| if let Peer::Pods(pods) = peer { Some(pods) } else { None })
+    };
+    let is_local =
+        |pods: &PodSet| matches!(&pods.namespaces, Namespaces::Named(name) if **name == *own);
+    let local = sets()
+        .filter(|pods| is_local(pods) && !pods.pods.is_empty() && cluster.select(pods).is_empty());
+    let mut pairs = local.flat_map(|pods| {
+        sets().filter(|whole| whole.pods.is_empty() && !is_local(whole)).map(move |whole| {
+            (pods, whole, PodSet { namespaces: whole.namespaces.clone(), pods: pods.pods.clone() })
+        })
+    });
+    let (pods, whole, meant) = pairs.find(|(pods, _, meant)| {
+        let is_dns = pods.pods.labels.value("k8s-app") == Some("kube-dns") && own != "kube-system";
+        is_dns || (cluster.knows(own) && !cluster.select(meant).is_empty())
+    })?;
+    let message = format!(
+        "namespaceSelector and podSelector are two peers, so it allows {}, not only {}",
+        describe(cluster, whole),
+        describe(cluster, &meant)
+    );
+    let fix = "remove the dash between the two selectors, so that one peer has both".to_owned();
+    audit.add_for_rule((Check::SplitPeer, Severity::High), rule, (message, fix));
+    Some(pods)
+}
+
+/// The pods that a peer is limited to.
+fn pods_of(peer: &Peer) -> Option<&PodSet> {
+    match peer {
+        Peer::Pods(pods) => Some(pods),
+        Peer::Matching(condition) => match &**condition {
+            Condition::All(parts) => parts
+                .iter()
+                .find_map(|part| if let Condition::Pods(pods) = part { Some(pods) } else { None }),
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
+fn describe(cluster: &Cluster<'_>, pods: &PodSet) -> String {
+    let text = (cluster.input.describe)(&Peer::Pods(pods.clone()));
+    text.strip_prefix("all ")
+        .filter(|_| cluster.select(pods).is_empty() && !pods.pods.is_empty())
+        .unwrap_or(&text)
+        .to_owned()
+}
+
+fn judge(cluster: &Cluster<'_>, pods: &PodSet) -> Outcome {
+    if !cluster.select(pods).is_empty() {
+        return Outcome::Selects;
+    }
+    let namespace = only_namespace(pods);
+    let is_whole = cluster.input.completeness == Completeness::Cluster;
+    // All pods of a namespace that exists are also those that come later.
+    let is_for_later = pods.pods.is_empty()
+        && (*pods == PodSet::default()
+            || namespace.is_some_and(|name| cluster.index.has_namespace(name)));
+    if is_for_later {
+        return Outcome::Selects;
+    }
+    let on_hosts = cluster.with_labels(pods);
+    let similar = namespace.and_then(|namespace| similar_label(cluster, namespace, &pods.pods));
+    let is_known = match (namespace, cluster.input.completeness) {
+        // Every cluster has pods there, so these objects are not all.
+        (Some(name @ "kube-system"), _) => is_whole && cluster.knows(name),
+        (_, Completeness::Cluster) => true,
+        (Some(name), Completeness::Namespaces) => cluster.knows(name),
+        (Some(name), Completeness::WithOperator) => {
+            cluster.knows(name) && (similar.is_some() || !on_hosts.is_empty())
+        }
+        (None, Completeness::Namespaces | Completeness::WithOperator) => false,
+    };
+    if !is_known {
+        return Outcome::Unchecked;
+    }
+    Outcome::Empty(match (similar, named_by_other_label(cluster, pods)) {
+        _ if !on_hosts.is_empty() => format!(
+            "{} uses the host's network, where selectors do not match; name the addresses of the nodes",
+            cluster.names(&on_hosts)
+        ),
+        (Some(label), _) => format!("did you mean {label}? Correct the selector, or remove it"),
+        (None, Some(name)) => format!("select the namespace by the label {NAMESPACE_NAME}={name}"),
+        (None, None) => "correct the selector, or remove it if the pods are gone".to_owned(),
+    })
+}
+
+/// A label of a pod in the namespace that differs by a letter or two from one that no pod has.
+fn similar_label(cluster: &Cluster<'_>, namespace: &str, selector: &Selector) -> Option<String> {
+    let pods = || {
+        cluster
+            .in_namespace(namespace)
+            .iter()
+            .flat_map(|position| cluster.members[*position].selectable())
+    };
+    let listed =
+        selector.requirements.iter().filter_map(|requirement| match &requirement.operator {
+            Operator::In(values) => Some((&*requirement.key, &**values.first()?)),
+            Operator::NotIn(_) | Operator::Exists | Operator::DoesNotExist => None,
+        });
+    selector.labels.iter().chain(listed).find_map(|(key, wanted)| {
+        let values: BTreeSet<&str> = pods().filter_map(|pod| pod.labels.value(key)).collect();
+        let near = values.iter().copied().filter(|value| value.len().abs_diff(wanted.len()) <= 1);
+        let is_close = |value: &&str| {
+            let shared = |one: &mut dyn Iterator<Item = (u8, u8)>| {
+                one.take_while(|(own, other)| own == other).count()
+            };
+            let start = shared(&mut value.bytes().zip(wanted.bytes()));
+            let end = shared(&mut value.bytes().rev().zip(wanted.bytes().rev()));
+            start + end + 2 >= wanted.len().max(value.len()) && wanted.len() > 2
+        };
+        let similar = similar_names(wanted, near).into_iter().find(is_close);
+        similar.filter(|_| !values.contains(wanted)).map(|value| format!("{key}={value}"))
+    })
+}
+
+/// The namespace whose name a selector has as the value of a label that the namespace lacks.
+fn named_by_other_label<'p>(cluster: &Cluster<'_>, pods: &'p PodSet) -> Option<&'p str> {
+    let Namespaces::Labels(selector) = &pods.namespaces else { return None };
+    let mut labels = selector.labels.iter().filter(|(key, _)| *key != NAMESPACE_NAME);
+    let (_, name) = labels.find(|(key, name)| {
+        cluster.index.has_namespace(name)
+            && cluster.index.namespace_labels(name).value(key).is_none()
+    })?;
+    Some(name)
+}

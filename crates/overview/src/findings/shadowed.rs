@@ -1,0 +1,248 @@
+//! Finds rules that never decide, because another rule matches all that they match.
+//!
+//! Selectors are compared by their form, so a finding also holds for pods that come later.
+
+use foldhash::HashMap;
+use netenf_objects::NAMESPACE_NAME;
+use netenf_policy::{
+    Action, DomainCache, Endpoint, Entity, Namespaces, Peer, PodEndpoint, PodSet, Policy, Port,
+    PortMatch, PortRange, Rule, RuleEffect, RuleId, Selector,
+};
+
+use super::Audit;
+use crate::cluster::{Cluster, only_namespace};
+use crate::report::{Check, Severity};
+use crate::rule::{WrittenRule, breadth, is_for_dns, path};
+
+/// A rule with its policy, and its index there.
+type Entry<'a> = (&'a Policy, usize, &'a Rule);
+
+/// The rules of one direction that apply to all pods of a policy, in the order of evaluation.
+struct Applying<'a> {
+    entries: Vec<Entry<'a>>,
+    /// Their positions by a label that a peer requires; `None` for peers that require none.
+    by_label: HashMap<Option<(&'a str, &'a str)>, Vec<usize>>,
+    /// The policies that may apply to some of the pods.
+    policies: Vec<&'a Policy>,
+}
+
+pub(super) fn check(audit: &mut Audit<'_>) {
+    let rules: Vec<&WrittenRule<'_>> =
+        audit.rules().filter(|rule| rule.plain().is_some()).collect();
+    let is_same_list = |rule: &&WrittenRule<'_>, next: &&WrittenRule<'_>| {
+        std::ptr::eq(rule.policy, next.policy) && rule.direction == next.direction
+    };
+    for list in rules.chunk_by(is_same_list) {
+        let applying = Applying::new(audit.cluster, list[0]);
+        for written in list {
+            let Some((policy, index, other)) = applying.shadowing(written) else { continue };
+            let mut place = path(&RuleId::written(policy, index, other), written.direction);
+            if policy.object.whole() != written.policy.object.whole() {
+                place = format!("{} {place}", policy.object);
+            }
+            let (severity, message, fix) = match (other.action, written.parts[0].action) {
+                (first, own) if first == own => (
+                    Severity::Low,
+                    format!("it has no effect: {place} matches all that it matches"),
+                    "remove it, or narrow the other rule",
+                ),
+                (first, _) => {
+                    let verb = match first {
+                        Action::Accept => "allows",
+                        Action::Deny => "denies",
+                        Action::Pass => "passes",
+                    };
+                    let message = format!(
+                        "it never decides: {place} comes first, and {verb} all that it matches"
+                    );
+                    (
+                        Severity::Medium,
+                        message,
+                        "change the order, narrow the other rule, or remove this one",
+                    )
+                }
+            };
+            audit.add_for_rule((Check::Shadowed, severity), written, (message, fix.to_owned()));
+        }
+    }
+}
+
+impl<'a> Applying<'a> {
+    fn new(cluster: &'a Cluster<'a>, rule: &WrittenRule<'a>) -> Self {
+        let own = rule.policy;
+        let namespace = only_namespace(&own.subject).unwrap_or_default().into();
+        let pod = PodEndpoint {
+            labels: own.subject.pods.labels.clone(),
+            ..cluster.index.pod_in(&namespace)
+        };
+        let compiled =
+            cluster.engine().compile_endpoint(&Endpoint::Pod(pod), &DomainCache::default());
+        let selecting =
+            cluster.engine().selecting(rule.direction, &compiled).map(|policy| &**policy);
+        // A staged policy may be about to replace another one, so it is compared only with itself.
+        let mut policies: Vec<&Policy> = selecting
+            .filter(|policy| {
+                !policy.is_staged
+                    && !own.is_staged
+                    && policy.tier.layer == own.tier.layer
+                    && policy.object != own.object
+            })
+            .chain([own])
+            .collect();
+        policies.sort_by_key(|policy| policy.precedence());
+        let covering = policies.iter().filter(|policy| {
+            covers_pods(&policy.subject, &own.subject)
+                && (policy.condition.is_none() || policy.condition == own.condition)
+                && crate::rule::is_written(policy)
+        });
+        let entries: Vec<Entry<'a>> = covering
+            .flat_map(|policy| {
+                let rules = policy.rules(rule.direction).into_iter().flatten().enumerate();
+                rules.map(move |(index, rule)| (*policy, index, rule))
+            })
+            .collect();
+        let mut by_label: HashMap<_, Vec<usize>> = HashMap::default();
+        for (position, (.., rule)) in entries.iter().enumerate() {
+            for peer in &rule.peers {
+                by_label.entry(labels(peer).last()).or_default().push(position);
+            }
+        }
+        Self { entries, by_label, policies }
+    }
+
+    /// The first rule that makes `written` needless.
+    fn shadowing(&self, written: &WrittenRule<'a>) -> Option<Entry<'a>> {
+        let (own, rule) = (written.policy, written.parts[0]);
+        let keys = labels(rule.peers.first()?).map(Some).chain([None]);
+        let mut candidates: Vec<usize> =
+            keys.filter_map(|key| self.by_label.get(&key)).flatten().copied().collect();
+        candidates.sort_unstable();
+        let own_rules = own.rules(written.direction)?;
+        let rules_of = |policy: &&'a Policy| policy.rules(written.direction).into_iter().flatten();
+        let is_shadowing = |(policy, index, other): &Entry<'a>| {
+            if std::ptr::eq(*other, rule) || !covers(other, rule) {
+                return false;
+            }
+            // Beside a rule of another policy for everything, that one is the fault. And Cilium's rules
+            // for DNS also turn on its DNS proxy.
+            let is_needed = (breadth(other).is_some()
+                && policy.object.whole() != own.object.whole())
+                || (own.object.kind.starts_with("Cilium") && is_for_dns(rule));
+            if is_needed && other.action == rule.action {
+                return false;
+            }
+            let is_earlier = match policy.precedence().cmp(&own.precedence()) {
+                std::cmp::Ordering::Equal => {
+                    own_rules[*index..].iter().any(|later| std::ptr::eq(later, rule))
+                }
+                order => order.is_lt(),
+            };
+            let mut of_tier =
+                self.policies.iter().filter(|near| near.tier == policy.tier).flat_map(rules_of);
+            match (is_earlier, policy.tier == own.tier) {
+                (true, true) => true,
+                // What an earlier tier also allows or denies is worth stating again.
+                (true, false) => {
+                    other.action != rule.action && of_tier.all(|near| near.action != Action::Pass)
+                }
+                // Of two equal rules only the later one is reported.
+                (false, true) => {
+                    let is_equal =
+                        covers(rule, other) && covers_pods(&own.subject, &policy.subject);
+                    !is_equal && of_tier.all(|near| near.action == rule.action)
+                }
+                (false, false) => false,
+            }
+        };
+        candidates.into_iter().map(|position| self.entries[position]).find(is_shadowing)
+    }
+}
+
+/// The labels that a peer requires of pods.
+fn labels(peer: &Peer) -> impl Iterator<Item = (&str, &str)> {
+    let pods = if let Peer::Pods(pods) = peer { Some(pods) } else { None };
+    pods.into_iter().flat_map(|pods| pods.pods.labels.iter())
+}
+
+/// Whether `wide` matches every connection that `narrow` matches.
+fn covers(wide: &Rule, narrow: &Rule) -> bool {
+    let is_certain = |rule: &Rule| {
+        rule.effect() == RuleEffect::AsWritten
+            && rule.ports.as_ref().is_none_or(|ports| !ports.is_empty())
+            && rule.subject_condition().is_none()
+            && !rule.is_for_requests()
+    };
+    let has_ports = match (&wide.ports, &narrow.ports) {
+        (None, _) => true,
+        (Some(_), None) => false,
+        (Some(wide), Some(narrow)) => {
+            narrow.iter().all(|port| wide.iter().any(|own| covers_port(own, port)))
+        }
+    };
+    is_certain(wide)
+        && is_certain(narrow)
+        && has_ports
+        && narrow.peers.iter().all(|peer| wide.peers.iter().any(|own| covers_peer(own, peer)))
+}
+
+fn covers_port(wide: &Port, narrow: &Port) -> bool {
+    let (Port::Protocol(PortMatch { protocol, range }), Port::Protocol(narrow)) = (wide, narrow)
+    else {
+        return wide == narrow;
+    };
+    *protocol == narrow.protocol
+        && match (range, &narrow.range) {
+            (PortRange::Any, _) => true,
+            (PortRange::Numbers(first, last), PortRange::Numbers(from, to)) => {
+                first <= from && to <= last
+            }
+            (wide, narrow) => wide == narrow,
+        }
+}
+
+fn covers_peer(wide: &Peer, narrow: &Peer) -> bool {
+    match (wide, narrow) {
+        (Peer::Entity(Entity::All), _)
+        | (Peer::Entity(Entity::Cluster), Peer::Pods(_) | Peer::Nodes(_)) => true,
+        (Peer::Pods(wide), Peer::Pods(narrow)) => covers_pods(wide, narrow),
+        (Peer::Networks { blocks, except }, Peer::Networks { blocks: inner, .. })
+            if wide != narrow =>
+        {
+            inner.iter().all(|inner| {
+                blocks.iter().any(|block| block.contains(inner))
+                    && !except.iter().any(|hole| hole.contains(inner) || inner.contains(hole))
+            })
+        }
+        // What cannot be evaluated may differ although it looks the same.
+        _ => {
+            wide == narrow
+                && !wide
+                    .conditions()
+                    .any(|leaf| matches!(leaf, netenf_policy::Condition::Unknown(_)))
+        }
+    }
+}
+
+fn covers_pods(wide: &PodSet, narrow: &PodSet) -> bool {
+    let of_namespaces = |namespaces: &Namespaces| match namespaces {
+        Namespaces::Named(name) => {
+            Selector::of_labels([(NAMESPACE_NAME, &**name)].into_iter().collect())
+        }
+        Namespaces::Labels(selector) => selector.clone(),
+    };
+    covers_selector(&wide.pods, &narrow.pods)
+        && (wide.namespaces == narrow.namespaces
+            || covers_selector(
+                &of_namespaces(&wide.namespaces),
+                &of_namespaces(&narrow.namespaces),
+            ))
+}
+
+fn covers_selector(wide: &Selector, narrow: &Selector) -> bool {
+    narrow.labels.contains_all(&wide.labels)
+        && wide.requirements.iter().all(|requirement| {
+            let is_implied = narrow.labels.value(&requirement.key).is_some()
+                && requirement.matches(&narrow.labels);
+            is_implied || narrow.requirements.contains(requirement)
+        })
+}

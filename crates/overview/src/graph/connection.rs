@@ -1,0 +1,194 @@
+//! Describes a connection: its state, what decides, and what would allow it.
+
+use ipnet::IpNet;
+use netenf_analysis::monitor::SideVerdict;
+use netenf_analysis::query::qualified_name;
+use netenf_api::Mode;
+use netenf_learn::proposal::Peer;
+use netenf_learn::{ClusterLookup as _, Timestamp};
+use netenf_policy::{DecisionReason, Direction, ExplainedDecision, Layer, Protocol};
+use serde_json::{Value, json};
+
+use crate::cluster::Cluster;
+use crate::command::command;
+use crate::report::{Connection, Decision, EdgeState};
+use crate::rule::{self, DNS_PORTS};
+use crate::traffic::Link;
+
+/// The most addresses and nodes that a connection lists.
+const MAX_PEERS: usize = 5;
+
+pub(super) fn describe(cluster: &Cluster<'_>, link: &Link<'_>) -> Connection {
+    let (edge, verdict) = (&*link.edge, &link.verdict);
+    let (state, doubt) = state(link);
+    let side = |side: &Option<SideVerdict>, direction| {
+        let side = side.as_ref().filter(|_| doubt.is_none())?;
+        let mut decision = decision(&side.decision, direction);
+        if side.is_staged {
+            decision.reason.push_str(" (monitor mode)");
+        }
+        Some(decision)
+    };
+    let ends = [&edge.source.peer, &edge.destination.peer].into_iter().zip(link.members);
+    let others = ends.filter(|(_, member)| member.is_none() && link.is_seen());
+    let is_denied = matches!(state, EdgeState::WouldDeny | EdgeState::Denied);
+    let proposals = verdict
+        .denials()
+        .filter(|_| is_denied)
+        .filter_map(|denial| proposal(cluster, link, denial));
+    Connection {
+        ports: format!("{}/{}", edge.port, edge.protocol.name()),
+        state,
+        count: edge.count,
+        first_seen: edge.first.and_then(time),
+        last_seen: edge.last.and_then(time),
+        peers: others.flat_map(|(peer, _)| addresses(peer)).take(MAX_PEERS).collect(),
+        declared_by: link.declared_by.map(str::to_owned),
+        egress: side(&verdict.egress, Direction::Egress),
+        ingress: side(&verdict.ingress, Direction::Ingress),
+        proposal: proposals.reduce(|egress, ingress| egress + &ingress),
+        commands: if state.is_problem() { commands(cluster, link) } else { Vec::new() },
+        doubt,
+    }
+}
+
+/// The policies and the rule of a decision.
+pub(super) fn decision(decision: &ExplainedDecision, direction: Direction) -> Decision {
+    let (policy, reason) = match &decision.reason {
+        DecisionReason::Rule(rule) => (rule.policy.to_string(), rule::path(rule, direction)),
+        DecisionReason::Isolated(policies) => {
+            (netenf_learn::wording::list_some(policies, 3), "no rule allows it".to_owned())
+        }
+        DecisionReason::Default => (String::new(), "no policy restricts it".to_owned()),
+        reason @ (DecisionReason::NotAPod | DecisionReason::SamePod | DecisionReason::OwnNode) => {
+            (String::new(), reason.to_string())
+        }
+    };
+    Decision { allowed: decision.is_allowed, policy, reason }
+}
+
+/// Adds a connection to those of its edge. What was seen comes before what is declared.
+pub(super) fn merge(known: &mut Vec<Connection>, new: Connection) {
+    let is_same = |own: &&mut Connection| {
+        own.ports == new.ports && (own.state == new.state || new.declared_by.is_some())
+    };
+    // Records of one port are near each other, so a scan of many ports stays cheap.
+    let Some(own) = known.iter_mut().rev().take(64).find(is_same) else { return known.push(new) };
+    own.count = own.count.saturating_add(new.count);
+    own.first_seen = own.first_seen.take().into_iter().chain(new.first_seen).min();
+    own.last_seen = own.last_seen.take().max(new.last_seen);
+    own.declared_by = own.declared_by.take().or(new.declared_by);
+    for (list, more) in [(&mut own.peers, new.peers), (&mut own.commands, new.commands)] {
+        for item in more {
+            if list.len() < MAX_PEERS && !list.contains(&item) {
+                list.push(item);
+            }
+        }
+    }
+}
+
+/// Whether it is DNS or a probe, which nearly every workload has.
+pub(super) fn is_routine(cluster: &Cluster<'_>, link: &Link<'_>) -> bool {
+    let edge = &link.edge;
+    let server = &edge.destination.peer;
+    let is_outside = server.kind.as_deref() == Some("External")
+        && !matches!(server.address, Some(std::net::IpAddr::V4(address)) if address.is_link_local());
+    let is_dns = DNS_PORTS.contains(&edge.port) && !is_outside;
+    let is_probe = edge.source.peer.kind.as_deref() == Some("Node")
+        && edge.protocol == Protocol::Tcp
+        && link.members[1].is_some_and(|server| {
+            cluster.index.is_probe_port(&cluster.members[server].id, edge.port) == Some(true)
+        });
+    is_dns || is_probe
+}
+
+fn state(link: &Link<'_>) -> (EdgeState, Option<String>) {
+    let verdict = &link.verdict;
+    let has_both_pods = verdict.egress.is_some() && verdict.ingress.is_some();
+    let state = match (verdict.denials().next(), &verdict.doubt) {
+        _ if link.violations.iter().any(|(violation, _)| violation.action == Mode::Protect) => {
+            EdgeState::Denied
+        }
+        (_, Some(doubt)) => return (EdgeState::Unknown, Some(doubt.to_string())),
+        (Some(_), None) if !link.is_seen() && !has_both_pods => {
+            let doubt = "the objects do not show the address of the other end, and only a rule for it can allow this";
+            return (EdgeState::Unknown, Some(doubt.to_owned()));
+        }
+        (Some(_), None) => EdgeState::WouldDeny,
+        (None, None) if link.is_seen() => EdgeState::Allowed,
+        (None, None) => EdgeState::Declared,
+    };
+    (state, None)
+}
+
+/// The rule that one end lacks. No rule of its own helps against a denial by a rule, or in a mesh.
+fn proposal(
+    cluster: &Cluster<'_>,
+    link: &Link<'_>,
+    (direction, side): (Direction, &SideVerdict),
+) -> Option<String> {
+    let (DecisionReason::Isolated(_), Layer::Network) = (&side.decision.reason, side.layer) else {
+        return None;
+    };
+    let edge = &link.edge;
+    let (own, other) = direction.subject_and_peer(&edge.source.peer, &edge.destination.peer);
+    let (subject, peer) = direction.subject_and_peer(link.members[0], link.members[1]);
+    let peers: Vec<Value> = match peer {
+        Some(peer) => {
+            let namespace = &cluster.members[peer].id.namespace;
+            vec![rule::pods_peer(own.namespace.as_deref(), namespace, &cluster.selector(peer)?)]
+        }
+        None => {
+            let addresses: std::collections::BTreeSet<_> =
+                other.address.iter().chain(&other.addresses).collect();
+            addresses
+                .into_iter()
+                .map(|address| json!({"ipBlock": {"cidr": IpNet::from(*address).to_string()}}))
+                .collect()
+        }
+    };
+    let rule = rule::network_rule(direction, &peers, [(edge.protocol, edge.port)]);
+    let name = netenf_proposals::text::escaped_line(&qualified_name(&cluster.members[subject?].id));
+    (!peers.is_empty()).then(|| format!("# for {name}\n{}", rule::yaml(direction, &[rule])))
+}
+
+fn commands(cluster: &Cluster<'_>, link: &Link<'_>) -> Vec<String> {
+    let (input, edge) = (cluster.input, &link.edge);
+    let allow = link.violations.iter().filter_map(|(violation, namespace)| {
+        Some(command(&["allow", &violation.id, "-n", (*namespace)?], &[&input.store_flags]))
+    });
+    let mut commands: Vec<String> = allow.collect();
+    let end =
+        |peer: &Peer, member: Option<usize>| match (member, peer.kind.as_deref(), peer.address) {
+            (Some(member), ..) => Some(qualified_name(&cluster.members[member].id)),
+            (None, Some("ApiServer"), _) => Some("apiserver".to_owned()),
+            (None, ..) if !link.is_seen() => {
+                Some(peer.names.first().map_or("world", |name| name).to_owned())
+            }
+            (None, _, Some(std::net::IpAddr::V6(address))) => Some(format!("[{address}]")),
+            (None, _, address) => address.map(|address| address.to_string()),
+        };
+    let ends =
+        end(&edge.source.peer, link.members[0]).zip(end(&edge.destination.peer, link.members[1]));
+    if let Some((from, to)) = ends.filter(|_| commands.is_empty()) {
+        let to = format!("{to}:{}/{}", edge.port, edge.protocol.name());
+        let mut words = vec!["check", "--from", &from, "--to", &to];
+        if !link.verdict.is_denied() {
+            words.push("--assume-protect");
+        }
+        commands.push(command(&words, &[&input.store_flags, &input.object_flags]));
+    }
+    commands
+}
+
+fn addresses(peer: &Peer) -> Vec<String> {
+    match (peer.kind.as_deref(), &peer.name) {
+        (Some("Node"), Some(name)) => vec![name.to_string()],
+        _ if peer.addresses.is_empty() => peer.address.iter().map(ToString::to_string).collect(),
+        _ => peer.addresses.iter().map(ToString::to_string).collect(),
+    }
+}
+
+fn time(time: Timestamp) -> Option<String> {
+    Some(jiff::Timestamp::from_second(time.0 / 1_000_000_000).ok()?.to_string())
+}

@@ -1,0 +1,78 @@
+//! What an overview is made from.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use netenf_analysis::preflight::DeclaredConnection;
+use netenf_analysis::query::QueryContext;
+use netenf_analysis::recorded_traffic::Coverage;
+use netenf_api::Violation;
+use netenf_learn::Workload;
+use netenf_learn::proposal::ObservedEdge;
+use netenf_policy::{Peer, PodEndpoint, Policy, PolicyObject};
+
+/// Followed by the name of a check, the annotation that accepts its findings about an object. Its
+/// value is the reason.
+pub const ACCEPT_ANNOTATION_PREFIX: &str = "networkenforcer.kubewarden.io/accept-";
+
+/// The objects, policies and traffic of a cluster.
+#[derive(Debug)]
+pub struct Input<'a> {
+    /// The objects. Its namespace limits what is reported, not what is evaluated.
+    pub context: QueryContext<'a>,
+    /// The policies as the network plugin evaluates them. Those in monitor mode are staged.
+    pub policies: Vec<Arc<Policy>>,
+    /// How much of the cluster the objects are.
+    pub completeness: Completeness,
+    /// The pods that operators create for custom resources among the objects.
+    pub operands: &'a [(Workload, PodEndpoint)],
+    /// Where policies and Namespaces were read.
+    pub sources: &'a BTreeMap<PolicyObject, Source>,
+    /// The policies that decide nothing, each with the reason.
+    pub idle: Vec<(PolicyObject, String)>,
+    /// What could not be read or evaluated.
+    pub unread: Vec<String>,
+    /// The recorded connections.
+    pub edges: &'a [ObservedEdge],
+    /// When they were recorded.
+    pub coverage: &'a Coverage,
+    /// Whether no connection was dropped at a limit.
+    pub has_all_edges: bool,
+    /// Connections that policies of others denied.
+    pub denials: &'a [Violation],
+    /// The connections that the objects declare.
+    pub declared: &'a [DeclaredConnection],
+    /// The flags that name the store in a suggested command.
+    pub store_flags: Vec<String>,
+    /// The flags that name the files of objects in a suggested command.
+    pub object_flags: Vec<String>,
+    /// Describes a peer of a rule.
+    pub describe: fn(&Peer) -> String,
+}
+
+/// How much of a cluster is known, and so whether a selector without a match is a fault.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Completeness {
+    /// All namespaces and their pods.
+    Cluster,
+    /// The namespaces in which there are workloads.
+    Namespaces,
+    /// Manifests with a role that may create pods, so that any namespace may get more.
+    WithOperator,
+}
+
+/// What an object has besides its spec.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Source {
+    /// Its file, unless it was read from a cluster or from standard input.
+    pub file: Option<String>,
+    /// The reasons in its annotations, by the name of the check that they accept.
+    pub accepted: BTreeMap<String, String>,
+}
+
+impl Input<'_> {
+    /// Whether the objects of a namespace are reported. Cluster-wide ones always are.
+    pub(crate) fn reports(&self, namespace: Option<&str>) -> bool {
+        self.context.namespace.zip(namespace).is_none_or(|(wanted, own)| wanted == own)
+    }
+}

@@ -1,0 +1,83 @@
+//! The audit as Markdown, for a pull request.
+
+use netenf_proposals::text::{escaped, escaped_line};
+
+use crate::report::{Finding, Overview};
+
+/// The namespaces and the findings.
+pub fn markdown(overview: &Overview) -> String {
+    let mut text =
+        format!("## Network policy audit\n\n**{}**\n", markdown_text(&overview.findings_summary()));
+    if !overview.unread.is_empty() {
+        text.push_str("\nThis could not be read or evaluated, so the rest may be wrong:\n\n");
+        text.extend(overview.unread.iter().map(|line| format!("- {}\n", markdown_text(line))));
+    }
+    if overview.namespaces.is_empty() {
+        text.push_str("\nThere are no workloads.\n");
+    } else {
+        text.push_str("\n| Namespace | Workloads | Ingress | Egress | Protect next |\n|---|---|---|---|---|\n");
+    }
+    for namespace in &overview.namespaces {
+        let next =
+            namespace.next.as_ref().map(|next| format!("{}: {}", next.workload, next.reason));
+        text.push_str(&format!(
+            "| {} | {} | {} | {} | {} |\n",
+            markdown_text(&namespace.name),
+            namespace.workloads,
+            namespace.ingress,
+            namespace.egress,
+            markdown_text(&next.unwrap_or_default())
+        ));
+    }
+    if !overview.findings.is_empty() {
+        text.push_str(
+            "\n| Severity | Check | Object and rule | Finding | Fix |\n|---|---|---|---|---|\n",
+        );
+    }
+    text.extend(overview.findings.iter().map(row));
+    text.extend(overview.open_findings().filter_map(proposal));
+    if !overview.notes.is_empty() {
+        text.push('\n');
+    }
+    text.extend(overview.notes.iter().map(|note| format!("- {}\n", markdown_text(note))));
+    text
+}
+
+/// `text` on one line, so that nothing in it is markup, a link or a mention.
+fn markdown_text(text: &str) -> String {
+    let mut plain = String::new();
+    let line = escaped_line(text);
+    for (at, letter) in line.char_indices() {
+        let starts_link =
+            line[at..].starts_with("://") || (letter == '.' && line[..at].ends_with("www"));
+        match letter {
+            '<' => plain.push_str("&lt;"),
+            '&' => plain.push_str("&amp;"),
+            // GitHub finds mentions and links after it has removed backslashes, but not across a comment.
+            '@' | '#' => plain.push_str(&format!("{letter}<!-- -->")),
+            _ if starts_link => plain.push_str(&format!("<!-- -->{letter}")),
+            '\\' | '|' | '`' | '*' | '_' | '[' | ']' | '~' | '$' | '>' => {
+                plain.extend(['\\', letter]);
+            }
+            _ => plain.push(letter),
+        }
+    }
+    plain
+}
+
+fn row(finding: &Finding) -> String {
+    let (severity, fix) = match &finding.accepted {
+        Some(reason) => ("accepted", reason),
+        None => (finding.severity.name(), &finding.fix),
+    };
+    let [place, message, fix] =
+        [&finding.place(), &finding.message, fix].map(|cell| markdown_text(cell));
+    format!("| {severity} | {} | {place} | {message} | {fix} |\n", finding.check.name())
+}
+
+/// The proposal as an indented block, which no text can end.
+fn proposal(finding: &Finding) -> Option<String> {
+    let lines: String =
+        escaped(finding.proposal.as_ref()?).lines().map(|line| format!("    {line}\n")).collect();
+    Some(format!("\nProposal for {}:\n\n{lines}", markdown_text(&finding.place())))
+}

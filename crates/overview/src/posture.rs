@@ -1,0 +1,214 @@
+//! How each workload is protected, and what to do next about it.
+//!
+//! That a policy selects a pod says little, since a rule may allow everything. So the engine is asked
+//! about two strangers on an unusual port: a pod of another namespace, and a public address.
+
+use std::cmp::Reverse;
+use std::net::{IpAddr, Ipv4Addr};
+
+use netenf_api::Mode;
+use netenf_learn::ClusterLookup as _;
+use netenf_learn::wording::pluralize;
+use netenf_policy::{
+    Direction, Endpoint, Labels, Layer, MeshMode, PodEndpoint, PodTraits, Protocol,
+};
+use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::render;
+
+use crate::cluster::{Cluster, Compiled, Member, Verdict};
+use crate::command::command;
+use crate::report::{Counts, NamespaceSummary, NextStep, Posture, Postures};
+use crate::traffic::Traffic;
+
+/// A port that no rule names.
+const UNUSUAL_PORT: (Protocol, u16) = (Protocol::Tcp, 4);
+
+/// A public address that no rule names.
+const STRANGER: IpAddr = IpAddr::V4(Ipv4Addr::new(192, 88, 99, 77));
+
+/// The rank of a step for a workload that has no proposal.
+const WITHOUT_PROPOSAL: u8 = 4;
+
+/// What is known about the protection of a workload.
+pub(crate) struct Status {
+    pub(crate) postures: Postures,
+    /// `None` if nothing is left to protect.
+    pub(crate) next: Option<NextStep>,
+    /// The number of its recorded and declared links as a server.
+    clients: usize,
+}
+
+/// The status of each workload.
+pub(crate) fn statuses(cluster: &Cluster<'_>, traffic: &Traffic<'_>) -> Vec<Status> {
+    let strangers = strangers(cluster);
+    let mut clients = vec![0; cluster.members.len()];
+    for server in traffic.links.iter().filter_map(|link| link.members[1]) {
+        clients[server] += 1;
+    }
+    let status = |(member, clients): (&Member<'_>, usize)| {
+        let [egress, ingress] = Direction::BOTH.map(|direction| {
+            let of_pod = |pod| posture(cluster, direction, pod, &strangers);
+            let of_pods = member.pods.iter().filter(|_| !member.is_host_network).map(of_pod);
+            of_pods.min().unwrap_or(Posture::HostNetwork)
+        });
+        let steps = [(Direction::Ingress, ingress), (Direction::Egress, egress)];
+        let steps = steps.into_iter().filter_map(|side| next_step(cluster, member, side));
+        let next = steps.min_by_key(|step| step.rank);
+        Status { postures: Postures { ingress, egress }, next, clients }
+    };
+    cluster.members.iter().zip(clients).map(status).collect()
+}
+
+/// The reported namespaces with their counts.
+pub(crate) fn namespaces(cluster: &Cluster<'_>, statuses: &[Status]) -> Vec<NamespaceSummary> {
+    let all: Vec<(&Member<'_>, &Status)> = cluster.members.iter().zip(statuses).collect();
+    let groups = all.chunk_by(|(member, _), (next, _)| member.id.namespace == next.id.namespace);
+    let summary = |group: &[(&Member<'_>, &Status)]| {
+        let statuses = || group.iter().map(|(_, status)| *status);
+        // What many others call gains most from a policy.
+        let steps = statuses().filter_map(|status| Some((status.next.as_ref()?, status.clients)));
+        let next = steps.min_by_key(|(step, clients)| (step.rank, Reverse(*clients)));
+        NamespaceSummary {
+            name: group[0].0.id.namespace.to_string(),
+            workloads: group.len(),
+            ingress: count(statuses().map(|status| status.postures.ingress)),
+            egress: count(statuses().map(|status| status.postures.egress)),
+            next: next.map(|(step, _)| step.clone()),
+        }
+    };
+    groups
+        .filter(|group| cluster.input.reports(Some(&group[0].0.id.namespace)))
+        .map(summary)
+        .collect()
+}
+
+/// The command that shows the policies of a workload. Only the audit knows the pods that an
+/// operator has yet to create.
+pub(crate) fn explain_command(cluster: &Cluster<'_>, member: &Member<'_>) -> String {
+    let (input, workload) = (cluster.input, member.short_name());
+    let is_operand = member.has_object && !cluster.index.has_workload(&member.id);
+    let verb: &[&str] = if is_operand { &["audit"] } else { &["explain", &workload] };
+    command(
+        &[verb, &["-n", &member.id.namespace]].concat(),
+        &[&input.store_flags, &input.object_flags],
+    )
+}
+
+fn count(postures: impl Iterator<Item = Posture>) -> Counts {
+    let mut counts = Counts::default();
+    for posture in postures {
+        match posture {
+            Posture::Protected => counts.protected += 1,
+            Posture::Monitored => counts.monitored += 1,
+            Posture::Open | Posture::Unknown | Posture::HostNetwork => counts.open += 1,
+        }
+    }
+    counts
+}
+
+/// A pod in the mesh that no selector names, and an address outside the cluster.
+fn strangers(cluster: &Cluster<'_>) -> [Compiled; 2] {
+    let domain = cluster.input.context.trust_domain.unwrap_or("cluster.local");
+    let pod = PodEndpoint {
+        addresses: if cluster.index.is_for_cilium() { Vec::new() } else { vec![STRANGER] },
+        identity: Some(format!("{domain}/ns/-/sa/-").into()),
+        traits: PodTraits {
+            account: Some("-".into()),
+            account_labels: Some(Labels::default()),
+            mesh: Some(MeshMode::Sidecar),
+            ..PodTraits::default()
+        },
+        ..cluster.index.pod_in(&"-".into())
+    };
+    [Endpoint::Pod(pod), Endpoint::Address(STRANGER)].map(|endpoint| cluster.compile(endpoint))
+}
+
+fn posture(
+    cluster: &Cluster<'_>,
+    direction: Direction,
+    pod: &Compiled,
+    strangers: &[Compiled; 2],
+) -> Posture {
+    let isolating = || {
+        let selecting = cluster.engine().selecting(direction, &pod.rules);
+        selecting.filter(|policy| policy.tier.isolates())
+    };
+    let in_force = || isolating().filter(|policy| !policy.is_staged);
+    let verdicts =
+        strangers.each_ref().map(|peer| cluster.decide(direction, (pod, peer), UNUSUAL_PORT));
+    let is_enforced =
+        cluster.no_enforcer.is_none() || in_force().any(|policy| policy.tier.layer == Layer::Mesh);
+    let enforced = match &verdicts {
+        _ if !is_enforced => Posture::Open,
+        [Verdict::Denied(_), _] => Posture::Protected,
+        [Verdict::Unknown, _] | [_, Verdict::Unknown] => Posture::Unknown,
+        // A guardrail against the internet alone does not isolate a pod, and neither does mutual TLS.
+        [Verdict::Allowed(_), Verdict::Denied(_)] if in_force().next().is_some() => {
+            Posture::Protected
+        }
+        [Verdict::Allowed(_), Verdict::Allowed(_) | Verdict::Denied(_)] => Posture::Open,
+    };
+    let is_monitored = isolating().any(|policy| policy.is_staged);
+    if enforced == Posture::Open && is_monitored { Posture::Monitored } else { enforced }
+}
+
+fn next_step(
+    cluster: &Cluster<'_>,
+    member: &Member<'_>,
+    (direction, posture): (Direction, Posture),
+) -> Option<NextStep> {
+    if matches!(posture, Posture::Protected | Posture::HostNetwork) {
+        return None;
+    }
+    let (input, side) = (cluster.input, direction.name());
+    let (workload, namespace) = (member.short_name(), &*member.id.namespace);
+    let resources = member.resources.iter().filter(|resource| {
+        resource.direction() == Some(render::direction(direction)) && !resource.is_ignored()
+    });
+    let resource: Option<&&Resource> = resources.max_by_key(|resource| resource.mode().is_some());
+    let stored = |verb: &str, more: &[&str]| {
+        let words = [&[verb, &workload, "-n", namespace, "--direction", side], more].concat();
+        command(&words, &[&input.store_flags])
+    };
+    let is_selected = || {
+        cluster
+            .engine()
+            .selecting(direction, &member.pods[0].rules)
+            .any(|policy| policy.tier.isolates())
+    };
+    let (rank, reason, command) = match resource.map(|found| (found.mode(), found)) {
+        Some((Some(Mode::Monitor), policy)) => match policy.violations().len() {
+            0 => (
+                0,
+                format!("{side} is monitored without violations"),
+                stored("promote", &["--protect"]),
+            ),
+            count => {
+                (2, format!("{side} has {}", pluralize(count, "violation")), stored("diff", &[]))
+            }
+        },
+        Some((None, proposal)) => {
+            match proposal.uncovered().iter().filter(|item| !item.accepted).count() {
+                0 => (
+                    1,
+                    format!("{side} has a proposal that covers its traffic"),
+                    stored("promote", &[]),
+                ),
+                count => {
+                    let items = pluralize(count, "uncovered item");
+                    (3, format!("{side} has a proposal with {items}"), stored("diff", &[]))
+                }
+            }
+        }
+        Some((Some(Mode::Protect), _)) | None if is_selected() => {
+            let command = explain_command(cluster, member);
+            (WITHOUT_PROPOSAL + 1, format!("{side} has policies that leave it open"), command)
+        }
+        Some((Some(Mode::Protect), _)) | None => (
+            WITHOUT_PROPOSAL,
+            format!("{side} has no policy"),
+            command(&["derive", "-n", namespace], &[]),
+        ),
+    };
+    Some(NextStep { workload, reason, command, rank })
+}

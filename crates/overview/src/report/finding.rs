@@ -1,0 +1,136 @@
+//! What the audit finds.
+
+use serde::Serialize;
+
+use super::ObjectName;
+
+/// Something that is wrong with a policy, or wider than it needs to be.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Finding {
+    /// The check that found it.
+    pub check: Check,
+    /// How grave it is.
+    pub severity: Severity,
+    /// The policy, or a Namespace.
+    pub object: ObjectName,
+    /// The path of the rule, unless it is about the whole object.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rule: Option<String>,
+    /// What is wrong.
+    pub message: String,
+    /// What to do about it.
+    pub fix: String,
+    /// The rules to review in its place, as YAML.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub proposal: Option<String>,
+    /// The reason in the annotation that accepts it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub accepted: Option<String>,
+    /// The file of the object.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub file: Option<String>,
+    /// The positions of the workloads that it is about.
+    #[serde(skip)]
+    pub(crate) workloads: Vec<usize>,
+}
+
+/// How grave a finding is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Severity {
+    /// The policies can be tidier or tighter.
+    Low,
+    /// A rule does not do what it seems to, or allows far more than is needed.
+    Medium,
+    /// Connections fail, or a workload is not protected although it seems to be.
+    High,
+}
+
+/// What the audit looks for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[expect(missing_docs, reason = "`Check::description` says what each finds")]
+pub enum Check {
+    NotEnforced,
+    NoPod,
+    EmptyPeer,
+    SplitPeer,
+    ServicePort,
+    NoDns,
+    OneSided,
+    AllowsEverything,
+    Metadata,
+    Shadowed,
+    WideRule,
+    UnusedRule,
+}
+
+impl Finding {
+    /// The object and the rule.
+    pub fn place(&self) -> String {
+        match &self.rule {
+            Some(rule) => format!("{} {rule}", self.object),
+            None => self.object.to_string(),
+        }
+    }
+}
+
+impl Severity {
+    /// Its name in the output.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Low => "low",
+            Self::Medium => "medium",
+            Self::High => "high",
+        }
+    }
+}
+
+impl Check {
+    /// All checks.
+    pub const ALL: [Self; 12] = [
+        Self::NotEnforced,
+        Self::NoPod,
+        Self::EmptyPeer,
+        Self::SplitPeer,
+        Self::ServicePort,
+        Self::NoDns,
+        Self::OneSided,
+        Self::AllowsEverything,
+        Self::Metadata,
+        Self::Shadowed,
+        Self::WideRule,
+        Self::UnusedRule,
+    ];
+
+    /// Its name in the output and in annotations.
+    pub const fn name(self) -> &'static str {
+        self.texts().0
+    }
+
+    /// What it finds.
+    pub const fn description(self) -> &'static str {
+        self.texts().1
+    }
+
+    const fn texts(self) -> (&'static str, &'static str) {
+        match self {
+            Self::NotEnforced => ("not-enforced", "Nothing enforces a policy"),
+            Self::NoPod => ("no-pod", "A policy selects no pod"),
+            Self::EmptyPeer => ("empty-peer", "A peer selects no pod"),
+            Self::SplitPeer => {
+                ("split-peer", "Two peers stand where one with both selectors is meant")
+            }
+            Self::ServicePort => {
+                ("service-port", "A rule has the port of a Service, not that of its pods")
+            }
+            Self::NoDns => ("no-dns", "Egress is allowed, but DNS is not"),
+            Self::OneSided => ("one-sided", "One end allows what the other end denies"),
+            Self::AllowsEverything => ("allows-everything", "A rule allows everything"),
+            Self::Metadata => ("metadata", "Pods can reach the cloud's metadata address"),
+            Self::Shadowed => ("shadowed", "Another rule decides all that a rule matches"),
+            Self::WideRule => ("wide-rule", "A rule is far wider than its use"),
+            Self::UnusedRule => ("unused-rule", "No recorded connection used a rule"),
+        }
+    }
+}

@@ -1,0 +1,79 @@
+//! The audit in the Static Analysis Results Interchange Format (SARIF) 2.1.0.
+
+use serde_json::{Value, json};
+
+use crate::report::{Check, Finding, Overview, Severity};
+
+/// The findings as a SARIF log. `line_of` finds the line on which the object of a finding begins.
+pub fn sarif(overview: &Overview, mut line_of: impl FnMut(&Finding) -> Option<usize>) -> Value {
+    let rules = Check::ALL.map(
+        |check| json!({"id": check.name(), "shortDescription": {"text": check.description()}}),
+    );
+    let unread = overview.unread.iter().map(|text| ("error", text));
+    let notifications: Vec<Value> = unread
+        .chain(overview.notes.iter().map(|text| ("note", text)))
+        .map(|(level, text)| json!({"level": level, "message": {"text": plain(text)}}))
+        .collect();
+    let results: Vec<Value> =
+        overview.findings.iter().map(|finding| result(finding, line_of(finding))).collect();
+    json!({
+        "$schema": "https://json.schemastore.org/sarif-2.1.0.json",
+        "version": "2.1.0",
+        "runs": [{
+            "tool": {"driver": {"name": "netenf", "version": env!("CARGO_PKG_VERSION"), "rules": rules}},
+            "invocations": [{
+                "executionSuccessful": overview.unread.is_empty(),
+                "toolExecutionNotifications": notifications,
+            }],
+            "results": results,
+        }],
+    })
+}
+
+fn result(finding: &Finding, line: Option<usize>) -> Value {
+    let level = match finding.severity {
+        Severity::High => "error",
+        Severity::Medium => "warning",
+        Severity::Low => "note",
+    };
+    let place = finding.place();
+    let mut location =
+        json!({"logicalLocations": [{"fullyQualifiedName": place, "kind": "resource"}]});
+    if let Some(file) = &finding.file {
+        location["physicalLocation"] = json!({"artifactLocation": {"uri": uri(file)}, "region": {"startLine": line.unwrap_or(1)}});
+    }
+    let mut result = json!({
+        "ruleId": finding.check.name(),
+        "level": level,
+        "message": {"text": plain(&format!("{place}: {}. Fix: {}", finding.message, finding.fix))},
+        "locations": [location],
+    });
+    if let Some(proposal) = &finding.proposal {
+        result["properties"] = json!({"proposal": proposal});
+    }
+    if let Some(reason) = &finding.accepted {
+        result["suppressions"] = json!([{"kind": "inSource", "justification": reason}]);
+    }
+    result
+}
+
+/// In a message, brackets are links and braces are placeholders (sections 3.11.5 and 3.11.6).
+fn plain(text: &str) -> String {
+    text.replace('\\', r"\\")
+        .replace('[', r"\[")
+        .replace(']', r"\]")
+        .replace('{', "{{")
+        .replace('}', "}}")
+}
+
+/// A path as a reference to a URI.
+fn uri(path: &str) -> String {
+    let path = path.replace('\\', "/");
+    let encode = |byte: u8| match byte {
+        b'/' | b'-' | b'.' | b'_' | b'~' => char::from(byte).to_string(),
+        _ if byte.is_ascii_alphanumeric() => char::from(byte).to_string(),
+        _ => format!("%{byte:02X}"),
+    };
+    let encoded: String = path.strip_prefix("./").unwrap_or(&path).bytes().map(encode).collect();
+    if encoded.starts_with('/') { format!("file://{encoded}") } else { encoded }
+}
