@@ -50,6 +50,8 @@ fn completes_for_kubectl() {
     let candidates_for = |words: &[&str]| complete(&environment, words);
     candidates::assert_candidates(candidates_for);
     insta::assert_snapshot!(candidates_for(&[""]), @"
+    audit	Show how exposed each namespace is, and what is wrong with anybody's policies
+    map	Draw the workloads, their traffic and what policies allow, as one HTML file
     learn	Learn from traffic and propose policies
     derive	Derive policies from manifests, before there is any traffic
     apply	Apply manifests with their derived policies, policies first
