@@ -23,7 +23,7 @@ DIST_BUILD ?= $(CURDIR)/target/dist-build
 # Where the archives will be published. Without it, krew needs --archive.
 DIST_URL ?= file://$(CURDIR)/target/dist
 
-.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance test-vm soak test-e2e test-kernel build static-agent image dist-tools dist demo fmt lint test test-unit test-cli test-fuzz test-interop test-cluster test-image fuzz generate bench-tools bench bench-review bench-cluster bench-node score doc clean
+.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance test-vm soak test-e2e test-kernel build static-agent image dist-tools dist demo fmt lint test test-unit test-cli test-fuzz test-interop test-cilium test-cluster test-image fuzz generate bench-tools bench bench-review bench-cluster bench-node score doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -119,6 +119,9 @@ test-fuzz: toolchain ## A short run of the fuzzers, with a fixed seed
 
 test-interop: toolchain ## Genuine Kubernetes code, kubectl, kube-network-policies and an OpenTelemetry Collector beside ours
 	@tests/run.sh interop
+
+test-cilium: toolchain ## A long comparison with Cilium's evaluator: 133,000 connections; not part of `make test`
+	NETENF_CILIUM_CLUSTERS=1000 $(CARGO) test --locked $(ALL) --test interop -- --nocapture cilium::
 
 test-cluster: toolchain ## The agent, the plugin and the chart against a genuine API server
 	@tests/run.sh cluster

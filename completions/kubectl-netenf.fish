@@ -1091,7 +1091,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l 
 calico\t'Calico: Goldmane'
 istio\t'Istio ambient: ztunnel'
 netenf\t'The agent: flows -o json on a cluster, or node --output'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l cluster-state -d 'The cluster\'s objects, to identify the workloads of pods: a file, a folder or -' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l cluster-state -d 'The cluster\'s objects, to identify workloads and denying policies: a file, a folder or -' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l first -d 'Show only the first N matches' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l last -d 'Show only the last N matches' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s o -l output -d 'Output: compact, wide, json (records that learn accepts) or a template' -r -f -a "compact\t''

@@ -1163,7 +1163,7 @@ _arguments "${_arguments_options[@]}" : \
 calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
 netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
-'*--cluster-state=[The cluster'\''s objects, to identify the workloads of pods\: a file, a folder or -]:PLACE:_files' \
+'*--cluster-state=[The cluster'\''s objects, to identify workloads and denying policies\: a file, a folder or -]:PLACE:_files' \
 '(--last)--first=[Show only the first N matches]:N:_default' \
 '--last=[Show only the last N matches]:N:_default' \
 '-o+[Output\: compact, wide, json (records that learn accepts) or a template]:FORMAT:(compact wide json jsonpath= go-template= custom-columns=)' \

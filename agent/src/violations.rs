@@ -9,10 +9,12 @@ use std::mem;
 use std::sync::{PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
-use netenf_analysis::monitor::{DeniedTraffic, Monitor, MonitoredPolicy, to_violation};
+use netenf_analysis::monitor::{
+    Comparison, DeniedTraffic, Monitor, MonitoredPolicy, describe_edge, to_violation,
+};
 use netenf_api::{Backend, Violation};
 use netenf_learn::Timestamp;
-use netenf_learn::proposal::{Funnel, LearningResult};
+use netenf_learn::proposal::{Funnel, LearningResult, ObservedEdge};
 use netenf_objects::Index;
 use netenf_proposals::lifecycle::ResourceKind;
 
@@ -41,6 +43,17 @@ pub(crate) struct ViolationTracker {
     reclassified: Funnel,
     /// The policies of the last evaluation. Only what changed since is compiled again.
     monitor: Monitor,
+    /// The connections so far on which the source and the policies disagree.
+    pub(crate) differences: Differences,
+}
+
+/// Numbers of connections whose reported verdict is not that of the policies.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Differences {
+    /// The source reports them as denied.
+    pub(crate) denied: u64,
+    /// The source reports them as allowed.
+    pub(crate) allowed: u64,
 }
 
 /// The policies of `backend` in the cache that are not being deleted, ready to evaluate
@@ -71,9 +84,11 @@ impl ViolationTracker {
         self.keep_new(&mut result);
         self.evaluated_until = self.evaluated_until.max(result.window.map(|(_, last)| last));
         let has_traffic = !result.edges.is_empty() || !result.denials.is_empty();
-        let denied = if has_traffic && !policies.is_empty() {
-            self.monitor.update(index.read().unwrap_or_else(PoisonError::into_inner), policies);
-            find_in_parts(index, &self.monitor, &mut result)
+        let lock_index = || index.read().unwrap_or_else(PoisonError::into_inner);
+        let has_policies = || !policies.is_empty() || !lock_index().plugin_policies().is_empty();
+        let denied = if has_traffic && has_policies() {
+            self.monitor.update(lock_index(), policies);
+            find_in_parts(index, &self.monitor, &mut result, &mut self.differences)
         } else {
             Vec::new()
         };
@@ -130,12 +145,33 @@ impl ViolationTracker {
     }
 }
 
-/// Calls [`Monitor::find_violations`] for a part of the traffic at a time, and unlocks the index in
+impl Differences {
+    /// Adds those of a comparison. An example is logged whenever a number gets another digit.
+    fn add(&mut self, comparison: &Comparison) {
+        let add = |total: &mut u64, edges: &[ObservedEdge], reported: &str| {
+            let digits = total.checked_ilog10();
+            *total += edges.iter().map(|edge| edge.count).sum::<u64>();
+            if let Some(edge) = edges.first().filter(|_| total.checked_ilog10() > digits) {
+                tracing::warn!(
+                    reported,
+                    connections = *total,
+                    example = describe_edge(edge),
+                    "the policies decide otherwise than the source reports; kubectl netenf check shows why"
+                );
+            }
+        };
+        add(&mut self.denied, &comparison.only_reported, "denied");
+        add(&mut self.allowed, &comparison.only_evaluated, "allowed");
+    }
+}
+
+/// Finds violations and differences for a part of the traffic at a time, and unlocks the index in
 /// between: learning needs the index too, and waits while another thread waits to change it.
 fn find_in_parts(
     index: &RwLock<Index>,
     monitor: &Monitor,
     result: &mut LearningResult,
+    differences: &mut Differences,
 ) -> Vec<DeniedTraffic> {
     let (edges, denials) = (mem::take(&mut result.edges), mem::take(&mut result.denials));
     let (mut edges, mut denials) = (edges.into_iter(), denials.into_iter());
@@ -149,6 +185,7 @@ fn find_in_parts(
         let started = Instant::now();
         let index = index.read().unwrap_or_else(PoisonError::into_inner);
         denied.extend(monitor.find_violations(&index, result));
+        differences.add(&monitor.compare_with_source(&index, result));
         drop(index);
         // Each part compiles its endpoints, so small parts would take long in total.
         size = if started.elapsed() < LOCK_TIME / 2 { size * 2 } else { (size / 2).max(1) };

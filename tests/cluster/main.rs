@@ -25,6 +25,7 @@ mod istio;
 mod kubeconfig;
 mod kubectl;
 mod kubectl_conventions;
+mod languages;
 mod lease;
 mod lifecycle;
 mod lifecycle_table;

@@ -53,7 +53,12 @@ fn with_watched_kinds(yaml: &str) -> anyhow::Result<String> {
     let missing = |line: &str| format!("agent/rbac.yaml lacks the line {:?}", line.trim_end());
     let (before, rest) = yaml.split_once(BEGIN).with_context(|| missing(BEGIN))?;
     let (_, after) = rest.split_once(END).with_context(|| missing(END))?;
-    let watched = rules(Kind::all().flat_map(Kind::resources), "list, watch");
+    let whole = Kind::all().filter(|kind| kind.object_name().is_none());
+    let mut watched = rules(whole.flat_map(Kind::resources), "list, watch");
+    for (kind, name) in Kind::all().filter_map(|kind| Some((kind, kind.object_name()?))) {
+        let rule = rules(std::iter::once(kind.resource()), "list, watch");
+        watched += &rule.replace("  verbs:", &format!("  resourceNames: [{name}]\n  verbs:"));
+    }
     Ok([before, BEGIN, &watched, END, after].concat())
 }
 

@@ -91,6 +91,7 @@ impl FlushTask {
         learning.enqueue(changed);
         learning.status.set_learned(&funnel, edges, until, now());
         learning.metrics.set_learned(learning.source.name(), &funnel, edges, proposals);
+        learning.metrics.set_differences(violations.differences);
         learning.metrics.observe_flush(started.elapsed());
         let counts = SavedCounts { collected: now(), until, is_final: false, objects: waiting };
         let counts = saves_counts.then_some(counts);

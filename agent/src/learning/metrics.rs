@@ -10,6 +10,8 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 
+use crate::violations::Differences;
+
 /// The metrics of [`Learning`](super::Learning). Each gauge restarts at 0 when this replica becomes
 /// the leader.
 #[derive(Debug, Clone)]
@@ -24,6 +26,7 @@ pub(crate) struct Metrics {
     edges: Gauge,
     proposals: Gauge,
     violations_dropped: Gauge,
+    differences: Family<[(&'static str, &'static str); 1], Gauge>,
     flush_duration: Histogram,
     flush_pause: Histogram,
 }
@@ -51,6 +54,7 @@ impl Metrics {
             edges: Gauge::default(),
             proposals: Gauge::default(),
             violations_dropped: Gauge::default(),
+            differences: Family::default(),
             // From 1 millisecond to 16 seconds.
             flush_duration: Histogram::new(exponential_buckets(0.001, 4.0, 8)),
             // From 1 to 512 milliseconds.
@@ -89,6 +93,12 @@ impl Metrics {
             "Distinct violations that were dropped because their policy had too many between two writes",
             metrics.violations_dropped.clone(),
         );
+        registry.register(
+            "verdict_differences",
+            "Connections on which the source and the policies of Cilium, Calico or Istio disagree",
+            metrics.differences.clone(),
+        );
+        metrics.set_differences(Differences::default());
         registry.register("flows", "Observations by outcome and reason", metrics.flows.clone());
         registry.register(
             "flush_duration_seconds",
@@ -126,6 +136,12 @@ impl Metrics {
         self.lost.set(saturating(funnel.lost));
         self.edges.set(edges.try_into().unwrap_or(i64::MAX));
         self.proposals.set(proposals.try_into().unwrap_or(i64::MAX));
+    }
+
+    pub(super) fn set_differences(&self, Differences { denied, allowed }: Differences) {
+        for (verdict, count) in [("denied", denied), ("allowed", allowed)] {
+            self.differences.get_or_create(&[("reported", verdict)]).set(saturating(count));
+        }
     }
 
     pub(super) fn observe_flush(&self, duration: Duration) {

@@ -232,7 +232,7 @@ impl Args {
                 global,
                 live.filter(|_| place.as_os_str() == CLUSTER),
                 place,
-                derivation,
+                (derivation, inputs),
                 (self.fail_on, is_json),
             );
         }

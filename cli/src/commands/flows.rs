@@ -57,7 +57,7 @@ pub(crate) struct Args {
     /// Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C
     #[arg(short, long, short_alias = 'w', alias = "watch", conflicts_with = "files")]
     follow: bool,
-    /// The cluster's objects, to identify the workloads of pods: a file, a folder or -
+    /// The cluster's objects, to identify workloads and denying policies: a file, a folder or -
     #[arg(long, value_name = "PLACE")]
     cluster_state: Vec<PathBuf>,
     /// Count connections by source and destination instead of listing flows
@@ -107,7 +107,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let (mut source, filter) = if args.input.files.is_empty() {
         args.open_agent(global)?
     } else {
-        (Source::Recording(Box::new(args.input.replay()?)), filter)
+        (Source::recording(args.input.replay()?, &index), filter)
     };
     let filter = filter.with_index(&index);
     let has_flows = if args.group {
@@ -166,7 +166,9 @@ impl Args {
             LimitedPrinter::new(self.first, self.last.or(is_tail.then_some(EARLIER_FLOWS)));
         let mut packets = ReportedPackets::default();
         source.read(filter, |item| {
-            let Item::Record(record, json) = item else { return lines.flush().map(|()| true) };
+            let Item::Record(record, json, rule) = item else {
+                return lines.flush().map(|()| true);
+            };
             let raw = || escaped_json(String::from_utf8_lossy(json).trim_end());
             match (record, self.output) {
                 // Learning needs the replies, as they show which connections succeeded.
@@ -186,7 +188,11 @@ impl Args {
                         && (self.raw || packets.add(flow)) =>
                 {
                     let is_wide = self.output == Format::Wide;
-                    lines.add(&if is_wide { line::wide(flow) } else { line::compact(flow) })?;
+                    lines.add(&if is_wide {
+                        line::wide(flow, rule)
+                    } else {
+                        line::compact(flow)
+                    })?;
                 }
                 (Record::Flow(_) | Record::Lost(_) | Record::NodeStatus(_), _) => {}
             }
@@ -206,7 +212,7 @@ impl Args {
         let mut learner = Learner::new(Config::default(), Arc::clone(index));
         let mut groups = group::Groups::default();
         source.read(filter, |item| {
-            let Item::Record(Record::Flow(flow), _) = item else { return Ok(true) };
+            let Item::Record(Record::Flow(flow), ..) = item else { return Ok(true) };
             if !filter.matches_connection(flow) {
                 return Ok(true);
             }

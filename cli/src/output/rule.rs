@@ -85,6 +85,7 @@ fn condition(whole: &Condition) -> String {
         Condition::Mesh(MeshMode::Outside) => "outside the mesh".to_owned(),
         Condition::Mesh(MeshMode::Ambient) => "in ambient mode".to_owned(),
         Condition::Mesh(MeshMode::Sidecar) => "with a sidecar".to_owned(),
+        Condition::Mesh(MeshMode::Waypoint) => "a waypoint".to_owned(),
         Condition::Identity(principal) if *principal.0 == *"*" => "in the mesh".to_owned(),
         Condition::Identity(principal) => principal.0.to_string(),
         Condition::Waypoint(None) => "at a waypoint".to_owned(),

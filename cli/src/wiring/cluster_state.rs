@@ -11,7 +11,7 @@ use netenf_input::Input;
 use netenf_learn::label::LabelRules;
 use netenf_objects::object::{Detail, Entry, read_objects};
 use netenf_objects::translation::UnsupportedPolicy;
-use netenf_objects::translation::{PolicyDocument, PolicyKind, Scope};
+use netenf_objects::translation::{CILIUM_SETTINGS, PolicyDocument, PolicyKind, Scope};
 use netenf_objects::{Diagnostic, Index, Object};
 use netenf_workflow::UserMessage;
 
@@ -22,6 +22,9 @@ use crate::output::Reporter;
 /// The command that prints all cluster objects that learning uses.
 pub(crate) const GET_STATE: &str =
     "kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol -A -o yaml";
+
+/// The location of problems with the objects of a cluster.
+const CLUSTER: &str = "the cluster";
 
 /// How much of a file is read at once.
 const BUFFER_SIZE: usize = 256 << 10;
@@ -104,23 +107,56 @@ impl ClusterObjects {
         cluster: &Connection,
         namespace: Option<&str>,
     ) -> Result<(), CommandError> {
-        let location = "the cluster";
-        let forbidden = cluster.list_objects(namespace, policy_resources(), |list| {
+        let mut forbidden = cluster.list_objects(namespace, policy_resources(), |list| {
             self.declare(list.as_bytes());
-            // Reading from memory does not fail.
-            let _ = read_objects(location, list.as_bytes(), Detail::Used, &mut |entry| {
-                self.add(entry, None);
-            });
+            self.add_list(list);
         })?;
         self.is_incomplete = !forbidden.is_empty();
-        if self.is_incomplete {
+        forbidden.extend(self.fetch_referenced(cluster)?);
+        if !forbidden.is_empty() {
             let message = format!(
                 "you may not list all {}; ask for the chart's ClusterRole that ends with -cluster-reader",
                 forbidden.join(", ")
             );
-            self.diagnostics.insert(0, Diagnostic { location: location.to_owned(), message });
+            self.diagnostics.insert(0, Diagnostic { location: CLUSTER.to_owned(), message });
         }
         Ok(())
+    }
+
+    /// Adds the settings of Cilium and Istio, and the service accounts, as far as policies depend on
+    /// them. Returns what the user may not list.
+    fn fetch_referenced(
+        &mut self,
+        cluster: &Connection,
+    ) -> Result<Vec<&'static str>, CommandError> {
+        let mut forbidden = Vec::new();
+        if self.index.is_for_cilium()
+            && !cluster.list_config_maps_named(None, CILIUM_SETTINGS, |list| self.add_list(list))?
+        {
+            forbidden.push("configmaps named cilium-config");
+        }
+        let namespaces: Vec<String> =
+            self.index.istiod_namespaces().into_iter().map(str::to_owned).collect();
+        for namespace in &namespaces {
+            let add = |list: &str| self.add_list(list);
+            if !cluster.list_config_maps_named(Some(namespace), "istio", add)? {
+                forbidden.push("configmaps named istio");
+            }
+        }
+        if self.index.needs_service_accounts()
+            && !cluster.list_service_accounts(|list| self.add_list(list))?
+        {
+            forbidden.push("serviceaccounts");
+        }
+        forbidden.dedup();
+        Ok(forbidden)
+    }
+
+    fn add_list(&mut self, list: &str) {
+        // Reading from memory does not fail.
+        let _ = read_objects(CLUSTER, list.as_bytes(), Detail::Used, &mut |entry| {
+            self.add(entry, None);
+        });
     }
 
     /// Adds the objects of `paths`, which are the values of `flag`. A folder is read with its

@@ -10,7 +10,9 @@ use netenf_derive::{
     Binding, Derivation, Document, Documents, FindingKind, Hints, NoEnforcer, Options, Plugin,
     Symbol,
 };
-use netenf_objects::object::Detail;
+use netenf_objects::Object;
+use netenf_objects::object::{Detail, parse_object};
+use netenf_objects::translation::CILIUM_SETTINGS;
 
 use super::cluster_state::{GET_STATE, read_files};
 use crate::error::CommandError;
@@ -205,6 +207,24 @@ impl Inputs {
         )?;
         cluster.list_route_classes(&mut add)?;
         Ok(())
+    }
+
+    /// The objects that policies of network plugins and meshes refer to.
+    pub(crate) fn referenced_objects(&self) -> Vec<Object> {
+        let all = self.cluster.objects.iter().chain(&self.manifests.objects);
+        let referenced = all.filter(|document| match document.kind() {
+            "Namespace" | "Service" | "ServiceAccount" | "EndpointSlice" | "Node" => true,
+            "ConfigMap" => [CILIUM_SETTINGS, "istio"].contains(&document.name()),
+            _ => false,
+        });
+        let objects = referenced.filter_map(|document| {
+            let mut value = document.value.clone();
+            if !["Namespace", "Node"].contains(&document.kind()) {
+                value["metadata"]["namespace"] = (*document.namespace).into();
+            }
+            parse_object(document.kind(), value).ok()
+        });
+        objects.collect()
     }
 
     /// The native policies of this name in the cluster and in the manifests.

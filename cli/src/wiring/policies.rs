@@ -7,6 +7,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use netenf_analysis::expected_pods::ExpectedPods;
 use netenf_analysis::query::{
     PolicyScope, QueryContext, RecordedSelectors, applicable_policies, in_scope, trust_domain,
     written_authorization_policy,
@@ -17,7 +18,7 @@ use netenf_api::PeerRef;
 use netenf_learn::Workload;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::{Diagnostic, Index, Object};
-use netenf_policy::{Labels, Layer, PodEndpoint, Policies, Policy};
+use netenf_policy::{Labels, Layer, PodEndpoint, Policy};
 use netenf_store::{Resource, ResourceKey};
 
 use super::cluster_state::{ClusterObjects, GET_STATE, report_diagnostics};
@@ -28,7 +29,7 @@ use crate::output::{escaped, pluralize, report};
 
 mod ignored;
 
-use ignored::{IgnoredPolicy, find_ignored, ignore_istio_policies};
+use ignored::{IgnoredPolicy, find_ignored};
 
 /// The flags for policies and objects, besides the folder of `--dir`.
 #[derive(Debug, Clone, Default, clap::Args)]
@@ -99,15 +100,14 @@ impl PolicyInput {
         Ok(policies)
     }
 
-    /// Like [`Self::read`], for manifests, whose pods have no mesh identity: our policies for Istio
-    /// are reported and left out.
-    pub(crate) fn read_network_policies(
+    /// Like [`Self::read`], with `objects` that the policies may refer to. Those that are read replace
+    /// them.
+    pub(crate) fn read_beside(
         &self,
         global: &GlobalArgs,
+        objects: Vec<Object>,
     ) -> Result<LoadedPolicies, CommandError> {
-        let mut loaded = self.load(global)?;
-        let of_mesh = loaded.policies.extract_if(.., |policy| policy.tier.layer == Layer::Mesh);
-        loaded.ignored.extend(ignore_istio_policies(of_mesh, &mut loaded.diagnostics));
+        let loaded = self.read_sources(global, objects)?.policies(PolicyScope::InForce);
         report_diagnostics(loaded.diagnostics.iter());
         Ok(loaded)
     }
@@ -125,7 +125,7 @@ impl PolicyInput {
                 (input.load(&GlobalArgs { dir: None, ..global.clone() })?, self.load(global)?)
             }
             None => {
-                let sources = self.read_sources(global)?;
+                let sources = self.read_sources(global, Vec::new())?;
                 (
                     sources.policies(PolicyScope::InForce),
                     sources.policies(PolicyScope::AssumeProtect),
@@ -140,10 +140,14 @@ impl PolicyInput {
     fn load(&self, global: &GlobalArgs) -> Result<LoadedPolicies, CommandError> {
         let scope =
             if self.assume_protect { PolicyScope::AssumeProtect } else { PolicyScope::InForce };
-        Ok(self.read_sources(global)?.policies(scope))
+        Ok(self.read_sources(global, Vec::new())?.policies(scope))
     }
 
-    fn read_sources(&self, global: &GlobalArgs) -> Result<Sources, CommandError> {
+    fn read_sources(
+        &self,
+        global: &GlobalArgs,
+        known: Vec<Object>,
+    ) -> Result<Sources, CommandError> {
         let has_store = global.folder().is_some() || global.cluster.is_some();
         let session = has_store.then(|| Session::open(global)).transpose()?;
         if session.is_none() && self.filename.is_empty() && self.cluster_state.is_empty() {
@@ -151,7 +155,7 @@ impl PolicyInput {
                 "add --dir, -f or --cluster-state, for example with the output of {GET_STATE}"
             )));
         }
-        let objects = self.read_objects(global)?;
+        let objects = self.read_objects(global, known)?;
         let of_policies: Vec<Diagnostic> = objects.policy_diagnostics().collect();
         let ClusterObjects { index, policies, mut diagnostics, is_incomplete, .. } = objects;
         diagnostics.extend(of_policies);
@@ -165,10 +169,15 @@ impl PolicyInput {
         })
     }
 
-    /// Reads the objects of `--cluster-state`, then those of `--filename`.
-    fn read_objects(&self, global: &GlobalArgs) -> Result<ClusterObjects, CommandError> {
+    /// Reads the objects of `--cluster-state`, then those of `--filename`, after the `known` ones.
+    fn read_objects(
+        &self,
+        global: &GlobalArgs,
+        known: Vec<Object>,
+    ) -> Result<ClusterObjects, CommandError> {
         let namespace = global.selected_namespace();
         let mut objects = ClusterObjects::default();
+        objects.index = Index::of(known);
         if let Some(cluster) = &global.cluster {
             objects.fetch(cluster, namespace)?;
         }
@@ -369,9 +378,9 @@ impl LoadedPolicies {
         Reachability::new(&self.policies)
     }
 
-    /// The policies in the order of their evaluation.
-    pub(crate) fn interpreter(&self) -> Policies<'_> {
-        Policies::new(self.policies.iter().map(|policy| &**policy))
+    /// The policies, for pods that do not run yet.
+    pub(crate) fn for_expected_pods(&self) -> ExpectedPods<'_> {
+        ExpectedPods::new(&self.index, &self.policies)
     }
 
     /// The kinds and names of policies that are not evaluated.

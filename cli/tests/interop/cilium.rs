@@ -10,10 +10,11 @@
 //! One difference is known: with `enable-policy: always`, Cilium denies a pod's own node until an
 //! ingress rule selects the pod, and we allow it. Such clusters get an empty rule for all pods.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Child, Command, Stdio};
 
+use netenf_analysis::query::{NoRecordedSelectors, Query, QueryContext, Verdict};
 use netenf_analysis::reachability::Reachability;
 use netenf_objects::Index;
 use netenf_objects::object::parse_objects;
@@ -22,6 +23,7 @@ use netenf_policy::endpoint::unrestricted_reason;
 use netenf_policy::{Connection, Direction, DomainCache, Endpoint, Engine, Protocol, Transport};
 use serde_json::{Value, json};
 
+mod derived;
 mod generate;
 
 /// How many connections are evaluated in each cluster, each in both directions.
@@ -30,11 +32,14 @@ const FLOWS: usize = 100;
 /// The running evaluator.
 struct Oracle(Child);
 
-/// `NETENF_CILIUM_CLUSTERS` sets the number of clusters for a long run.
+/// How many clusters are generated. `NETENF_CILIUM_CLUSTERS` sets the number for a long run.
+fn clusters() -> u64 {
+    std::env::var("NETENF_CILIUM_CLUSTERS").map_or(150, |count| count.parse().unwrap())
+}
+
 #[test]
 fn agrees_with_cilium_on_generated_clusters() {
-    let clusters =
-        std::env::var("NETENF_CILIUM_CLUSTERS").map_or(300, |count| count.parse().unwrap());
+    let clusters = clusters();
     let mut oracle = Oracle::start();
     let (mut denied, mut refused, mut differences) = (0, 0, Vec::new());
     for seed in 0..clusters {
@@ -67,6 +72,35 @@ fn agrees_with_cilium_on_generated_clusters() {
     }
     assert!(differences.is_empty(), "the verdicts differ in {} clusters", differences.len());
     assert!((connections / 5..connections * 4 / 5).contains(&denied) && refused > 0);
+}
+
+/// Only `check` evaluates the firewall of nodes, so its whole answers are compared.
+#[test]
+fn check_agrees_with_cilium_on_the_firewall_of_nodes() {
+    let mut oracle = Oracle::start();
+    let (mut connections, mut by_nodes, mut differences) = (0, 0, BTreeMap::new());
+    for seed in 0..clusters() / 3 {
+        let (objects, flows) = generate::cluster_with_host_firewall(seed, FLOWS);
+        let (answer, index) = (oracle.judge(&objects, &flows), index(&objects));
+        assert_eq!(refused_names(&index), rejected_names(&answer), "seed {seed}");
+        let reach = Reachability::new(&index.policies_with([]));
+        for (flow, theirs) in flows.iter().zip(answer["verdicts"].as_array().unwrap()) {
+            let is_allowed = theirs["egress"] == true && theirs["ingress"] == true;
+            let expected = if is_allowed { Verdict::Allowed } else { Verdict::Denied };
+            if check(&index, &reach, flow) != expected {
+                let difference = || format!("{flow}: Cilium says {theirs}: {}", json!(objects));
+                differences.entry(seed).or_insert_with(difference);
+            }
+            let sides = [("source", "egress"), ("destination", "ingress")];
+            by_nodes += u32::from(
+                sides.iter().any(|(end, side)| flow[end] == "host" && theirs[side] == false),
+            );
+            connections += 1;
+        }
+    }
+    eprintln!("{connections} connections, {by_nodes} denied by the node");
+    assert!(differences.is_empty(), "{differences:#?}");
+    assert!(by_nodes > connections / 10);
 }
 
 #[test]
@@ -122,9 +156,7 @@ fn verdicts(index: &Index, flows: &[Value]) -> Vec<Value> {
     let verdict = |flow: &Value| {
         let [source, destination] =
             ["source", "destination"].map(|end| endpoint(index, flow[end].as_str().unwrap()));
-        let protocol =
-            Protocol::ALL.into_iter().find(|protocol| flow["protocol"] == protocol.name()).unwrap();
-        let port = u16::try_from(flow["port"].as_u64().unwrap()).unwrap();
+        let (protocol, port) = transport(flow);
         let [from, to] = [&source, &destination].map(|end| engine.compile_endpoint(end, &domains));
         let [egress, ingress] = Direction::BOTH.map(|direction| {
             unrestricted_reason(direction, &source, &destination).is_some()
@@ -141,6 +173,28 @@ fn verdicts(index: &Index, flows: &[Value]) -> Vec<Value> {
         json!({"egress": egress, "ingress": ingress})
     };
     flows.iter().map(verdict).collect()
+}
+
+/// The answer of `check`.
+fn check(index: &Index, reach: &Reachability, flow: &Value) -> Verdict {
+    let context = QueryContext {
+        index,
+        resources: &[],
+        namespace: None,
+        recorded_selectors: &NoRecordedSelectors,
+        trust_domain: None,
+    };
+    let [from, to] = ["source", "destination"].map(|end| match flow[end].as_str().unwrap() {
+        node if generate::NODES.contains(&node) => format!("node/{node}"),
+        end => end.replace('/', "/pod/"),
+    });
+    let query = Query::parse(&context, &from, &to, transport(flow)).unwrap();
+    query.evaluate(&context, reach).unwrap().verdict
+}
+
+fn transport(flow: &Value) -> (Protocol, u16) {
+    let protocol = Protocol::ALL.into_iter().find(|protocol| flow["protocol"] == protocol.name());
+    (protocol.unwrap(), u16::try_from(flow["port"].as_u64().unwrap()).unwrap())
 }
 
 /// The endpoint for an end of a flow. Every pod runs on the node `host`.

@@ -19,14 +19,7 @@ impl Folder {
     /// Runs a command that must succeed, and returns its stdout.
     #[track_caller]
     pub(crate) fn run(&self, arguments: &[&str]) -> String {
-        let output = Command::new(env!("CARGO_BIN_EXE_kubectl-netenf"))
-            .args(arguments)
-            .env("NETENF_DIR", self.0.path())
-            .output()
-            .unwrap();
-        let stderr = String::from_utf8_lossy(&output.stderr);
-        assert!(output.status.success(), "{arguments:?}: {}\n{stderr}", output.status);
-        String::from_utf8(output.stdout).unwrap()
+        stdout(plugin(arguments).env("NETENF_DIR", self.0.path()))
     }
 
     /// The stored proposals as one stream of YAML documents.
@@ -38,6 +31,26 @@ impl Folder {
     pub(crate) fn policies(&self) -> String {
         stream(self.0.path(), ".policy.yaml")
     }
+}
+
+/// Runs a command that must succeed without a folder, and returns its stdout.
+#[track_caller]
+pub(crate) fn run_without_folder(arguments: &[&str]) -> String {
+    stdout(plugin(arguments).env_clear())
+}
+
+fn plugin(arguments: &[&str]) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kubectl-netenf"));
+    command.args(arguments);
+    command
+}
+
+#[track_caller]
+fn stdout(command: &mut Command) -> String {
+    let output = command.output().unwrap();
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{command:?}: {}\n{stderr}", output.status);
+    String::from_utf8(output.stdout).unwrap()
 }
 
 /// Joins the files with this suffix in all namespace folders, sorted by path.

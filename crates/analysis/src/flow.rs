@@ -16,7 +16,7 @@ use netenf_learn::{
 use netenf_policy::{ExplainedDecision, Protocol};
 
 use crate::monitor;
-use crate::monitor::{ConnectionAttempt, Monitor};
+use crate::monitor::{ConnectionAttempt, DenyingPolicy, Monitor};
 use netenf_objects::index::Index;
 use netenf_proposals::render;
 
@@ -204,6 +204,20 @@ pub fn evaluate_flows(index: &Index, monitor: &Monitor, all: &mut [EvaluatedFlow
                 FlowOutcome::Violation { reason: violation.reason, id: violation.id };
         }
     }
+}
+
+/// The policy that denies a connection which the source reports as denied by policy, without naming
+/// one.
+pub fn find_denying_policy(
+    index: &Index,
+    monitor: &Monitor,
+    observation: &Observation,
+) -> Option<DenyingPolicy> {
+    if observation.denied_by.is_some() || !matches!(classify(observation), Class::Denied(_)) {
+        return None;
+    }
+    let edge = EvaluatedFlow::resolve_endpoints(index, observation).edge?;
+    monitor.denying_policy(index, &edge, observation.direction)
 }
 
 /// The observation with the client as its source: replies are reversed.

@@ -6,6 +6,7 @@
 pub mod denied_traffic;
 pub mod endpoint;
 pub mod error;
+pub mod expected_pods;
 pub mod flow;
 pub mod monitor;
 pub mod preflight;

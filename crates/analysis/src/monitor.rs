@@ -21,7 +21,7 @@ mod endpoint;
 mod traffic;
 mod violation;
 
-pub use comparison::{Comparison, compare_with_source, describe_edge};
+pub use comparison::{Comparison, DenyingPolicy, compare_with_source, describe_edge};
 pub use compiled::Monitor;
 pub use denial_by_others::denials_by_others;
 use traffic::TrafficEvaluator;

@@ -20,6 +20,7 @@ use netenf_policy::{Endpoint, Labels, PodEndpoint, dns};
 use crate::endpoint::EndpointPattern;
 use crate::error::{Hint, QueryError};
 use crate::reachability::Reachability;
+pub use crate::reachability::trust_domain;
 use crate::suggestion::similar_names;
 use netenf_objects::index::Index;
 use netenf_objects::object::Kind;
@@ -33,13 +34,13 @@ mod destination;
 mod identity;
 mod name_resolution;
 mod network_note;
+mod node_firewall;
 mod policies;
 mod unknown_address;
-mod waypoint;
+pub(crate) mod waypoint;
 
 pub use answer::{FamilyVerdicts, QueryAnswer, Verdict};
 pub use connection::Query;
-pub use identity::trust_domain;
 pub use policies::{
     ApplicablePolicies, PolicyScope, applicable_policies, in_scope, without_rules,
     written_authorization_policy,

@@ -29,6 +29,8 @@ mod group;
 mod link;
 mod non_workload;
 mod pairs;
+mod trust_domain;
+pub(crate) mod waypoint;
 
 pub use applying::{ApplyingPolicies, ApplyingPolicy, Isolation};
 pub use change::{ReachabilityChange, ReachabilitySnapshot, compare};
@@ -37,6 +39,7 @@ pub use group::{Group, GroupLink};
 pub use link::LinkEndpoint;
 use non_workload::NonWorkloadEndpoints;
 use pairs::Pairs;
+pub use trust_domain::trust_domain;
 
 /// Policies, and all addresses in ranges that the policies treat alike.
 #[derive(Debug, Clone)]
@@ -95,6 +98,15 @@ pub struct AllowedTransports {
     pub any_pair: TransportSet,
     /// Allowed for all pairs of endpoints.
     pub every_pair: TransportSet,
+}
+
+/// The policy without its rules for the other direction; `None` if it has none for this one.
+pub(crate) fn in_direction(policy: &Policy, direction: Direction) -> Option<Arc<Policy>> {
+    policy.rules(direction)?;
+    Some(Arc::new(match direction {
+        Direction::Ingress => Policy { egress: None, ..policy.clone() },
+        Direction::Egress => Policy { ingress: None, ..policy.clone() },
+    }))
 }
 
 // === impl Reachability ===
@@ -224,7 +236,7 @@ impl Reachability {
         wanted: impl Fn(&Workload) -> bool,
     ) -> Vec<Link> {
         let known = self.classify(workloads);
-        let mut links = self.between(&known, &wanted);
+        let mut links = self.between(index, &known, &wanted);
         links.extend(self.links_to_others(index, &known, &wanted));
         links.sort();
         links
@@ -262,10 +274,11 @@ impl Reachability {
     /// Links between workloads of which at least one is `wanted`.
     fn between(
         &self,
+        index: &Index,
         known: &[ClassifiedWorkload<'_>],
         wanted: impl Fn(&Workload) -> bool,
     ) -> Vec<Link> {
-        let mut pairs = Pairs::new(self, known);
+        let mut pairs = Pairs::new(self, index, known);
         let mut links = Vec::new();
         for (from, (source, _)) in known.iter().enumerate() {
             for (to, (destination, _)) in known.iter().enumerate() {
@@ -332,6 +345,24 @@ impl Reachability {
     ) -> Policies<'a> {
         let policies = Policies::new(policies.into_iter().map(|policy| &**policy));
         policies.with_domains(&self.domains, Duration::ZERO)
+    }
+}
+
+// === impl Answer ===
+
+impl Answer {
+    /// Adds up the answers for different pairs; keeps the explanation of the one that allows less.
+    pub(crate) fn plus(self, other: Self) -> Self {
+        let (pairs, denied) = (self.pairs + other.pairs, self.denied + other.denied);
+        Self { pairs, denied, ..self.stricter(other) }
+    }
+
+    /// The answer that allows less; of equal ones this one.
+    pub(crate) fn stricter(self, other: Self) -> Self {
+        let rank = |answer: &Self| {
+            (answer.denied > 0, answer.doubt.is_none(), !answer.narrowing.is_empty())
+        };
+        if rank(&other) > rank(&self) { other } else { self }
     }
 }
 

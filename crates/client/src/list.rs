@@ -23,6 +23,8 @@ pub(crate) struct Collection {
     pub(crate) requests: Request,
     /// The name for messages.
     pub(crate) name: String,
+    /// The name of its objects, unless it has all.
+    object_name: Option<String>,
 }
 
 /// A part of a list. The items are parsed later, so that an invalid one does not affect others.
@@ -49,7 +51,16 @@ impl Collection {
             }
             None => (resource.to_owned(), resource.to_owned()),
         };
-        Self { requests: Request::new(format!("/{root}/{api_version}/{path}")), name }
+        Self {
+            requests: Request::new(format!("/{root}/{api_version}/{path}")),
+            name,
+            object_name: None,
+        }
+    }
+
+    /// Only the objects with this name.
+    pub(crate) fn named(self, name: &str) -> Self {
+        Self { object_name: Some(name.to_owned()), ..self }
     }
 
     /// One of our custom resources.
@@ -92,7 +103,9 @@ impl Collection {
         connection: &Connection,
         continue_token: Option<String>,
     ) -> RemoteHandle<kube::Result<String>> {
-        let parameters = ListParams { continue_token, ..ListParams::default().limit(PAGE_SIZE) };
+        let field_selector = self.object_name.as_ref().map(|name| format!("metadata.name={name}"));
+        let parameters =
+            ListParams { field_selector, continue_token, ..ListParams::default().limit(PAGE_SIZE) };
         let (client, request) = (connection.client(), self.requests.list(&parameters));
         let send =
             async move { client.request_text(request.map_err(kube::Error::BuildRequest)?).await };

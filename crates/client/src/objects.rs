@@ -101,6 +101,22 @@ impl Connection {
         self.list_if_allowed(&Collection::new("v1", "configmaps", namespace), &mut add).map(drop)
     }
 
+    /// Passes the `ConfigMaps` with this name in a namespace, or in all. Returns false if the user may
+    /// not list them.
+    pub fn list_config_maps_named(
+        &self,
+        namespace: Option<&str>,
+        name: &str,
+        mut add: impl FnMut(&str),
+    ) -> Result<bool, ClientError> {
+        self.list_if_allowed(&Collection::new("v1", "configmaps", namespace).named(name), &mut add)
+    }
+
+    /// Passes all `ServiceAccounts`. Returns false if the user may not list them.
+    pub fn list_service_accounts(&self, mut add: impl FnMut(&str)) -> Result<bool, ClientError> {
+        self.list_if_allowed(&Collection::new("v1", "serviceaccounts", None), &mut add)
+    }
+
     /// The names of all namespaces.
     pub fn namespaces(&self) -> Result<Vec<String>, ClientError> {
         let (api, all) = (kube::Api::<Namespace>::all(self.client()), ListParams::default());

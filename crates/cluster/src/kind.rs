@@ -4,6 +4,7 @@ use std::fmt;
 
 use netenf_objects::object;
 use netenf_objects::object::PolicyKind;
+use netenf_objects::translation::CILIUM_SETTINGS;
 
 /// A kind that is watched. It is displayed as the name of its resource, as in `kubectl get` and
 /// RBAC rules.
@@ -41,6 +42,10 @@ pub enum Kind {
     Evaluated(PolicyKind),
     /// Istio's policies.
     AuthorizationPolicy,
+    /// The `ConfigMap` with Cilium's settings, and no other.
+    CiliumSettings,
+    /// `ServiceAccounts`, whose labels Calico's policies match.
+    ServiceAccount,
 }
 
 /// Whether every cluster must serve a kind.
@@ -50,6 +55,9 @@ pub enum Presence {
     Required,
     /// Its custom resource definition may be missing, or installed later.
     Optional,
+    /// It may also be forbidden, because the rights of earlier releases lack it. Only the policies of
+    /// network plugins and meshes need it.
+    Supplementary,
 }
 
 // === impl Kind ===
@@ -77,7 +85,8 @@ impl Kind {
     pub fn all() -> impl Iterator<Item = Self> {
         let evaluated =
             PolicyKind::all().filter(|kind| !kind.is_also_written()).map(Self::Evaluated);
-        Self::REQUIRED.into_iter().chain(evaluated).chain([Self::AuthorizationPolicy])
+        let others = [Self::AuthorizationPolicy, Self::CiliumSettings, Self::ServiceAccount];
+        Self::REQUIRED.into_iter().chain(evaluated).chain(others)
     }
 
     /// The kinds that a node agent needs to enforce policies. `DaemonSets` show other enforcers.
@@ -107,7 +116,14 @@ impl Kind {
             Self::Policy => "workloadnetworkpolicies.networkenforcer.kubewarden.io",
             Self::Evaluated(kind) => kind.resource(),
             Self::AuthorizationPolicy => "authorizationpolicies.security.istio.io",
+            Self::CiliumSettings => "configmaps",
+            Self::ServiceAccount => "serviceaccounts",
         }
+    }
+
+    /// The name of the watched objects, unless all are watched.
+    pub fn object_name(self) -> Option<&'static str> {
+        (self == Self::CiliumSettings).then_some(CILIUM_SETTINGS)
     }
 
     /// Its resource in each API group that may serve it.
@@ -136,7 +152,13 @@ impl Kind {
             | Self::NetworkPolicy
             | Self::Proposal
             | Self::Policy => Presence::Required,
-            Self::Evaluated(_) | Self::AuthorizationPolicy => Presence::Optional,
+            Self::Evaluated(kind) if PolicyKind::of_kubernetes().any(|own| own == kind) => {
+                Presence::Optional
+            }
+            Self::AuthorizationPolicy => Presence::Optional,
+            Self::Evaluated(_) | Self::CiliumSettings | Self::ServiceAccount => {
+                Presence::Supplementary
+            }
         }
     }
 }
@@ -160,6 +182,8 @@ impl From<Kind> for object::Kind {
             Kind::Policy => Self::Policy,
             Kind::Evaluated(kind) => Self::PolicyDocument(kind),
             Kind::AuthorizationPolicy => Self::Other("AuthorizationPolicy".into()),
+            Kind::CiliumSettings => Self::Other("ConfigMap".into()),
+            Kind::ServiceAccount => Self::Other("ServiceAccount".into()),
         }
     }
 }

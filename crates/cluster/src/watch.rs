@@ -14,10 +14,10 @@
 //!
 //! A kind that the server does not serve has no objects. The task tries again when a custom
 //! resource definition changes, and from time to time. A kind that RBAC forbids is tried again
-//! every 30 seconds.
+//! every 30 seconds; a [supplementary](Presence::Supplementary) one has no objects meanwhile.
 //!
 //! [`State`] shows whether a kind is complete. The agent is ready only when every kind is
-//! [`State::Synced`], or optional and absent.
+//! [`State::Synced`], or may be absent or forbidden.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -114,7 +114,9 @@ impl State {
     /// Why the agent is not ready while a kind is in this state; `None` if it can be ready.
     pub fn problem(&self, presence: Presence) -> Option<String> {
         match (self, presence) {
-            (Self::Synced, _) | (Self::Absent, Presence::Optional) => None,
+            (Self::Synced, _)
+            | (Self::Absent, Presence::Optional | Presence::Supplementary)
+            | (Self::Forbidden(_), Presence::Supplementary) => None,
             (Self::Starting | Self::Absent | Self::Forbidden(_) | Self::Failing(_), _) => {
                 Some(self.to_string())
             }

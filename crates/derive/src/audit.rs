@@ -1,5 +1,6 @@
 //! Compares existing policies with what the manifests declare, by the verdicts of the policy engine.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -8,10 +9,11 @@ use netenf_api::Direction;
 use netenf_learn::cluster_dns;
 use netenf_objects::NAMESPACE_NAME;
 use netenf_policy::connectivity::allowed_transports;
-use netenf_policy::{Endpoint, Labels, PodEndpoint, Policies, Protocol, TransportSet};
+use netenf_policy::{Endpoint, Labels, PodEndpoint, PodTraits, Policies, Protocol, TransportSet};
 
 use crate::derivation::Derivation;
 use crate::edge::Edge;
+use crate::json::Fields as _;
 use crate::peer::{EdgeEnd, Symbol};
 use crate::port::Port;
 use crate::workload::{Origin, Workload};
@@ -29,7 +31,7 @@ pub struct Audit<'a> {
     pub blocked: Vec<(&'a Edge, Vec<Direction>)>,
     /// What the policies allow and no manifest declares.
     pub undeclared: Vec<Undeclared>,
-    /// Declared connections whose peer is unknown, so that they cannot be evaluated.
+    /// Declared connections whose peer or verdict is unknown.
     pub unchecked: Vec<&'a Edge>,
 }
 
@@ -45,8 +47,43 @@ pub struct Undeclared {
     pub ports: TransportSet,
 }
 
+/// What policies decide about the pods of manifests.
+pub trait Verdicts: Sized {
+    /// What one direction allows on any way.
+    fn allowed(&self, direction: netenf_policy::Direction, ends: [&Endpoint; 2]) -> TransportSet;
+
+    /// What one direction allows to a client that calls the Services of the server. `None` if that is
+    /// not known for the `wanted` ports.
+    fn allowed_by_service(
+        &self,
+        direction: netenf_policy::Direction,
+        ends: [&Endpoint; 2],
+        _wanted: &TransportSet,
+    ) -> Option<TransportSet> {
+        Some(self.allowed(direction, ends))
+    }
+
+    /// The same verdicts for the connections to `server`, which may be faster.
+    #[must_use]
+    fn for_server(&self, server: &Endpoint) -> Self;
+}
+
+impl Verdicts for Policies<'_> {
+    fn allowed(
+        &self,
+        direction: netenf_policy::Direction,
+        [source, server]: [&Endpoint; 2],
+    ) -> TransportSet {
+        allowed_transports(&self.transport_decisions(direction, source, server))
+    }
+
+    fn for_server(&self, server: &Endpoint) -> Self {
+        self.selecting(server)
+    }
+}
+
 /// Compares `policies` with the connections of the manifests.
-pub fn audit<'a>(derivation: &'a Derivation<'a>, policies: &Policies<'_>) -> Audit<'a> {
+pub fn audit<'a>(derivation: &'a Derivation<'a>, policies: &impl Verdicts) -> Audit<'a> {
     let mut audit = Audit::default();
     for edge in derivation.edges.iter().filter(|edge| derivation.is_accepted(edge)) {
         match denials(derivation, policies, edge) {
@@ -88,24 +125,35 @@ pub fn audit<'a>(derivation: &'a Derivation<'a>, policies: &Policies<'_>) -> Aud
     audit
 }
 
-/// The directions in which `policies` deny some of an edge; `None` if one of its ends is unknown.
+/// The directions in which `policies` deny some of an edge; `None` if one of its ends or the verdict
+/// is unknown.
 pub fn denials(
     derivation: &Derivation<'_>,
-    policies: &Policies<'_>,
+    policies: &impl Verdicts,
     edge: &Edge,
 ) -> Option<Vec<Direction>> {
     let (sources, servers) =
         (endpoints(derivation, &edge.source)?, endpoints(derivation, &edge.destination)?);
+    let wanted = match (edge.port, &edge.destination) {
+        (None, EdgeEnd::Symbol(Symbol::ApiServer)) => to_set(Some(Port::API_SERVER[0])),
+        (port, _) => to_set(port),
+    };
+    let is_unknown = Cell::new(false);
     let is_denied = |direction| {
         let mut pairs =
             sources.iter().flat_map(|source| servers.iter().map(move |server| (source, server)));
         pairs.any(|(source, server)| {
-            let mut allowed = allowed(policies, direction, source, server);
+            let Some(mut allowed) =
+                policies.allowed_by_service(direction, [source, server], &wanted)
+            else {
+                is_unknown.set(true);
+                return false;
+            };
             // Cilium knows the API server and names as such, whatever their addresses are.
             let [client, target] = [(&edge.source, source), (&edge.destination, server)]
                 .map(|(end, endpoint)| by_entity(end).unwrap_or_else(|| endpoint.clone()));
             if (&client, &target) != (source, server) {
-                allowed = allowed.union(&self::allowed(policies, direction, &client, &target));
+                allowed = allowed.union(&policies.allowed(direction, [&client, &target]));
             }
             let has = |port| !has_ports(&to_set(port).difference(&allowed));
             match (edge.port, &edge.destination) {
@@ -123,7 +171,8 @@ pub fn denials(
     ];
     let denied =
         ends.into_iter().filter(|(_, direction, own)| !is_group(own) && is_denied(*direction));
-    Some(denied.map(|(direction, ..)| direction).collect())
+    let denied: Vec<Direction> = denied.map(|(direction, ..)| direction).collect();
+    (!denied.is_empty() || !is_unknown.get()).then_some(denied)
 }
 
 /// The pods of a workload as the policy engine sees them.
@@ -133,8 +182,12 @@ pub fn pod(derivation: &Derivation<'_>, workload: &Workload<'_>) -> Endpoint {
         protocol: port.protocol,
         number: port.first,
     });
+    let spec = &workload.template()["spec"];
+    let account = spec.text("serviceAccountName").or(spec.text("serviceAccount"));
+    let account = spec.is_object().then(|| account.unwrap_or("default").into());
     Endpoint::Pod(PodEndpoint {
         ports: ports.collect(),
+        traits: PodTraits { account, ..PodTraits::default() },
         ..any_pod(derivation, &workload.id.namespace, &workload.labels)
     })
 }
@@ -192,13 +245,13 @@ fn any_pod(derivation: &Derivation<'_>, namespace: &Arc<str>, labels: &Labels) -
 /// Who may connect to a workload, from the widest source to single workloads.
 fn allowed_ingress(
     derivation: &Derivation<'_>,
-    policies: &Policies<'_>,
+    policies: &impl Verdicts,
     workload: &Workload<'_>,
 ) -> Vec<(EdgeEnd, TransportSet)> {
     let server = pod(derivation, workload);
-    let own = policies.selecting(&server);
+    let own = policies.for_server(&server);
     let from =
-        |source: &Endpoint| allowed(&own, netenf_policy::Direction::Ingress, source, &server);
+        |source: &Endpoint| own.allowed(netenf_policy::Direction::Ingress, [source, &server]);
     let from_namespace =
         |name: &Arc<str>| from(&Endpoint::Pod(any_pod(derivation, name, &Labels::default())));
     let (world, all_pods) = (from(&OUTSIDE), from_namespace(&OTHER_NAMESPACE.into()));
@@ -214,7 +267,7 @@ fn allowed_ingress(
             let source = pod(derivation, client);
             let ports = from(&source).difference(&ports);
             if has_ports(&ports) {
-                let egress = allowed(policies, netenf_policy::Direction::Egress, &source, &server);
+                let egress = policies.allowed(netenf_policy::Direction::Egress, [&source, &server]);
                 found.push((EdgeEnd::Workload(client.id.clone()), ports.intersection(&egress)));
             }
         }
@@ -225,12 +278,12 @@ fn allowed_ingress(
 /// Connections to other workloads are listed with their servers.
 fn allowed_egress(
     derivation: &Derivation<'_>,
-    policies: &Policies<'_>,
+    policies: &impl Verdicts,
     workload: &Workload<'_>,
 ) -> Vec<(EdgeEnd, TransportSet)> {
     vec![(
         EdgeEnd::World,
-        allowed(policies, netenf_policy::Direction::Egress, &pod(derivation, workload), &OUTSIDE),
+        policies.allowed(netenf_policy::Direction::Egress, [&pod(derivation, workload), &OUTSIDE]),
     )]
 }
 
@@ -256,15 +309,6 @@ fn declared_ports(derivation: &Derivation<'_>) -> BTreeMap<(EdgeEnd, EdgeEnd), T
         }
     }
     declared
-}
-
-fn allowed(
-    policies: &Policies<'_>,
-    direction: netenf_policy::Direction,
-    source: &Endpoint,
-    server: &Endpoint,
-) -> TransportSet {
-    allowed_transports(&policies.transport_decisions(direction, source, server))
 }
 
 fn is_group(peer: &EdgeEnd) -> bool {

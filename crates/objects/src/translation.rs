@@ -35,6 +35,7 @@ pub use authorization_policy::authorization_policy;
 pub use cidr::parse_cidr;
 pub(crate) use kind::Family;
 pub use kind::{PolicyDocument, PolicyKind, Scope};
+pub use languages::CILIUM_SETTINGS;
 pub use languages::with_staged_in_force;
 pub(crate) use languages::{CiliumSettings, Translation};
 pub(crate) use lookup::{Lookup, RunningPlugin, ServiceView, Topic};

@@ -28,7 +28,7 @@ const PRIVATE: [IpNet; 5] = [
 /// An endpoint with all that conditions ask about it.
 #[derive(Clone, Copy)]
 pub(crate) struct Candidate<'e> {
-    endpoint: &'e Endpoint,
+    pub(crate) endpoint: &'e Endpoint,
     domains: Option<&'e DomainCache>,
     pub(crate) locality: Locality,
 }
@@ -127,8 +127,12 @@ impl<'e> Candidate<'e> {
     }
 }
 
-fn has_property(pod: &PodEndpoint, property: &Property, test: &ValueTest) -> Truth<'static> {
-    let value = match property {
+/// The value of a property, if the pod has it; or why that is not known.
+pub(crate) fn value_of<'p>(
+    pod: &'p PodEndpoint,
+    property: &Property,
+) -> Result<Option<&'p str>, &'static str> {
+    Ok(match property {
         Property::Label(key) => pod.labels.value(key),
         Property::Namespace => Some(&*pod.namespace),
         Property::IdentityNamespace => {
@@ -139,17 +143,22 @@ fn has_property(pod: &PodEndpoint, property: &Property, test: &ValueTest) -> Tru
             named.or(Some(&*pod.namespace))
         }
         Property::NamespaceLabel(key) => pod.namespace_labels.value(key),
-        Property::Account => match &pod.traits.account {
-            Some(account) => Some(&**account),
-            None if *test == ValueTest::Exists => return Truth::Yes,
-            None => return Truth::Maybe(UNKNOWN_ACCOUNT),
-        },
-        Property::AccountLabel(key) => match &pod.traits.account_labels {
-            Some(labels) => labels.value(key),
-            None => return Truth::Maybe(UNKNOWN_ACCOUNT_LABELS),
-        },
-    };
-    test.matches(value).into()
+        Property::Account => Some(pod.traits.account.as_deref().ok_or(UNKNOWN_ACCOUNT)?),
+        Property::AccountLabel(key) => {
+            pod.traits.account_labels.as_ref().ok_or(UNKNOWN_ACCOUNT_LABELS)?.value(key)
+        }
+    })
+}
+
+fn has_property(pod: &PodEndpoint, property: &Property, test: &ValueTest) -> Truth<'static> {
+    match value_of(pod, property) {
+        Ok(value) => test.matches(value).into(),
+        // Every pod has an account.
+        Err(_) if *property == Property::Account && *test == ValueTest::Exists => Truth::Yes,
+        // No value passes, whichever the pod has.
+        Err(_) if matches!(test, ValueTest::In(values) if values.is_empty()) => Truth::No,
+        Err(reason) => Truth::Maybe(reason),
+    }
 }
 
 fn has_identity(pod: &PodEndpoint, principal: &Principal) -> Truth<'static> {

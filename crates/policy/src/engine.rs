@@ -58,6 +58,7 @@ use crate::policy::{Policy, PolicyObject};
 use crate::rule::Rule;
 
 mod address_owner;
+mod condition_index;
 mod conditional;
 mod copy_on_write;
 mod endpoint;

@@ -15,6 +15,8 @@ pub enum MeshMode {
     Ambient,
     /// A proxy in the pod.
     Sidecar,
+    /// Nothing: the pod is a waypoint, which has an identity and enforces the policies of others.
+    Waypoint,
 }
 
 impl Principal {

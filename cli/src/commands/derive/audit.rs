@@ -1,18 +1,24 @@
 //! `derive --against`: compares existing policies with the declared connections.
 
+use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use clap::ValueEnum;
+use netenf_analysis::expected_pods::ExpectedPods;
 use netenf_analysis::reachability::AllowedTransports;
-use netenf_derive::audit::{Audit, Undeclared, audit};
+use netenf_derive::audit::{Audit, Undeclared, Verdicts, audit};
 use netenf_derive::{Derivation, Plugin};
+use netenf_objects::Diagnostic;
+use netenf_policy::{Direction, Endpoint, TransportSet};
 use serde_json::{Value, json};
 
 use super::explain;
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped_line, pluralize, print, report};
-use crate::wiring::derivation::lacks_objects;
+use crate::wiring::cluster_state::report_diagnostics;
+use crate::wiring::derivation::{Inputs, lacks_objects};
 use crate::wiring::policies::PolicyInput;
 
 /// A comparison writes no policy, so it needs no network plugin.
@@ -27,22 +33,54 @@ pub(super) enum FailOn {
     Blocked,
 }
 
+/// The verdicts of all policies, which note why some are unknown.
+struct NotingVerdicts<'a> {
+    pods: ExpectedPods<'a>,
+    doubts: &'a RefCell<BTreeSet<String>>,
+}
+
+impl Verdicts for NotingVerdicts<'_> {
+    fn allowed(&self, direction: Direction, ends: [&Endpoint; 2]) -> TransportSet {
+        self.pods.allowed(direction, ends)
+    }
+
+    fn allowed_by_service(
+        &self,
+        direction: Direction,
+        ends: [&Endpoint; 2],
+        wanted: &TransportSet,
+    ) -> Option<TransportSet> {
+        let allowed = self.pods.allowed_by_service(direction, ends, wanted);
+        allowed.map_err(|doubt| self.doubts.borrow_mut().insert(doubt.to_string())).ok()
+    }
+
+    fn for_server(&self, server: &Endpoint) -> Self {
+        Self { pods: self.pods.for_server(server), doubts: self.doubts }
+    }
+}
+
 /// Compares with the policies of `cluster`, or else with those in `place`.
 pub(super) fn run(
     global: &GlobalArgs,
     cluster: Option<&GlobalArgs>,
     place: &Path,
-    derivation: &Derivation<'_>,
+    (derivation, inputs): (&Derivation<'_>, &Inputs),
     (fail_on, is_json): (FailOn, bool),
 ) -> Result<Exit, CommandError> {
+    let referenced = inputs.referenced_objects();
     let policies = match cluster {
-        Some(cluster) => PolicyInput::default().read_network_policies(cluster)?,
+        Some(cluster) => PolicyInput::default().read_beside(cluster, referenced)?,
         None => {
             let input = PolicyInput { filename: vec![place.to_owned()], ..PolicyInput::default() };
-            input.read_network_policies(&GlobalArgs { dir: None, ..global.clone() })?
+            input.read_beside(&GlobalArgs { dir: None, ..global.clone() }, referenced)?
         }
     };
-    let audit = audit(derivation, &policies.interpreter());
+    let doubts = RefCell::default();
+    let audit =
+        audit(derivation, &NotingVerdicts { pods: policies.for_expected_pods(), doubts: &doubts });
+    let unknown = |message| Diagnostic { location: "a verdict is unknown".to_owned(), message };
+    let doubts: Vec<Diagnostic> = doubts.into_inner().into_iter().map(unknown).collect();
+    report_diagnostics(doubts.iter());
     print(&if is_json { output::json(&as_json(&audit))? } else { text(&audit) })?;
     report(&format!(
         "{} blocked, {} allowed but not declared, {} not checked",
@@ -53,6 +91,10 @@ pub(super) fn run(
     if !policies.ignored().is_empty() {
         let ignored = pluralize(policies.ignored().len(), "object");
         report(&format!("error: cannot evaluate {ignored}, so the result may be wrong"));
+        return Ok(Exit::Failed);
+    }
+    if !doubts.is_empty() {
+        report("error: some verdicts are unknown; add the missing objects with --cluster-state");
         return Ok(Exit::Failed);
     }
     let differs =

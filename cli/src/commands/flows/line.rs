@@ -31,13 +31,20 @@ pub(super) fn compact(flow: &Observation) -> String {
     format!("{time}  {}", connection(flow))
 }
 
-/// The same with the date, the direction, the node and the reason of a denial.
-pub(super) fn wide(flow: &Observation) -> String {
+/// The same with the date, the direction, the node and the reason of a denial, which may be a `rule`.
+pub(super) fn wide(flow: &Observation, rule: Option<&str>) -> String {
     let time = time(flow, |time| time.to_string());
     let direction = flow.direction.map_or("-", Direction::name);
     let node = flow.node.as_deref().unwrap_or("-");
     let reason = match (&flow.denied_by, &flow.drop_reason, &flow.error) {
-        (Some(by), ..) => format!("{} {}", by.kind, by.name),
+        (Some(by), ..) => {
+            format!(
+                "{} {}{}",
+                by.kind,
+                by.name,
+                rule.map(|rule| format!(" {rule}")).unwrap_or_default()
+            )
+        }
         (None, Some(DropReason::Other(reason)), _) => reason.to_string(),
         (None, _, Some(error)) => error.to_string(),
         (None, Some(DropReason::Policy), None) => "policy".to_owned(),

@@ -1,8 +1,13 @@
 //! Reads records from a recording or from the agent, so that both are filtered and printed alike.
 
+use std::sync::Arc;
+
+use netenf_analysis::flow::find_denying_policy;
+use netenf_analysis::monitor::Monitor;
 use netenf_client::{FlowEvent, FlowStream};
 use netenf_flows::{Record, Replay, netenf};
 use netenf_learn::{LostEvents, Observation, PolicyRef, Timestamp, Verdict};
+use netenf_objects::Index;
 use netenf_proto::netenf::v1;
 
 use super::filter::Filter;
@@ -13,15 +18,16 @@ use crate::wiring::recording_report;
 
 /// Where flows come from.
 pub(super) enum Source {
-    Recording(Box<Replay>),
+    /// A recording, with the objects and their policies if there are any.
+    Recording(Box<Replay>, Option<(Arc<Index>, Monitor)>),
     Agent(FlowStream, Interrupt),
 }
 
 /// What a source delivers.
 #[derive(Clone, Copy)]
 pub(super) enum Item<'a> {
-    /// A record and its JSON.
-    Record(&'a Record, &'a [u8]),
+    /// A record, its JSON, and the rule that denies it.
+    Record(&'a Record, &'a [u8], Option<&'a str>),
     /// All earlier flows are delivered. The next ones arrive as they happen.
     Live,
 }
@@ -29,6 +35,13 @@ pub(super) enum Item<'a> {
 // === impl Source ===
 
 impl Source {
+    /// A recording whose denials get their policies from `index`, unless they name one.
+    pub(super) fn recording(replay: Replay, index: &Arc<Index>) -> Self {
+        let has_policies = index.policies().next().is_some() || !index.plugin_policies().is_empty();
+        let policies = has_policies.then(|| (Arc::clone(index), Monitor::new(index, &[])));
+        Self::Recording(Box::new(replay), policies)
+    }
+
     /// Passes items to `visit` while it returns true.
     pub(super) fn read(
         &mut self,
@@ -36,10 +49,20 @@ impl Source {
         mut visit: impl FnMut(Item<'_>) -> Result<bool, CommandError>,
     ) -> Result<(), CommandError> {
         match self {
-            Self::Recording(replay) => {
-                while let Some(item) = replay.next()?
-                    && visit(Item::Record(&item.record, item.raw))?
-                {}
+            Self::Recording(replay, policies) => {
+                while let Some(mut item) = replay.next()? {
+                    let mut rule = None;
+                    if let (Record::Flow(flow), Some((index, monitor))) =
+                        (&mut item.record, &policies)
+                        && let Some(by) = find_denying_policy(index, monitor, flow)
+                    {
+                        flow.denied_by = Some(by.policy.into());
+                        rule = by.rule.map(|rule| format!("rule {}", rule.index));
+                    }
+                    if !visit(Item::Record(&item.record, item.raw, rule.as_deref()))? {
+                        break;
+                    }
+                }
                 Ok(())
             }
             Self::Agent(stream, interrupt) => {
@@ -50,7 +73,7 @@ impl Source {
 
     /// Reports the lines of a recording that could not be read.
     pub(super) fn finish(self) {
-        if let Self::Recording(replay) = self {
+        if let Self::Recording(replay, _) = self {
             recording_report::report_unreadable(replay.summary());
         }
     }
@@ -65,12 +88,17 @@ fn read_agent(
     for event in events {
         let wants_more = match event? {
             FlowEvent::Flow(flow) => {
-                visit(Item::Record(&Record::Flow(decode(&flow)?), flow.json.as_bytes()))?
+                let (observation, rule) = decode(&flow)?;
+                visit(Item::Record(
+                    &Record::Flow(observation),
+                    flow.json.as_bytes(),
+                    rule.as_deref(),
+                ))?
             }
             FlowEvent::Lost(loss) => match report_loss(&loss, filter) {
                 Some(lost) => {
                     let json = netenf::encode_loss(lost.clone());
-                    visit(Item::Record(&Record::Lost(lost), json.as_bytes()))?
+                    visit(Item::Record(&Record::Lost(lost), json.as_bytes(), None))?
                 }
                 None => true,
             },
@@ -94,8 +122,8 @@ fn read_agent(
     Ok(())
 }
 
-/// The source's flow, with what the user's policies decide about it.
-fn decode(message: &v1::Observation) -> Result<Observation, CommandError> {
+/// The source's flow, with what the user's policies decide about it, and their rule that denies it.
+fn decode(message: &v1::Observation) -> Result<(Observation, Option<String>), CommandError> {
     let Ok(Some(Record::Flow(mut flow))) = netenf::FORMAT.decoder().decode(message.json.as_bytes())
     else {
         return Err(CommandError::failed("cannot read the flows of this version of the agent")
@@ -105,14 +133,17 @@ fn decode(message: &v1::Observation) -> Result<Observation, CommandError> {
         flow.verdict = Verdict::Audit;
     }
     let denial = message.decision.as_ref().filter(|it| it.verdict() == v1::Verdict::Deny);
+    let mut rule = None;
     if let Some(policy) = denial.and_then(|denial| denial.policy.clone())
+        && flow.denied_by.is_none()
         && (message.outcome() == v1::Outcome::Violation || message.verdict() == v1::Verdict::Deny)
     {
         let namespace = (!policy.namespace.is_empty()).then(|| policy.namespace.into());
         let policy = PolicyRef { kind: policy.kind.into(), namespace, name: policy.name.into() };
-        flow.denied_by.get_or_insert(policy.into());
+        flow.denied_by = Some(policy.into());
+        rule = denial.and_then(|denial| denial.rule).map(|index| format!("rule {index}"));
     }
-    Ok(flow)
+    Ok((flow, rule))
 }
 
 /// Warns of a loss in the selected time. Returns it if a recording can hold it.

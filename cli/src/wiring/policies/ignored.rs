@@ -92,7 +92,11 @@ fn read(document: &Value) -> Option<(String, String, IgnoredPolicy)> {
     let text = |path: &str| document.pointer(path).and_then(Value::as_str);
     let version = text("/apiVersion").unwrap_or("no version");
     let kind = text("/kind")?;
-    let similar = similar_kind(kind).filter(|_| is_kubernetes(version))?;
+    let similar = if is_kubernetes(version) {
+        similar_kind(kind)
+    } else {
+        similar_plugin_kind(version, kind)
+    }?;
     let message = format!("ignored: {version} has no such kind; did you mean {similar}?");
     let object = format!("{kind} {}", text("/metadata/name").unwrap_or("?"));
     Some((kind.to_owned(), message, IgnoredPolicy { object, is_unreadable: true }))
@@ -114,21 +118,6 @@ fn is_written_for(document: &Value, ours: &[Arc<Policy>]) -> bool {
         && is_written_by_us(document)
 }
 
-/// Reports our policies for Istio, for commands that do not evaluate them.
-pub(super) fn ignore_istio_policies(
-    policies: impl Iterator<Item = Arc<Policy>>,
-    diagnostics: &mut Vec<Diagnostic>,
-) -> Vec<IgnoredPolicy> {
-    let names = policies.map(|policy| policy.object.to_string());
-    let ignored = names.map(|name| {
-        let message =
-            "is for Istio, and the listed connections do not take it into account".to_owned();
-        diagnostics.push(Diagnostic { location: name.clone(), message });
-        IgnoredPolicy { object: name, is_unreadable: false }
-    });
-    ignored.collect()
-}
-
 /// The supported kind that a misspelled `kind` resembles.
 fn similar_kind(kind: &str) -> Option<&'static str> {
     let supported = || {
@@ -138,6 +127,21 @@ fn similar_kind(kind: &str) -> Option<&'static str> {
     let is_about_networks = kind.to_ascii_lowercase().contains("network");
     let similar = || similar_names(kind, supported()).first().copied();
     in_other_case.or_else(|| similar().filter(|_| is_about_networks))
+}
+
+/// The kind of a network plugin or mesh from which `kind` differs only in its case, or in two
+/// adjacent characters. Their APIs have many other kinds with similar names.
+fn similar_plugin_kind(version: &str, kind: &str) -> Option<&'static str> {
+    let written: Vec<char> = kind.to_lowercase().chars().collect();
+    let is_similar = |name: &&str| {
+        let known: Vec<char> = name.to_lowercase().chars().collect();
+        let is_same = |(left, right): &(&char, &char)| left == right;
+        let start = known.iter().zip(&written).take_while(is_same).count();
+        let end = known.iter().rev().zip(written.iter().rev()).take_while(is_same).count();
+        *name != kind && start + end + 2 >= known.len().max(written.len())
+    };
+    let served = PolicyKind::all().filter(|known| known.api_versions().any(|own| own == version));
+    served.map(PolicyKind::name).find(is_similar)
 }
 
 #[cfg(test)]

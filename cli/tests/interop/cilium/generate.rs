@@ -15,7 +15,7 @@ pub(super) const OUTSIDE: [&str; 7] = [
     "c.b.a.io=9.9.9.2",
 ];
 
-const NODES: [&str; 3] = ["host", "remote-node", "kube-apiserver"];
+pub(super) const NODES: [&str; 3] = ["host", "remote-node", "kube-apiserver"];
 const NAMESPACES: [&str; 2] = ["a", "b"];
 const VALUES: [&str; 2] = ["a", "b"];
 const POD_KEYS: [&str; 5] =
@@ -58,6 +58,32 @@ pub(super) fn cluster(seed: u64, flows: usize) -> (Vec<Value>, Vec<Value>) {
     (objects, (0..flows).map(|_| generator.flow(&pods)).collect())
 }
 
+/// A cluster that also has policies for nodes, and flows from and to the node `host`.
+pub(super) fn cluster_with_host_firewall(seed: u64, flows: usize) -> (Vec<Value>, Vec<Value>) {
+    let (mut objects, _) = cluster(seed, 0);
+    let mut generator = Generator(Random::new(!seed));
+    objects[0]["data"]["enable-host-firewall"] = "true".into();
+    // The evaluator filters no labels of nodes.
+    objects[0]["data"].as_object_mut().unwrap().remove("labels");
+    for number in 0..=generator.0.below(2) {
+        // Names for nodes are unknown.
+        let mut specs = std::iter::repeat_with(|| generator.spec());
+        let mut spec = specs.find(|spec| !spec.to_string().contains("toFQDNs")).unwrap();
+        spec.as_object_mut().unwrap().remove("endpointSelector");
+        spec["nodeSelector"] = generator.selector(&["pool"], &["", "k8s:"]);
+        objects.push(json!({"apiVersion": "cilium.io/v2", "kind": "CiliumClusterwideNetworkPolicy", "metadata": {"name": format!("host-{number}")}, "spec": spec}));
+    }
+    let flow = |_| {
+        // The evaluator has no policies for other nodes, so these are left out.
+        let other =
+            generator.pick(&["a/p0", "b/p1", "a/p2", "b/p3", "1.1.1.1", "1.1.2.1", "8.8.8.8"]);
+        let (source, destination) =
+            if generator.0.happens(50) { ("host", other) } else { (other, "host") };
+        json!({"source": source, "destination": destination, "protocol": generator.pick(&["TCP", "UDP"]), "port": generator.0.pick(&[80, 81, 82, 443])})
+    };
+    (objects, (0..flows).map(flow).collect())
+}
+
 pub(super) fn settings(data: &Value) -> Value {
     json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "cilium-config", "namespace": "kube-system"}, "data": data})
 }
@@ -97,7 +123,7 @@ impl Generator {
         for (number, name) in (1..).zip(NODES) {
             let addresses =
                 json!([{"type": "InternalIP", "address": format!("192.168.0.{number}")}]);
-            objects.push(json!({"kind": "Node", "metadata": {"name": name}, "status": {"addresses": addresses}}));
+            objects.push(json!({"kind": "Node", "metadata": {"name": name, "labels": {"pool": "a"}}, "status": {"addresses": addresses}}));
         }
         for name in NAMESPACES {
             let labels = json!({"team": self.pick(&VALUES), "kubernetes.io/metadata.name": name});

@@ -5,7 +5,7 @@ use netenf_learn::PolicyRef;
 use netenf_learn::proposal::{Denial, LearningResult, ObservedEdge};
 use netenf_objects::Index;
 use netenf_objects::translation::api_tier;
-use netenf_policy::{DecisionReason, Direction};
+use netenf_policy::{DecisionReason, Direction, RuleId};
 use netenf_proposals::render;
 
 use super::traffic::TrafficEvaluator;
@@ -22,46 +22,95 @@ pub struct Comparison {
     pub only_evaluated: Vec<ObservedEdge>,
 }
 
-/// Compares the traffic in `learned`. The result is empty unless the cluster has policies of a
-/// network plugin or mesh, since only then its objects are taken to have all that decide.
+/// The policy that denies a connection.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct DenyingPolicy {
+    /// The side that it denies.
+    pub direction: Direction,
+    /// The policy; of several that isolate the pod, the first.
+    pub policy: PolicyRef,
+    /// Its rule that denies; `None` if no rule allows.
+    pub rule: Option<RuleId>,
+}
+
+/// Compiles the policies for one call of [`Monitor::compare_with_source`].
 pub fn compare_with_source(
     index: &Index,
     monitored: &[MonitoredPolicy],
     learned: &LearningResult,
 ) -> Comparison {
-    let mut comparison = Comparison::default();
     if index.plugin_policies().is_empty() {
-        return comparison;
+        return Comparison::default();
     }
-    let monitor = Monitor::new(index, monitored);
-    let mut evaluator = TrafficEvaluator::new(&monitor, index, learned.edges.iter());
-    let is_of_others = |reason: &DecisionReason| match reason {
-        DecisionReason::Isolated(policies) => policies
-            .iter()
-            .all(|policy| monitor.named(policy.key().0, &policy.name).next().is_none()),
-        _ => true,
-    };
-    for denial in &learned.denials {
-        let Some(edge) = attempted(denial) else { continue };
-        let directions =
-            denial.direction.map_or(Direction::BOTH.to_vec(), |direction| vec![direction]);
-        match evaluator.denial_in_force(&edge, &directions) {
-            None => comparison.only_reported.push(edge),
-            Some((direction, reason)) if denial.by.is_none() && is_of_others(&reason) => {
-                comparison.attributed.extend(attribute(denial, direction, &reason));
+    Monitor::new(index, monitored).compare_with_source(index, learned)
+}
+
+impl Monitor {
+    /// Compares the traffic in `learned`. The result is empty unless the cluster has policies of a
+    /// network plugin or mesh, since only then its objects are taken to have all that decide. A
+    /// verdict that is unknown differs from none.
+    pub fn compare_with_source(&self, index: &Index, learned: &LearningResult) -> Comparison {
+        let mut comparison = Comparison::default();
+        if index.plugin_policies().is_empty() {
+            return comparison;
+        }
+        let mut evaluator = TrafficEvaluator::new(self, index, learned.edges.iter());
+        let is_of_others = |reason: &DecisionReason| match reason {
+            DecisionReason::Isolated(policies) => policies
+                .iter()
+                .all(|policy| self.named(policy.key().0, &policy.name).next().is_none()),
+            _ => true,
+        };
+        for denial in &learned.denials {
+            let Some(edge) = attempted(denial) else { continue };
+            match evaluator.denial_in_force(&edge, &sides(denial.direction)) {
+                None => comparison.only_reported.push(edge),
+                Some((direction, reason)) if denial.by.is_none() && is_of_others(&reason) => {
+                    let by = DenyingPolicy::new(direction, reason);
+                    let by = by.filter(|_| !evaluator.is_doubtful(&edge));
+                    comparison.attributed.extend(by.and_then(|by| attribute(denial, &by)));
+                }
+                Some(_) => {}
             }
-            Some(_) => {}
         }
-    }
-    for edge in learned.edges.iter().filter(|edge| edge.is_learned) {
-        if evaluator
-            .denial_in_force(edge, &Direction::BOTH)
-            .is_some_and(|(_, reason)| is_of_others(&reason))
-        {
-            comparison.only_evaluated.push(edge.clone());
+        for edge in learned.edges.iter().filter(|edge| edge.is_learned) {
+            let denial = evaluator.denial_in_force(edge, &Direction::BOTH);
+            if denial.is_some_and(|(_, reason)| is_of_others(&reason))
+                && !evaluator.is_doubtful(edge)
+            {
+                comparison.only_evaluated.push(edge.clone());
+            }
         }
+        comparison
     }
-    comparison
+
+    /// The policy in force that certainly denies `edge` on the `reported` side, or else on any.
+    pub(crate) fn denying_policy(
+        &self,
+        index: &Index,
+        edge: &ObservedEdge,
+        reported: Option<Direction>,
+    ) -> Option<DenyingPolicy> {
+        let mut evaluator = TrafficEvaluator::new(self, index, std::iter::once(edge));
+        let (direction, reason) = evaluator.denial_in_force(edge, &sides(reported))?;
+        DenyingPolicy::new(direction, reason).filter(|_| !evaluator.is_doubtful(edge))
+    }
+}
+
+impl DenyingPolicy {
+    fn new(direction: Direction, reason: DecisionReason) -> Option<Self> {
+        let (object, rule) = match reason {
+            DecisionReason::Rule(rule) => (rule.policy.clone(), Some(rule)),
+            DecisionReason::Isolated(policies) => (policies.into_iter().next()?, None),
+            DecisionReason::NotAPod
+            | DecisionReason::SamePod
+            | DecisionReason::OwnNode
+            | DecisionReason::Default => return None,
+        };
+        let policy =
+            PolicyRef { kind: object.kind, namespace: object.namespace, name: object.name };
+        Some(Self { direction, policy, rule })
+    }
 }
 
 /// A connection in a few words, such as `web -> api 80/TCP`.
@@ -73,22 +122,13 @@ pub fn describe_edge(edge: &ObservedEdge) -> String {
     format!("{source} -> {destination} {}/{}", edge.port, edge.protocol.name())
 }
 
-fn attribute(denial: &Denial, direction: Direction, reason: &DecisionReason) -> Option<Violation> {
-    let (policy, rule) = match reason {
-        DecisionReason::Rule(rule) => (&rule.policy, Some(rule)),
-        DecisionReason::Isolated(policies) => (policies.first()?, None),
-        DecisionReason::NotAPod
-        | DecisionReason::SamePod
-        | DecisionReason::OwnNode
-        | DecisionReason::Default => return None,
-    };
-    let by = PolicyRef {
-        kind: policy.kind.clone(),
-        namespace: policy.namespace.clone(),
-        name: policy.name.clone(),
-    };
-    let violation = denial_by_others::to_violation(denial, &by)?;
-    let decided_by = violation.decided_by.clone().map(|named| match rule {
+fn sides(reported: Option<Direction>) -> Vec<Direction> {
+    reported.map_or(Direction::BOTH.to_vec(), |direction| vec![direction])
+}
+
+fn attribute(denial: &Denial, by: &DenyingPolicy) -> Option<Violation> {
+    let violation = denial_by_others::to_violation(denial, &by.policy)?;
+    let decided_by = violation.decided_by.clone().map(|named| match &by.rule {
         Some(rule) => DecidingPolicy {
             tier: api_tier(&rule.tier),
             rule: u32::try_from(rule.index).ok(),
@@ -96,5 +136,5 @@ fn attribute(denial: &Denial, direction: Direction, reason: &DecisionReason) -> 
         },
         None => named,
     });
-    Some(Violation { direction: render::direction(direction), decided_by, ..violation })
+    Some(Violation { direction: render::direction(by.direction), decided_by, ..violation })
 }

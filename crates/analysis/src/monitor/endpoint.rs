@@ -27,6 +27,15 @@ impl<'a> EndpointResolver<'a> {
         Self { index, policies }
     }
 
+    /// All endpoints that a recorded one may have been, never none, and whether it was recorded as a
+    /// pod.
+    pub(super) fn resolve(&self, recorded: &ObservedEndpoint) -> (Vec<Endpoint>, bool) {
+        match self.pod(recorded) {
+            Some(pod) => (self.pods(&recorded.peer, pod), true),
+            None => (self.outside(&recorded.peer), false),
+        }
+    }
+
     /// The pod with the recorded labels and identity, if the endpoint was recorded as a pod.
     pub(super) fn pod(&self, endpoint: &ObservedEndpoint) -> Option<PodEndpoint> {
         let (namespace, labels) = (endpoint.peer.namespace.as_ref()?, endpoint.labels.clone()?);
@@ -35,7 +44,7 @@ impl<'a> EndpointResolver<'a> {
             .index
             .with_traits(PodEndpoint { labels, identity, ..self.index.pod_in(namespace) }, None);
         // Only the proxies of a mesh report identities.
-        if pod.identity.is_some() && pod.traits.mesh != Some(MeshMode::Sidecar) {
+        if pod.identity.is_some() && matches!(pod.traits.mesh, None | Some(MeshMode::Outside)) {
             pod.traits.mesh = Some(MeshMode::Ambient);
         }
         Some(pod)

@@ -16,9 +16,9 @@ use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_objects::index::Index;
 use netenf_policy::dns::{Answer, CacheSettings, DnsClient, Record, RecordData};
 use netenf_policy::{
-    CompiledEndpoint, Decision, DecisionReason, Direction, DomainCache, Endpoint,
-    ExplainedDecision, Layer, Locality, NamedPort, PairRules, Policy, PolicyObject, RuleId,
-    Transport,
+    CompiledEndpoint, Connection, Decision, DecisionReason, Direction, DomainCache, Endpoint,
+    ExplainedDecision, Layer, Locality, NamedPort, PairRules, Policies, Policy, PolicyObject,
+    RuleId, Transport,
 };
 use netenf_proposals::render;
 
@@ -135,6 +135,28 @@ impl<'a> TrafficEvaluator<'a> {
             .map(|(direction, side)| (direction, side.describe().reason))
     }
 
+    /// Whether a denial of `edge` depends on something that is not known.
+    pub(super) fn is_doubtful(&mut self, edge: &ObservedEdge) -> bool {
+        let compiled = self.compile(edge);
+        let engine = &self.monitor.compiled.engine;
+        let ends =
+            [(Direction::Egress, &compiled.source), (Direction::Ingress, &compiled.destination)];
+        let selecting: BTreeMap<&PolicyObject, &Policy> = ends
+            .into_iter()
+            .flat_map(|(direction, end)| engine.selecting(direction, &end.endpoints[0]))
+            .map(|policy| (&policy.object, &**policy))
+            .collect();
+        let [source, mut destination] =
+            [&edge.source, &edge.destination].map(|end| self.resolver.resolve(end).0.remove(0));
+        if let Endpoint::Pod(pod) = &mut destination {
+            pod.ports = compiled.named_ports;
+        }
+        let connection =
+            Connection { source, destination, protocol: edge.protocol, port: edge.port };
+        let policies = Policies::new(selecting.into_values());
+        policies.with_domains(&self.domains, Duration::ZERO).doubt(&connection).is_some()
+    }
+
     /// The monitored policies that explain a reported denial: the one that the flow source names,
     /// or else those that do not allow the connection on the side that reported it.
     ///
@@ -181,12 +203,7 @@ impl<'a> TrafficEvaluator<'a> {
         let compile = |endpoint: &Endpoint| {
             self.monitor.compiled.engine.compile_endpoint(endpoint, &self.domains)
         };
-        let pod = self.resolver.pod(recorded);
-        let are_pods = pod.is_some();
-        let endpoints = match pod {
-            Some(pod) => self.resolver.pods(&recorded.peer, pod),
-            None => self.resolver.outside(&recorded.peer),
-        };
+        let (endpoints, are_pods) = self.resolver.resolve(recorded);
         let identity = recorded.peer.identity.as_deref().filter(|_| !are_pods);
         let mesh_client = identity.map(|identity| compile(&Endpoint::mesh_client(identity)));
         let endpoints = endpoints.iter().map(compile).collect();

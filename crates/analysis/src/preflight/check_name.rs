@@ -47,6 +47,8 @@ pub enum CheckName {
     Unattributed,
     /// No uncovered item is open.
     Uncovered,
+    /// Connections whose verdict depends on something that is not known.
+    Unknown,
     /// Workloads that did not run while flows were recorded.
     Unseen,
     /// Waypoints that no rule allows.
@@ -114,6 +116,7 @@ impl CheckName {
             Self::Traffic => "traffic",
             Self::Unattributed => "unattributed",
             Self::Uncovered => "uncovered",
+            Self::Unknown => "unknown",
             Self::Unseen => "unseen",
             Self::Waypoint => "waypoint",
             Self::Window => "window",

@@ -10,7 +10,7 @@ use netenf_learn::proposal::ObservedEdge;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_objects::index::Server;
-use netenf_policy::{Endpoint, Protocol};
+use netenf_policy::{Endpoint, Protocol, Transport};
 use netenf_proposals::lifecycle::{Resource, is_rule_for_api_server};
 use netenf_proposals::{render, text};
 
@@ -227,8 +227,28 @@ impl ExpectedConnection {
             Cause::Sidecar => ", without which its proxy does not start".to_owned(),
             Cause::Declared(place) => format!(", declared in {place}"),
         };
+        format!("{}{cause}", self.summary())
+    }
+
+    /// The ends and the port.
+    pub(super) fn summary(&self) -> String {
         let (protocol, port) = self.transport;
-        format!("{} -> {} {port}/{}{cause}", self.client.name, self.server.name, protocol.name())
+        format!("{} -> {} {port}/{}", self.client.name, self.server.name, protocol.name())
+    }
+
+    /// The name of the Service that the client calls, as far as a waypoint depends on it. Manifests
+    /// name Services and not pods.
+    pub(super) fn service(&self, index: &Index) -> Option<String> {
+        let qualified = match &self.cause {
+            Cause::Service(service) => service.as_str().into(),
+            Cause::Declared(_) => {
+                let transport = Transport::Port(self.transport.0, self.transport.1);
+                let waypoints = index.waypoints(self.server.endpoints.first()?.as_pod()?);
+                waypoints.into_iter().find(|(_, ports)| ports.contains(transport))?.0.service?
+            }
+            Cause::Seen | Cause::SeenAddress | Cause::Sidecar => return None,
+        };
+        Some(qualified.split_once('/')?.1.to_owned())
     }
 }
 

@@ -12,7 +12,7 @@ use netenf_proposals::text::transports_text;
 use super::cluster::warning;
 use super::{Check, CheckName};
 use crate::query::qualified_name;
-use crate::reachability::Reachability;
+use crate::reachability::{Reachability, in_direction};
 
 /// Stands for the internet. It is reserved for documentation, so no cluster has it.
 const PUBLIC_ADDRESS: IpAddr = IpAddr::V4(Ipv4Addr::new(198, 51, 100, 201));
@@ -46,15 +46,6 @@ pub(super) fn check(index: &Index, others: &Reachability, policy: &Arc<Policy>) 
     Some(Check { hint: Some(hint.to_owned()), ..check })
 }
 
-/// The policy without its rules for the other direction; `None` if it has none for this one.
-pub(super) fn in_direction(policy: &Policy, direction: Direction) -> Option<Arc<Policy>> {
-    policy.rules(direction)?;
-    Some(Arc::new(match direction {
-        Direction::Ingress => Policy { egress: None, ..policy.clone() },
-        Direction::Egress => Policy { ingress: None, ..policy.clone() },
-    }))
-}
-
 /// Names the first peer for which `other` allows more than `own`.
 fn describe(
     index: &Index,
@@ -74,7 +65,10 @@ fn describe(
         let labels = index.labels(workload).unwrap_or_default();
         let pod = PodEndpoint { labels, ..index.any_pod_in(&workload.namespace) };
         let mut peers = other.peers(direction);
-        peers.any(|peer| matches!(peer, Peer::Pods(set) if set.contains(pod.selectable())))
+        peers.any(|peer| {
+            matches!(peer, Peer::Matching(_))
+                || matches!(peer, Peer::Pods(set) if set.contains(pod.selectable()))
+        })
     };
     let blocks = other.blocks().flat_map(|block| [block.network(), block.broadcast()]);
     let outside = [PUBLIC_ADDRESS].into_iter().chain(blocks).map(|address| {

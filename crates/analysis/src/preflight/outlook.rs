@@ -10,7 +10,7 @@ use netenf_api::Mode;
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::{Index, NAMESPACE_NAME};
-use netenf_policy::{Direction, Endpoint, Layer, Policy, Protocol, Selector};
+use netenf_policy::{Direction, Doubt, Endpoint, Layer, Policy, Protocol, Selector};
 use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::render;
 use serde_json::{Value, json};
@@ -20,8 +20,9 @@ use super::expected::{self, Cause, ConnectionKey, DeclaredConnection, ExpectedCo
 use super::unseen::RecordedEnds;
 use super::{Check, CheckName, CheckResult, find_missed_pods, open, stale};
 use crate::monitor::DeniedTraffic;
+use crate::query::waypoint::Route;
 use crate::query::{NoRecordedSelectors, QueryContext, trust_domain};
-use crate::reachability::Reachability;
+use crate::reachability::{Answer, Reachability, in_direction};
 use crate::sidecar::{ControlPlane, ControlPlanes};
 
 /// What policies that are promoted together do to the connections that are expected.
@@ -43,11 +44,14 @@ struct Finding {
     connection: ExpectedConnection,
     /// The direction in which the policy denies it; `None` if only other policies do.
     direction: Option<Direction>,
+    /// Why it may be allowed after all.
+    doubt: Option<Doubt>,
 }
 
 /// All policies in force after the promotion, for one direction only.
-struct Side {
+struct Side<'a> {
     direction: Direction,
+    context: QueryContext<'a>,
     reach: Reachability,
 }
 
@@ -78,7 +82,6 @@ impl<'a> Outlook<'a> {
             let namespace = policy.object.key().0.to_owned();
             outlook.promoted.entry(namespace).or_default().push(Arc::clone(policy));
         }
-        let sides = Direction::BOTH.map(|direction| Side::new(direction, &all));
         let context = QueryContext {
             index,
             resources: &[],
@@ -86,6 +89,7 @@ impl<'a> Outlook<'a> {
             recorded_selectors: &NoRecordedSelectors,
             trust_domain: trust_domain(&all),
         };
+        let sides = Direction::BOTH.map(|direction| Side::new(direction, context, &all));
         let outside: Vec<Endpoint> =
             sides.iter().flat_map(|side| side.reach.external_endpoints(index)).collect();
         let mut known = HashSet::new();
@@ -110,10 +114,16 @@ impl<'a> Outlook<'a> {
         let reported: HashSet<ConnectionKey> =
             denied.iter().map(|denied| expected::key_of(&denied.edge)).collect();
         let mut groups: BTreeMap<CheckName, Vec<&Finding>> = BTreeMap::new();
+        let mut unknown = Vec::new();
         for finding in self.findings.get(&(key.namespace, key.name)).into_iter().flatten() {
-            let connection = &finding.connection;
-            if !reported.contains(&connection.recorded.clone().unwrap_or_else(|| connection.key()))
-            {
+            let Finding { connection, direction, doubt } = finding;
+            if let Some(doubt) = doubt {
+                unknown.push(format!("{}: {doubt}", connection.summary()));
+            }
+            let is_reported =
+                reported.contains(&connection.recorded.clone().unwrap_or_else(|| connection.key()));
+            // That other policies deny it would be a guess.
+            if !is_reported && (direction.is_some() || doubt.is_none()) {
                 groups.entry(finding.check_name()).or_default().push(finding);
             }
         }
@@ -125,7 +135,9 @@ impl<'a> Outlook<'a> {
         }
         let denials =
             groups.into_iter().map(|(name, findings)| self.check(policy, name, &findings));
+        let message = "connections whose verdict is unknown, and that count as denied";
         let others = [
+            warning(CheckName::Unknown, message, unknown),
             self.recorded.unseen(policy),
             self.recorded.unattributed(policy),
             stale::check(self.index, object),
@@ -136,7 +148,7 @@ impl<'a> Outlook<'a> {
 
     /// Adds a finding to each promoted policy that denies the connection. If only others deny it,
     /// the promoted policies of its ends get one.
-    fn evaluate(&mut self, connection: &ExpectedConnection, sides: &[Side; 2]) {
+    fn evaluate(&mut self, connection: &ExpectedConnection, sides: &[Side<'_>; 2]) {
         let mut selecting = Vec::new();
         for side in sides {
             let (subject, _) =
@@ -149,26 +161,32 @@ impl<'a> Outlook<'a> {
                 let own = subject.endpoints.iter().filter(|endpoint| policy.selects(endpoint));
                 let own: Vec<Endpoint> = own.cloned().collect();
                 if !own.is_empty() {
-                    selecting
-                        .push((policy, side.denies(connection, &own).then_some(side.direction)));
+                    let denial = side.denial(connection, &own);
+                    selecting.push((policy, denial.map(|answer| (side.direction, answer.doubt))));
                 }
             }
         }
-        let is_denied = |side: &Side| {
-            let (subject, _) =
-                side.direction.subject_and_peer(&connection.client, &connection.server);
-            side.denies(connection, &subject.endpoints)
-        };
-        if selecting.iter().any(|(_, direction)| direction.is_some()) {
-            selecting.retain(|(_, direction)| direction.is_some());
-        } else if selecting.is_empty() || !sides.iter().any(is_denied) {
-            return;
+        let mut by_others = None;
+        if selecting.iter().any(|(_, denial)| denial.is_some()) {
+            selecting.retain(|(_, denial)| denial.is_some());
+        } else if !selecting.is_empty() {
+            let denials = sides.iter().filter_map(|side| {
+                let (subject, _) =
+                    side.direction.subject_and_peer(&connection.client, &connection.server);
+                side.denial(connection, &subject.endpoints)
+            });
+            let Some(answer) = denials.reduce(Answer::stricter) else { return };
+            by_others = answer.doubt;
         }
-        for (policy, direction) in selecting {
+        for (policy, denial) in selecting {
+            let (direction, doubt) = match denial {
+                Some((direction, doubt)) => (Some(direction), doubt),
+                None => (None, by_others.clone()),
+            };
             let (namespace, name) = policy.object.key();
             let findings =
                 self.findings.entry((namespace.to_owned(), name.to_owned())).or_default();
-            findings.push(Finding { connection: connection.clone(), direction });
+            findings.push(Finding { connection: connection.clone(), direction, doubt });
         }
     }
 
@@ -300,18 +318,22 @@ impl Finding {
 
 // === impl Side ===
 
-impl Side {
-    fn new(direction: Direction, policies: &[Arc<Policy>]) -> Self {
-        let own = policies.iter().filter_map(|policy| open::in_direction(policy, direction));
-        Self { direction, reach: Reachability::new(&own.collect::<Vec<_>>()) }
+impl<'a> Side<'a> {
+    fn new(direction: Direction, context: QueryContext<'a>, policies: &[Arc<Policy>]) -> Self {
+        let own = policies.iter().filter_map(|policy| in_direction(policy, direction));
+        Self { direction, context, reach: Reachability::new(&own.collect::<Vec<_>>()) }
     }
 
-    /// Whether this side denies the connection for `subjects`, which are endpoints of its own end.
-    fn denies(&self, connection: &ExpectedConnection, subjects: &[Endpoint]) -> bool {
+    /// The answer if this side denies the connection for `subjects`, which are endpoints of its own
+    /// end.
+    fn denial(&self, connection: &ExpectedConnection, subjects: &[Endpoint]) -> Option<Answer> {
         let ExpectedConnection { client, server, transport, .. } = connection;
         let (_, peer) = self.direction.subject_and_peer(client, server);
-        let (sources, destinations) = self.direction.subject_and_peer(subjects, &peer.endpoints);
-        self.reach.check(sources, destinations, *transport).is_some_and(|answer| {
+        let (clients, servers) = self.direction.subject_and_peer(subjects, &peer.endpoints);
+        let service =
+            self.context.trust_domain.and_then(|_| connection.service(self.context.index));
+        let route = Route { clients, servers, service: service.as_deref(), transport: *transport };
+        route.check(&self.context, &self.reach).filter(|answer| {
             if client.is_any || server.is_any {
                 answer.denied == answer.pairs
             } else {

@@ -3,12 +3,12 @@
 use std::net::IpAddr;
 
 use netenf_objects::index::ExternalClients;
-use netenf_policy::{Endpoint, PodEndpoint, Protocol};
+use netenf_policy::{Direction, Endpoint, PodEndpoint, Protocol};
 
 use super::answer::{FamilyVerdicts, QueryAnswer, Verdict};
 use super::destination::{Destination, Target};
-use super::waypoint::WaypointRoute;
-use super::{QueryContext, network_note, unknown_address};
+use super::waypoint::Route;
+use super::{QueryContext, network_note, node_firewall, unknown_address};
 use crate::endpoint::EndpointPattern;
 use crate::error::QueryError;
 use crate::reachability::{Answer, Reachability};
@@ -108,12 +108,13 @@ impl Query {
         }
         let service = self.to.split_once("/service/").map(|(_, name)| name);
         let evaluator = Evaluator { context: *context, service, protocol: self.protocol };
-        notes.extend(
-            servers
-                .iter()
-                .find_map(|(pods, _)| evaluator.waypoint_route(&sources.endpoints, pods))
-                .map(|route| route.note()),
-        );
+        let mut routes = servers.iter().map(|server| evaluator.route(&sources.endpoints, server));
+        notes.extend(routes.find_map(|route| route.waypoint(context)).map(|waypoint| {
+            format!(
+                "the connection passes the waypoint {}, whose identity the pods see; network policies are evaluated without it",
+                waypoint.gateway
+            )
+        }));
         let answer = evaluator.answer(reach, &sources.endpoints, &servers, notes);
         let mut answer = answer.ok_or_else(|| {
             QueryError::not_found(format!(
@@ -200,26 +201,27 @@ impl Evaluator<'_> {
         sources: &[Endpoint],
         servers: &[Server],
     ) -> Option<Answer> {
-        let answers = servers.iter().flat_map(|(destinations, port)| {
-            let route = self.waypoint_route(sources, destinations);
-            let direct = route.as_ref().map_or(sources, |route| &route.direct);
-            [
-                reach.check(direct, destinations, (self.protocol, *port)),
-                route
-                    .as_ref()
-                    .and_then(|route| route.check(&self.context, reach, (destinations, *port))),
-            ]
+        let answers = servers.iter().filter_map(|server| {
+            let route = self.route(sources, server);
+            let answer = route.check(&self.context, reach)?;
+            let ends = (route.clients, route.servers);
+            let Some((direction, mut denial)) =
+                node_firewall::denial(self.context.index, ends, route.transport)
+            else {
+                return Some(answer);
+            };
+            let (own, other) = (&mut denial.explanation, &answer.explanation);
+            match direction {
+                Direction::Egress => own.ingress.clone_from(&other.ingress),
+                Direction::Ingress => own.egress.clone_from(&other.egress),
+            }
+            Some(answer.stricter(denial))
         });
-        answers.flatten().reduce(add_answers)
+        answers.reduce(Answer::plus)
     }
 
-    fn waypoint_route(
-        &self,
-        sources: &[Endpoint],
-        destinations: &[Endpoint],
-    ) -> Option<WaypointRoute> {
-        WaypointRoute::find(&self.context, (sources, destinations), self.service)
-            .filter(|_| self.protocol == Protocol::Tcp)
+    fn route<'s>(&'s self, clients: &'s [Endpoint], (servers, port): &'s Server) -> Route<'s> {
+        Route { clients, servers, service: self.service, transport: (self.protocol, *port) }
     }
 
     /// Says if a connection from an external address would be denied to a node, whose address the
@@ -254,15 +256,6 @@ impl Evaluator<'_> {
         let (ipv4, ipv6) = (verdict(IpAddr::is_ipv4)?, verdict(IpAddr::is_ipv6)?);
         (ipv4 != ipv6).then_some(FamilyVerdicts { ipv4, ipv6 })
     }
-}
-
-/// Adds up two answers; keeps the explanation of the one that allows less.
-fn add_answers(one: Answer, other: Answer) -> Answer {
-    let (pairs, denied) = (one.pairs + other.pairs, one.denied + other.denied);
-    let rank =
-        |answer: &Answer| (answer.denied > 0, answer.doubt.is_none(), !answer.narrowing.is_empty());
-    let explained = if rank(&other) > rank(&one) { other } else { one };
-    Answer { pairs, denied, ..explained }
 }
 
 /// The endpoint with its addresses of one family; `None` if all are of the other.

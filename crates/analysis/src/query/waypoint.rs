@@ -1,76 +1,53 @@
-//! Connections through a waypoint. They are checked twice: the waypoint sees the client, and the
-//! pod sees the waypoint.
+//! Checks a connection on its way, which for some clients leads through a waypoint.
 
-use netenf_policy::{Endpoint, MeshMode, PodEndpoint, Protocol, Waypoint};
+use netenf_policy::{Endpoint, Protocol, Waypoint};
 
 use super::QueryContext;
+use crate::reachability::waypoint::{at, behind, passes_waypoints};
 use crate::reachability::{Answer, Reachability};
 
-/// The waypoint in front of some pods, and the clients that pass it and that do not.
-pub(super) struct WaypointRoute {
-    waypoint: Waypoint,
-    passing: Vec<PodEndpoint>,
-    pub(super) direct: Vec<Endpoint>,
+/// A connection, with the way that its clients take.
+#[derive(Clone, Copy)]
+pub(crate) struct Route<'r> {
+    pub(crate) clients: &'r [Endpoint],
+    pub(crate) servers: &'r [Endpoint],
+    /// The name of the Service that the clients call, if they call one.
+    pub(crate) service: Option<&'r str>,
+    pub(crate) transport: (Protocol, u16),
 }
 
-impl WaypointRoute {
-    /// The route to `servers`, which are called as `service` if that is set. `None` if no client
-    /// passes a waypoint, or the mesh has no policies.
-    pub(super) fn find(
-        context: &QueryContext<'_>,
-        (clients, servers): (&[Endpoint], &[Endpoint]),
-        service: Option<&str>,
-    ) -> Option<Self> {
-        context.trust_domain?;
-        let waypoint = context.index.waypoint(servers.first()?.as_pod()?, service)?;
-        let (mut passing, mut direct) = (Vec::new(), Vec::new());
-        for client in clients {
-            match client
-                .as_pod()
-                .filter(|pod| context.index.mesh_mode(pod) == Some(MeshMode::Ambient))
-            {
-                Some(pod) => passing.push(pod.clone()),
-                None => direct.push(client.clone()),
-            }
-        }
-        (!passing.is_empty()).then_some(Self { waypoint, passing, direct })
+impl Route<'_> {
+    /// The waypoint that some clients pass, if the mesh has policies.
+    pub(super) fn waypoint(&self, context: &QueryContext<'_>) -> Option<Waypoint> {
+        context.trust_domain.filter(|_| self.transport.0 == Protocol::Tcp)?;
+        let waypoint = context.index.waypoint(self.servers.first()?.as_pod()?, self.service)?;
+        self.clients
+            .iter()
+            .any(|client| passes_waypoints(context.index, client))
+            .then_some(waypoint)
     }
 
-    pub(super) fn note(&self) -> String {
-        format!(
-            "the connection passes the waypoint {}, whose identity the pods see; network policies are evaluated without it",
-            self.waypoint.gateway
-        )
-    }
-
-    /// The answer for the clients that pass the waypoint.
-    pub(super) fn check(
-        &self,
-        context: &QueryContext<'_>,
-        reach: &Reachability,
-        (servers, port): (&[Endpoint], u16),
-    ) -> Option<Answer> {
-        // Istio runs a waypoint as a ServiceAccount with the name of its Gateway.
-        let identity = format!(
-            "{}/ns/{}",
-            context.trust_domain?,
-            self.waypoint.gateway.replacen('/', "/sa/", 1)
-        );
-        let as_waypoint = |pod: &PodEndpoint| {
-            Endpoint::Pod(PodEndpoint { identity: Some(identity.as_str().into()), ..pod.clone() })
+    /// The answer for all clients; `None` if no pair has addresses of the same family.
+    pub(crate) fn check(&self, context: &QueryContext<'_>, reach: &Reachability) -> Option<Answer> {
+        let Self { clients, servers, transport, .. } = *self;
+        let Some((waypoint, domain)) = self.waypoint(context).zip(context.trust_domain) else {
+            return reach.check(clients, servers, transport);
         };
-        let proxied: Vec<Endpoint> = self.passing.iter().map(as_waypoint).collect();
-        let at_pods = reach.check(&proxied, servers, (Protocol::Tcp, port))?;
-        if at_pods.denied > 0 || !context.index.has_waypoint_policies() {
-            return Some(at_pods);
-        }
-        let mut fronts = servers.to_vec();
-        for front in &mut fronts {
-            if let Endpoint::Pod(pod) = front {
-                pod.traits.waypoint = Some(self.waypoint.clone());
+        let (passing, direct): (Vec<Endpoint>, Vec<Endpoint>) =
+            clients.iter().cloned().partition(|client| passes_waypoints(context.index, client));
+        let proxied: Vec<_> = passing.iter().map(|pod| behind(&waypoint, domain, pod)).collect();
+        let through = reach.check(&proxied, servers, transport).and_then(|at_pods| {
+            let is_denied = at_pods.denied > 0 && at_pods.doubt.is_none();
+            if is_denied || !context.index.has_waypoint_policies() {
+                return Some(at_pods);
             }
-        }
-        let clients: Vec<Endpoint> = self.passing.iter().cloned().map(Endpoint::Pod).collect();
-        reach.check(&clients, &fronts, (Protocol::Tcp, port))
+            let fronts: Vec<_> = servers.iter().map(|pod| at(&waypoint, pod)).collect();
+            let at_waypoint = reach.check(&passing, &fronts, transport)?;
+            Some(at_waypoint.stricter(at_pods))
+        });
+        [reach.check(&direct, servers, transport), through]
+            .into_iter()
+            .flatten()
+            .reduce(Answer::plus)
     }
 }

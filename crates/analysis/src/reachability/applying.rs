@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use netenf_policy::{DefaultAction, Direction, Endpoint, Layer, Policy, PolicyObject, Tier};
+use netenf_policy::{
+    Action, DefaultAction, Direction, Endpoint, Layer, Policy, PolicyObject, Tier,
+};
 
 use super::Reachability;
 
@@ -54,19 +56,15 @@ impl Reachability {
         let mut isolated = 0;
         for endpoint in endpoints {
             let selecting = self.engine.selecting(direction, &self.compile(endpoint));
-            let mut isolating_tier = None;
-            for policy in selecting.filter(|policy| policy.tier.layer == layer) {
+            let selecting: Vec<_> = selecting.filter(|policy| policy.tier.layer == layer).collect();
+            let last_tier = last_evaluated_tier(&selecting, direction);
+            for policy in &selecting {
                 let (_, selected, is_evaluated) =
                     found.entry(policy.precedence()).or_insert((policy, 0, false));
                 *selected += 1;
-                *is_evaluated |= isolating_tier.is_none_or(|tier: &Tier| {
-                    *tier == policy.tier || tier.default_action == DefaultAction::DenyLast
-                });
-                if policy.tier.isolates() {
-                    isolating_tier.get_or_insert(&policy.tier);
-                }
+                *is_evaluated |= last_tier.is_none_or(|last| policy.tier.order <= last.order);
             }
-            isolated += usize::from(isolating_tier.is_some());
+            isolated += usize::from(selecting.iter().any(|policy| policy.tier.isolates()));
         }
         let isolation = match isolated {
             0 if endpoints.iter().all(|endpoint| endpoint.as_pod().is_none()) => {
@@ -94,4 +92,15 @@ impl ApplyingPolicies {
         objects.dedup_by_key(|object| object.whole());
         objects.into_iter()
     }
+}
+
+/// The first tier that passes no connection on to later ones. The policies are in their order.
+fn last_evaluated_tier<'p>(policies: &[&'p Arc<Policy>], direction: Direction) -> Option<&'p Tier> {
+    let mut tiers = policies.chunk_by(|policy, next| policy.tier == next.tier);
+    let last = tiers.find(|tier| {
+        let mut rules = tier.iter().filter_map(|policy| policy.rules(direction)).flatten();
+        tier[0].tier.default_action == DefaultAction::Deny
+            && !rules.any(|rule| rule.action == Action::Pass)
+    });
+    last.map(|tier| &tier[0].tier)
 }

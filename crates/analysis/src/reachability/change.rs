@@ -110,7 +110,7 @@ impl ReachabilitySnapshot<'_> {
         outside: &NonWorkloadEndpoints,
         wanted: impl Fn(&Workload) -> bool,
     ) -> Vec<Link> {
-        let mut links = self.reach.between(known, &wanted);
+        let mut links = self.reach.between(self.index, known, &wanted);
         let wanted = known.iter().filter(|(own, _)| wanted(own));
         let with_outside = wanted.flat_map(|one| self.reach.links_outside(one, outside));
         links.extend(with_outside.flat_map(Link::each));

@@ -50,7 +50,7 @@ impl Reachability {
             .collect();
         let known = self.classify(&workloads);
         let is_wanted: Vec<bool> = known.iter().map(|(workload, _)| wanted(workload)).collect();
-        let mut pairs = Pairs::new(self, &known);
+        let mut pairs = Pairs::new(self, index, &known);
         // Destinations by what is allowed, and the sources to which that applies.
         let mut groups: HashMap<(_, Vec<usize>), Vec<usize>> = HashMap::new();
         for destination in 0..known.len() {

@@ -6,9 +6,11 @@
 use foldhash::{HashMap, HashMapExt as _};
 
 use netenf_learn::Workload;
+use netenf_objects::Index;
 use netenf_policy::{Direction, Endpoint, MatchingRules, NamedPort, PodEndpoint, TransportSet};
 
 use super::equivalence::EquivalenceClass;
+use super::waypoint::WaypointRoutes;
 use super::{AllowedTransports, ClassifiedWorkload, Reachability};
 
 /// The number of a set of transports in [`Transports`].
@@ -21,6 +23,7 @@ pub(super) struct Pairs<'e> {
     /// Whether a workload can always reach some pods: a node its own pods, and a pod itself, which
     /// can be in several workloads.
     has_own_pods: Vec<bool>,
+    waypoints: Option<WaypointRoutes<'e>>,
     transports: Transports,
     egress: Decisions<'e>,
     ingress: Decisions<'e>,
@@ -42,11 +45,16 @@ struct Transports {
 const NOTHING: SetNumber = 0;
 
 impl<'e> Pairs<'e> {
-    pub(super) fn new(reach: &'e Reachability, workloads: &'e [ClassifiedWorkload<'e>]) -> Self {
+    pub(super) fn new(
+        reach: &'e Reachability,
+        index: &Index,
+        workloads: &'e [ClassifiedWorkload<'e>],
+    ) -> Self {
         Self {
             reach,
             workloads,
             has_own_pods: find_own_pods(workloads),
+            waypoints: WaypointRoutes::new(reach, index, workloads),
             transports: Transports::new(),
             egress: Decisions::new(),
             ingress: Decisions::new(),
@@ -67,8 +75,13 @@ impl<'e> Pairs<'e> {
         destination: usize,
     ) -> Option<(SetNumber, SetNumber)> {
         let (sources, destinations) = (&self.workloads[source].1, &self.workloads[destination].1);
-        if self.has_own_pods[source] {
-            let allowed = self.reach.allowed_between(sources, destinations);
+        let waypoints =
+            self.waypoints.as_mut().filter(|routes| routes.is_between(source, destination));
+        if self.has_own_pods[source] || waypoints.is_some() {
+            let mut allowed = self.reach.allowed_between(sources, destinations);
+            if let Some(routes) = waypoints {
+                allowed = routes.allowed((source, destination), allowed);
+            }
             let any = self.transports.number(allowed.any_pair);
             return (any != NOTHING).then(|| (any, self.transports.number(allowed.every_pair)));
         }

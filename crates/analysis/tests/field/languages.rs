@@ -3,6 +3,8 @@
 //! The expected verdicts follow the documentation and the source of each project. A case has
 //! objects, which are added to `languages/cluster.yaml`, and claims such as `web api:80 deny`.
 
+use std::sync::Arc;
+
 use netenf_analysis::query::{
     NoRecordedSelectors, PolicyScope, Query, QueryAnswer, QueryContext, Verdict, in_scope,
     trust_domain,
@@ -10,13 +12,14 @@ use netenf_analysis::query::{
 use netenf_analysis::reachability::Reachability;
 use netenf_objects::Index;
 use netenf_objects::object::parse_objects;
-use netenf_policy::Protocol;
+use netenf_policy::{Policy, Protocol};
 
 mod calico;
 mod changes;
 mod cilium;
 mod corpus;
 mod istio;
+mod size;
 
 fn index(objects: &[String]) -> Index {
     let text =
@@ -24,6 +27,16 @@ fn index(objects: &[String]) -> Index {
     let (objects, diagnostics) = parse_objects("test", &text);
     assert_eq!(diagnostics, []);
     Index::of(objects)
+}
+
+fn context<'a>(index: &'a Index, policies: &'a [Arc<Policy>]) -> QueryContext<'a> {
+    QueryContext {
+        index,
+        resources: &[],
+        namespace: Some("shop"),
+        recorded_selectors: &NoRecordedSelectors,
+        trust_domain: trust_domain(policies),
+    }
 }
 
 /// The answer for `from` and `to`, which is `ENDPOINT:PORT[/UDP]`. Pods go by their names.
@@ -37,13 +50,7 @@ fn answer(index: &Index, scope: PolicyScope, from: &str, to: &str) -> QueryAnswe
     let (protocol, port) =
         port.strip_suffix("/UDP").map_or((Protocol::Tcp, port), |port| (Protocol::Udp, port));
     let policies = in_scope(index.policies_with([]), scope);
-    let context = QueryContext {
-        index,
-        resources: &[],
-        namespace: Some("shop"),
-        recorded_selectors: &NoRecordedSelectors,
-        trust_domain: trust_domain(&policies),
-    };
+    let context = context(index, &policies);
     let query =
         Query::parse(&context, &endpoint(from), &endpoint(to), (protocol, port.parse().unwrap()))
             .unwrap();

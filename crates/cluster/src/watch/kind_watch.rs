@@ -5,6 +5,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
+use kube::api::ListParams;
 use kube::core::Status;
 use kube::runtime::watcher::{self, DefaultBackoff, Event, watcher};
 use kube::{Api, Resource, ResourceExt as _};
@@ -16,7 +17,7 @@ use tokio::time::{sleep, timeout};
 
 use super::metrics::{KindLabel, Metrics};
 use super::{Change, State, States, UnreadableObject};
-use crate::kind::Kind;
+use crate::kind::{Kind, Presence};
 
 /// The server ends each watch after this time, and it is resumed. A connection that broke without
 /// an error is therefore noticed at most five seconds after this time.
@@ -91,8 +92,9 @@ where
             match self.watch_served_version().await {
                 StopReason::Closed => return,
                 StopReason::Forbidden(message) => {
-                    tracing::warn!(kind = %self.kind, message, "cannot read the kind; grant list and watch");
-                    self.set_state(State::Forbidden(message));
+                    if self.report_forbidden(message).await.is_err() {
+                        return;
+                    }
                     sleep(FORBIDDEN_PAUSE).await;
                 }
                 StopReason::NotServed => {
@@ -122,7 +124,13 @@ where
 
     /// Watches one version until an error ends the watch.
     async fn watch_version(&self, api: Api<K>) -> StopReason {
-        let config = watcher::Config::default().timeout(WATCH_SECONDS).page_size(PAGE_SIZE);
+        let mut config = watcher::Config::default().timeout(WATCH_SECONDS).page_size(PAGE_SIZE);
+        config.field_selector = self.kind.object_name().map(|name| format!("metadata.name={name}"));
+        if self.kind.presence() == Presence::Supplementary
+            && let Some(reason) = probe(&api, config.field_selector.clone()).await
+        {
+            return reason;
+        }
         let mut events = pin!(watcher(api, config));
         let mut backoff = DefaultBackoff::default();
         let mut listed = Some(ObjectNames::default());
@@ -226,6 +234,38 @@ where
         Ok(())
     }
 
+    /// Reports a kind that RBAC forbids. A supplementary one counts as a kind without objects.
+    async fn report_forbidden(
+        &self,
+        message: String,
+    ) -> Result<(), mpsc::error::SendError<Change>> {
+        let is_supplementary = self.kind.presence() == Presence::Supplementary;
+        let is_reported =
+            matches!(self.context.states.borrow().get(&self.kind), Some(State::Forbidden(_)));
+        if !is_supplementary || self.has_served_group().await {
+            tracing::warn!(kind = %self.kind, message, "cannot read the kind; grant list and watch");
+        } else if !is_reported {
+            tracing::info!(kind = %self.kind, message, "cannot read the kind; continuing without it");
+        }
+        if is_supplementary && !is_reported {
+            self.send(Change::Listed(self.kind, ObjectNames::default())).await?;
+        }
+        self.set_state(State::Forbidden(message));
+        Ok(())
+    }
+
+    /// Whether an API group of a custom kind is served. A request for a kind that does not exist is
+    /// forbidden too.
+    async fn has_served_group(&self) -> bool {
+        let Some(client) = self.apis.first().cloned().map(Api::into_client) else { return false };
+        let Ok(Ok(served)) = timeout(QUIET_PERIOD, client.list_api_groups()).await else {
+            return false;
+        };
+        let resources = self.kind.resources().into_iter();
+        let mut groups = resources.filter_map(|resource| Some(resource.split_once('.')?.1));
+        groups.any(|name| served.groups.iter().any(|group| group.name == name))
+    }
+
     async fn send(&self, change: Change) -> Result<(), mpsc::error::SendError<Change>> {
         self.context.changes.send(change).await
     }
@@ -242,6 +282,22 @@ where
             states.insert(self.kind, state);
             is_new
         });
+    }
+}
+
+/// Why a kind cannot be watched, if the server says so. kube's watcher would log a warning for each
+/// refusal.
+async fn probe<K>(api: &Api<K>, field_selector: Option<String>) -> Option<StopReason>
+where
+    K: Clone + Debug + DeserializeOwned,
+{
+    let first = ListParams { field_selector, ..ListParams::default().limit(1) };
+    match timeout(FORBIDDEN_PAUSE, api.list(&first)).await {
+        Ok(Err(kube::Error::Api(status))) if status.code == 403 => {
+            Some(StopReason::Forbidden(status.message))
+        }
+        Ok(Err(kube::Error::Api(status))) if status.code == 404 => Some(StopReason::NotServed),
+        Ok(_) | Err(_) => None,
     }
 }
 

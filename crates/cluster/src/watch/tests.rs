@@ -82,6 +82,7 @@ fn trimming_keeps_what_the_index_needs(
     Presence::Required,
     Some("not served: its custom resource definition is not installed")
 )]
+#[case(State::Forbidden("why".into()), Presence::Supplementary, None)]
 #[case(State::Starting, Presence::Optional, Some("not listed yet"))]
 #[case(State::Forbidden("why".into()), Presence::Optional, Some("forbidden: why"))]
 #[case(State::Failing("why".into()), Presence::Required, Some("failing: why"))]
@@ -174,4 +175,14 @@ async fn an_unreadable_object_keeps_all_fields_and_does_not_affect_others() {
     let mut expected = policy("new", "quarantine");
     expected["metadata"]["managedFields"] = json!([]);
     assert_eq!(received, [expected, json!("old")]);
+}
+
+#[test]
+fn the_enforcer_of_nodes_watches_only_the_kinds_of_kubernetes() {
+    let groups = Kind::for_enforcing().flat_map(Kind::resources);
+    let mut groups: Vec<&str> =
+        groups.filter_map(|resource| Some(resource.split_once('.')?.1)).collect();
+    groups.dedup();
+    assert_eq!(groups, ["apps", "networking.k8s.io", "policy.networking.k8s.io"]);
+    assert!(Kind::for_enforcing().all(|kind| kind.presence() != Presence::Supplementary));
 }

@@ -8,8 +8,8 @@
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, ReplicaSet, StatefulSet};
 use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::{
-    Container, HTTPGetAction, Lifecycle, LifecycleHandler, Namespace, Node, NodeStatus, Pod,
-    PodSpec, PodTemplateSpec, Probe, Service,
+    ConfigMap, Container, HTTPGetAction, Lifecycle, LifecycleHandler, Namespace, Node, NodeStatus,
+    Pod, PodSpec, PodTemplateSpec, Probe, Service, ServiceAccount,
 };
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
@@ -19,6 +19,7 @@ use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_objects::Object;
 use netenf_objects::enforcer::{detection_fields, is_ztunnel_folder};
 use netenf_objects::istio;
+use serde_json::json;
 
 use crate::writer::FIELD_MANAGER;
 
@@ -130,6 +131,23 @@ pub(super) fn service(object: Service) -> Object {
 
 pub(super) fn endpoint_slice(object: EndpointSlice) -> Object {
     Object::EndpointSlice(without_managed_fields(object))
+}
+
+/// Keeps the names and the data.
+pub(super) fn settings(ConfigMap { metadata, data, .. }: ConfigMap) -> Object {
+    let metadata = json!({"namespace": metadata.namespace, "name": metadata.name});
+    Object::Other(
+        json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}),
+    )
+}
+
+/// Keeps the names and the labels. Only the metadata is requested from the server.
+pub(super) fn service_account(
+    PartialObjectMeta { metadata, .. }: PartialObjectMeta<ServiceAccount>,
+) -> Object {
+    let metadata =
+        json!({"namespace": metadata.namespace, "name": metadata.name, "labels": metadata.labels});
+    Object::Other(json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata}))
 }
 
 pub(super) fn network_policy(object: NetworkPolicy) -> Object {

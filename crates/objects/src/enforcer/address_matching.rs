@@ -12,17 +12,15 @@ use serde_json::Value;
 
 use super::DetectedPlugin;
 use crate::object::Kind;
+use crate::translation::CILIUM_SETTINGS;
 
 /// Kind, namespace and name of an object.
 type ObjectName = (Kind, (Arc<str>, Arc<str>));
 
-/// The `ConfigMap` with Cilium's settings, which is in the namespace of its `DaemonSet`.
-const SETTINGS: &str = "cilium-config";
-
 /// Detects the setting in Cilium's `ConfigMap`.
 pub(crate) fn detect_in_document(document: &Value) -> Option<DetectedPlugin> {
     let text = |path: &str| document.pointer(path).and_then(Value::as_str);
-    if (text("/kind"), text("/metadata/name")) != (Some("ConfigMap"), Some(SETTINGS)) {
+    if (text("/kind"), text("/metadata/name")) != (Some("ConfigMap"), Some(CILIUM_SETTINGS)) {
         return None;
     }
     let mode = text("/data/policy-cidr-match-mode").unwrap_or_default();
@@ -48,7 +46,7 @@ pub(crate) fn address_matching(
     let Some((namespace, _)) = cilium else {
         return enforcing().next().map(|_| AddressMatching { pods: true, nodes: true });
     };
-    let settings = (Kind::Other("ConfigMap".into()), (namespace.clone(), SETTINGS.into()));
+    let settings = (Kind::Other("ConfigMap".into()), (namespace.clone(), CILIUM_SETTINGS.into()));
     Some(match detected.get(&settings) {
         Some(DetectedPlugin::CiliumSettings(matching)) => *matching,
         _ => AddressMatching { pods: false, nodes: false },

@@ -69,6 +69,13 @@ impl Index {
         namespace == istio::DEFAULT_ROOT_NAMESPACE || components.iter().any(is_of_istiod)
     }
 
+    /// The namespaces in which istiod runs, and so has its mesh configuration.
+    pub fn istiod_namespaces(&self) -> BTreeSet<&str> {
+        let components = self.istio.components.iter();
+        let istiods = components.filter(|(_, component)| component.kind == ComponentKind::Istiod);
+        istiods.map(|((_, (namespace, _)), _)| &**namespace).collect()
+    }
+
     /// The workloads of namespaces other than `namespace` with pods that `selector` selects.
     pub fn selected_in_other_namespaces(
         &self,

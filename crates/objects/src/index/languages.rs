@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
 
 use netenf_learn::ClusterLookup as _;
-use netenf_policy::{Labels, Policy, Port, PortMatch, PortRange};
+use netenf_policy::{Condition, Labels, Policy, Port, PortMatch, PortRange, Property};
 use serde_json::Value;
 
 use super::apply::object_key;
@@ -17,8 +17,8 @@ use crate::enforcer::DetectedPlugin;
 use crate::object::{Diagnostic, Kind, Object, PolicyDocument, PolicyKind};
 use crate::plugin::Plugin;
 use crate::translation::{
-    CiliumSettings, Family, Lookup, RunningPlugin, ServiceView, Topic, Translation,
-    UnsupportedPolicy,
+    CILIUM_SETTINGS, CiliumSettings, Family, Lookup, RunningPlugin, ServiceView, Topic,
+    Translation, UnsupportedPolicy,
 };
 
 /// What is kept for the policies of network plugins and meshes.
@@ -58,6 +58,18 @@ impl Index {
     /// plugin ignores it.
     pub fn as_evaluated(&self, policy: &Arc<Policy>) -> Option<Arc<Policy>> {
         self.translation().adapt(policy)
+    }
+
+    /// Whether a policy matches the labels of service accounts.
+    pub fn needs_service_accounts(&self) -> bool {
+        let mut leaves = self.plugin_policies().iter().flat_map(|policy| policy.conditions());
+        leaves.any(|leaf| matches!(leaf, Condition::Property(Property::AccountLabel(_), _)))
+    }
+
+    /// The policies for nodes themselves, each with the condition for its nodes. They select every
+    /// pod, so that a pod can stand for a node.
+    pub fn node_policies(&self) -> &[(Condition, Arc<Policy>)] {
+        &self.translation().node_policies
     }
 
     /// Whether a policy is for waypoints.
@@ -122,7 +134,7 @@ impl Index {
         let Languages { documents, cilium_settings, account_labels, .. } = &mut self.languages;
         let is_removed = match (policy_kind(kind), kind.name()) {
             (Some(kind), _) => documents.remove(&(kind, key.clone())).is_some(),
-            (None, "ConfigMap") if *key.1 == *"cilium-config" => {
+            (None, "ConfigMap") if *key.1 == *CILIUM_SETTINGS => {
                 cilium_settings.remove(&key.0).is_some()
             }
             (None, "ServiceAccount") => {
@@ -137,10 +149,20 @@ impl Index {
     }
 
     /// The keys of the objects of a kind that are kept for a translation.
-    pub(super) fn keys_for_languages(&self, kind: &Kind) -> impl Iterator<Item = ObjectKey> {
-        let wanted = policy_kind(kind);
-        let keys = self.languages.documents.keys().filter(move |(kind, _)| Some(*kind) == wanted);
-        keys.map(|(_, key)| key.clone())
+    pub(super) fn keys_for_languages(&self, kind: &Kind) -> Vec<ObjectKey> {
+        let Languages { documents, cilium_settings, account_labels, .. } = &self.languages;
+        match (policy_kind(kind), kind.name()) {
+            (Some(wanted), _) => {
+                let keys = documents.keys().filter(|(kind, _)| *kind == wanted);
+                keys.map(|(_, key)| key.clone()).collect()
+            }
+            (None, "ConfigMap") => cilium_settings
+                .keys()
+                .map(|namespace| (namespace.clone(), CILIUM_SETTINGS.into()))
+                .collect(),
+            (None, "ServiceAccount") => account_labels.keys().cloned().collect(),
+            (None, _) => Vec::new(),
+        }
     }
 
     /// Discards the translation if it depends on what an object has just changed.
@@ -177,9 +199,12 @@ impl Index {
                 .collect()
         };
         match document["kind"].as_str() {
-            Some("ConfigMap") if *key.1 == *"cilium-config" => {
-                self.languages.cilium_settings.insert(key.0, texts(&document["data"]));
-                self.discard_translation();
+            Some("ConfigMap") if *key.1 == *CILIUM_SETTINGS => {
+                let data = texts(&document["data"]);
+                if self.languages.cilium_settings.get(&key.0) != Some(&data) {
+                    self.languages.cilium_settings.insert(key.0, data);
+                    self.discard_translation();
+                }
             }
             Some("ServiceAccount") => {
                 self.languages
@@ -280,8 +305,9 @@ impl Lookup for Index {
             .collect()
     }
 
-    fn has_services(&self) -> bool {
-        !self.services.is_empty()
+    fn has_services(&self, namespace: &str) -> bool {
+        let first = self.services.range((Arc::from(namespace), Arc::from(""))..).next();
+        first.is_some_and(|((own, _), _)| namespace.is_empty() || **own == *namespace)
     }
 
     fn api_server_addresses(&self) -> Vec<(IpAddr, Option<Arc<str>>)> {

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use k8s_openapi::api::core::v1::{PodSpec, ServicePort};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use netenf_policy::{
-    Condition, Endpoint, Labels, MeshMode, PodEndpoint, PodTraits, Truth, Waypoint,
+    Condition, Endpoint, Labels, MeshMode, PodEndpoint, PodTraits, Protocol, TransportSet, Truth,
+    Waypoint,
 };
 
-use super::Index;
+use super::{Index, ServiceResolution, Target};
 
 const USE_WAYPOINT: &str = "istio.io/use-waypoint";
 
@@ -42,11 +43,15 @@ impl Index {
     /// The waypoint that clients in ambient mode pass on their way to a pod, which they call as the
     /// Service with this name or else by its address. A namespace's waypoint is for its Services.
     pub fn waypoint(&self, pod: &PodEndpoint, service: Option<&str>) -> Option<Waypoint> {
-        let labels: Vec<&Labels> = match service {
-            Some(name) => vec![
-                &self.services.get(&(pod.namespace.clone(), name.into()))?.labels,
-                &pod.namespace_labels,
-            ],
+        let called = match service {
+            Some(name) => Some((name, self.services.get(&(pod.namespace.clone(), name.into()))?)),
+            None => None,
+        };
+        // The name of a headless Service resolves to the addresses of its pods.
+        let called = called
+            .filter(|(_, service)| !matches!(service.resolution, ServiceResolution::Endpoints));
+        let labels: Vec<&Labels> = match called {
+            Some((_, service)) => vec![&service.labels, &pod.namespace_labels],
             None => vec![&pod.labels],
         };
         let (name, labels) =
@@ -54,13 +59,42 @@ impl Index {
         let namespace = labels.value("istio.io/use-waypoint-namespace").unwrap_or(&pod.namespace);
         (name != "none").then(|| Waypoint {
             gateway: format!("{namespace}/{name}").into(),
-            service: service.map(|name| format!("{}/{name}", pod.namespace).into()),
+            service: called.map(|(name, _)| format!("{}/{name}", pod.namespace).into()),
         })
+    }
+
+    /// The waypoints in front of a pod, each with the pod's ports that clients reach through it.
+    pub fn waypoints(&self, pod: &PodEndpoint) -> Vec<(Waypoint, TransportSet)> {
+        let tcp = |ports: &mut dyn Iterator<Item = (u16, u16)>| {
+            let mut set = TransportSet::default();
+            ports.for_each(|(first, last)| set.insert(Protocol::Tcp, first..=last));
+            set
+        };
+        let services = self.services.range((pod.namespace.clone(), Arc::from(""))..);
+        let services = services.take_while(|((namespace, _), _)| *namespace == pod.namespace);
+        let selecting = services.filter(|(_, service)| {
+            !service.selector.is_empty() && pod.labels.contains_all(&service.selector)
+        });
+        let of_services = selecting.filter_map(|((_, name), service)| {
+            let waypoint = self.waypoint(pod, Some(name)).filter(|own| own.service.is_some())?;
+            let ports = service.ports.iter().filter(|port| port.protocol == Protocol::Tcp);
+            let numbers = ports.filter_map(|port| match &port.target {
+                Target::Number(number) => Some(*number),
+                Target::Name(name) => Some(pod.ports.iter().find(|own| own.name == *name)?.number),
+            });
+            Some((waypoint, tcp(&mut numbers.map(|number| (number, number)))))
+        });
+        let own = self.waypoint(pod, None);
+        let own = own.map(|waypoint| (waypoint, tcp(&mut [(1, u16::MAX)].into_iter())));
+        of_services.chain(own).collect()
     }
 
     /// Whether and how a pod is in the mesh: by what Istio added to it, or else by the labels that
     /// ask Istio to. `None` if that depends on its namespace, whose object is missing.
     pub fn mesh_mode(&self, pod: &PodEndpoint) -> Option<MeshMode> {
+        if pod.labels.value("gateway.istio.io/managed") == Some("istio.io-mesh-controller") {
+            return Some(MeshMode::Waypoint);
+        }
         let known = pod
             .name
             .as_ref()

@@ -127,7 +127,7 @@ impl Translator<'_> {
         if !spec.value().is_null() {
             self.findings.ignore_members(&spec, &SPEC_MEMBERS)?;
         }
-        let subject = self.subject(&spec)?;
+        let (subject, nodes) = self.subject(&spec)?;
         let (tier, priority) = order.position(document)?;
         let has_tier = if tier.is_some() {
             Condition::ALWAYS
@@ -144,6 +144,17 @@ impl Translator<'_> {
         let (has_ingress, has_egress) = directions(document, &spec)?;
         let (ingress, egress) =
             (self.rules(Direction::Ingress, &spec)?, self.rules(Direction::Egress, &spec)?);
+        if nodes != Condition::NEVER {
+            let reason = "it selects a HostEndpoint, for which Felix's settings decide too";
+            let nodes = Condition::all([nodes, Condition::Unknown(reason.into())]);
+            let isolating = Policy {
+                ingress: has_ingress.then(Vec::new),
+                egress: has_egress.then(Vec::new),
+                ..condition::policy(document.object(), Tier::NETWORK_POLICY, Condition::ALWAYS)
+            };
+            let is_in_force = !document.kind.name().starts_with("Staged");
+            self.findings.add_for_nodes(&spec, &nodes, is_in_force.then_some(isolating));
+        }
         Ok(Policy {
             priority,
             ingress: has_ingress.then_some(ingress),
@@ -152,8 +163,8 @@ impl Translator<'_> {
         })
     }
 
-    /// The pods that the policy applies to.
-    fn subject(&mut self, spec: &Field<'_>) -> Result<Condition, Problem> {
+    /// The pods and the nodes that the policy applies to.
+    fn subject(&mut self, spec: &Field<'_>) -> Result<(Condition, Condition), Problem> {
         let mut parts = Vec::new();
         for (name, target) in [
             ("selector", Target::Endpoints),
@@ -163,18 +174,14 @@ impl Translator<'_> {
             parts.extend(self.selector(spec, name, target)?);
         }
         let selected = Expression::All(parts);
-        if self.namespace.is_none() && self.others.has_host(&selected) {
-            self.findings.skip(
-                spec.problem("selects a HostEndpoint"),
-                "the firewall of nodes is not evaluated",
-            );
-        }
+        let nodes =
+            if self.namespace.is_none() { self.others.hosts(&selected) } else { Condition::NEVER };
         // These only apply to host endpoints.
         if spec.flag("preDNAT")? == Some(true) || spec.flag("doNotTrack")? == Some(true) {
-            return Ok(Condition::NEVER);
+            return Ok((Condition::NEVER, nodes));
         }
         let namespace = self.namespace.map(|name| condition::equals(Property::Namespace, name));
-        Ok(Condition::all(namespace.into_iter().chain([endpoint::of_pods(&selected)])))
+        Ok((Condition::all(namespace.into_iter().chain([endpoint::of_pods(&selected)])), nodes))
     }
 
     /// Reads the selector `name`; `None` if it is absent or empty.

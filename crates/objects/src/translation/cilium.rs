@@ -12,7 +12,7 @@ use netenf_policy::{
 };
 
 use super::field::{Field, Problem};
-use super::languages::{self, Dialect, Findings, Translation};
+use super::languages::{self, CILIUM_SETTINGS, Dialect, Findings, Translation};
 use super::lookup::Lookup;
 use super::{PolicyDocument, condition};
 
@@ -64,6 +64,8 @@ struct Translator<'a> {
     namespace: Option<&'a str>,
     /// The pods that it applies to.
     subject: Condition,
+    /// The nodes that it applies to instead.
+    nodes: Option<Condition>,
     /// What Cilium must be set up for to accept the object.
     acceptance: Condition,
 }
@@ -146,6 +148,7 @@ fn read(
         findings,
         namespace,
         subject: Condition::NEVER,
+        nodes: None,
         acceptance: Condition::ALWAYS,
     };
     let mut policies = Vec::new();
@@ -178,14 +181,15 @@ fn check_status(document: &PolicyDocument) -> Result<(), Problem> {
 /// Adds what the settings decide: isolation of all pods, and the permission for a pod's own node.
 fn add_defaults(settings: &Settings, output: &mut Translation) {
     let object =
-        |part| PolicyObject { part, ..PolicyObject::cluster_wide("ConfigMap", "cilium-config") };
+        |part| PolicyObject { part, ..PolicyObject::cluster_wide("ConfigMap", CILIUM_SETTINGS) };
     if settings.isolates_all() {
         let policy = Policy::new(object(1), ISOLATING, PodSet::default());
-        output.policies.push(Arc::new(Policy {
-            ingress: Some(Vec::new()),
-            egress: Some(Vec::new()),
-            ..policy
-        }));
+        let policy =
+            Arc::new(Policy { ingress: Some(Vec::new()), egress: Some(Vec::new()), ..policy });
+        if settings.is_on("enable-host-firewall") == Some(true) {
+            output.node_policies.push((Condition::ALWAYS, Arc::clone(&policy)));
+        }
+        output.policies.push(policy);
     }
     if !settings.allows_own_node() {
         output.restricting_own_node = vec![Condition::ALWAYS];
@@ -193,7 +197,9 @@ fn add_defaults(settings: &Settings, output: &mut Translation) {
     }
     // A denial comes before that permission. Without one, it holds as in every other cluster.
     let denies_nodes = |rule: &Rule| {
-        rule.action == Action::Deny && rule.peers.iter().any(|peer| may_be_node(peer, settings))
+        rule.action == Action::Deny
+            && !rule.is_for_requests()
+            && rule.peers.iter().any(|peer| may_be_node(peer, settings))
     };
     let denying =
         output.policies.iter().filter(|policy| policy.ingress.iter().flatten().any(denies_nodes));
@@ -227,7 +233,7 @@ fn may_be_node(peer: &Peer, settings: &Settings) -> bool {
 
 impl Translator<'_> {
     fn spec(&mut self, object: &PolicyObject, spec: &Field<'_>) -> Result<Vec<Policy>, Problem> {
-        let is_for_nodes = self.read_subject(spec)?;
+        self.read_subject(spec)?;
         self.findings.ignore_members(spec, &SPEC_MEMBERS)?;
         let empty = |tier| condition::policy(object.clone(), tier, self.subject.clone());
         let mut denying = Policy { priority: -1, ..empty(NOT_ISOLATING) };
@@ -247,9 +253,16 @@ impl Translator<'_> {
             let isolates = default_deny.flatten() != Some(false)
                 || !self.context.settings.has_optional_isolation();
             let policy = if isolates { &mut isolating } else { &mut allowing };
+            let mut rules = self.rules(direction, Action::Accept, &allowed)?;
+            if !isolates {
+                // The proxy refuses the other requests, although nothing isolates the pod.
+                let proxied = rules.iter().filter(|rule| rule.is_for_requests()).cloned();
+                let refusing: Vec<Rule> =
+                    proxied.map(|rule| Rule { action: Action::Deny, ..rule }).collect();
+                rules.extend(refusing);
+            }
             *rules_mut(policy, direction) =
-                Some(self.rules(direction, Action::Accept, &allowed)?)
-                    .filter(|rules| isolates || !rules.is_empty());
+                Some(rules).filter(|rules| isolates || !rules.is_empty());
             *rules_mut(&mut denying, direction) =
                 Some(self.rules(direction, Action::Deny, &denied)?)
                     .filter(|rules| !rules.is_empty());
@@ -257,32 +270,39 @@ impl Translator<'_> {
         if !has_rules {
             return Err(spec.problem("has no rule in ingress, ingressDeny, egress or egressDeny"));
         }
-        let applies = |policy: &Policy| {
-            !is_for_nodes && (policy.ingress.is_some() || policy.egress.is_some())
-        };
-        Ok([denying, allowing, isolating].into_iter().filter(applies).collect())
+        let mut policies = vec![denying, allowing, isolating];
+        policies.retain(|policy| policy.ingress.is_some() || policy.egress.is_some());
+        let Some(nodes) = self.nodes.take() else { return Ok(policies) };
+        let selector = spec.required("nodeSelector")?;
+        match self.context.settings.is_on("enable-host-firewall") {
+            Some(false) => self.findings.report(
+                selector.problem("needs the setting enable-host-firewall"),
+                "the rules for nodes decide nothing",
+            ),
+            Some(true) => self.findings.add_for_nodes(&selector, &nodes, policies),
+            None => {
+                let reason = "the setting enable-host-firewall is in the ConfigMap cilium-config, which is not among the objects";
+                let nodes = Condition::all([nodes, Condition::Unknown(reason.into())]);
+                self.findings.add_for_nodes(&selector, &nodes, policies);
+            }
+        }
+        Ok(Vec::new())
     }
 
-    /// Reads which pods the spec applies to. Returns whether it is for nodes instead.
-    fn read_subject(&mut self, spec: &Field<'_>) -> Result<bool, Problem> {
+    /// Reads which pods or nodes the spec applies to.
+    fn read_subject(&mut self, spec: &Field<'_>) -> Result<(), Problem> {
         match (spec.member("endpointSelector"), spec.member("nodeSelector")) {
             (Some(pods), None) => {
                 self.subject = selector::subject(&pods, self.namespace, self.context.settings)?;
-                Ok(false)
+                Ok(())
             }
             (None, Some(nodes)) if self.namespace.is_some() => {
                 Err(nodes.problem("is only for cluster-wide policies"))
             }
             (None, Some(nodes)) => {
-                selector::read(&nodes)?;
-                self.subject = Condition::NEVER;
-                if self.context.settings.is_on("enable-host-firewall") != Some(false) {
-                    self.findings.skip(
-                        nodes.problem("selects nodes"),
-                        "the firewall of nodes is not evaluated",
-                    );
-                }
-                Ok(true)
+                self.nodes = Some(selector::nodes(&nodes, self.context.settings)?);
+                self.subject = Condition::ALWAYS;
+                Ok(())
             }
             (Some(_), Some(_)) => Err(spec.problem("has both endpointSelector and nodeSelector")),
             (None, None) => Err(spec.problem("has neither endpointSelector nor nodeSelector")),

@@ -332,15 +332,15 @@ impl PolicyDocument {
                 };
                 let is_meant =
                     |kind: &PolicyKind| kind.name() == name || kind.family() == Family::Kubernetes;
-                PolicyKind::all()
-                    .filter(is_of_group)
-                    .find(is_meant)
-                    .filter(|kind| !kind.is_also_written())?;
+                PolicyKind::all().filter(is_of_group).find(is_meant)?;
                 PolicyKind::of_document(document)
                     .ok_or_else(|| format!("this kind is not supported in {api_version}"))
             }
-            None => Ok(PolicyKind::named(name).filter(|kind| !kind.is_also_written())?),
+            None => Ok(PolicyKind::named(name)?),
         };
+        if found.as_ref().is_ok_and(|kind| kind.is_also_written()) {
+            return None;
+        }
         Some(found.map(|kind| Self { kind, document: document.clone() }))
     }
 

@@ -17,6 +17,9 @@ use super::lookup::{Answers, Lookup, RecordingLookup, RunningPlugin};
 use super::{PolicyDocument, UnsupportedPolicy, calico, cilium, condition, mesh};
 use crate::diagnostic::Diagnostic;
 
+/// The `ConfigMap` with Cilium's settings, which is in the namespace of its `DaemonSet`.
+pub const CILIUM_SETTINGS: &str = "cilium-config";
+
 /// The data of the `ConfigMaps` with Cilium's settings, by namespace.
 pub(crate) type CiliumSettings = BTreeMap<Arc<str>, BTreeMap<String, String>>;
 
@@ -24,6 +27,8 @@ pub(crate) type CiliumSettings = BTreeMap<Arc<str>, BTreeMap<String, String>>;
 #[derive(Debug, Default)]
 pub(crate) struct Translation {
     pub(crate) policies: Vec<Arc<Policy>>,
+    /// The policies for nodes themselves, each with the condition for its nodes.
+    pub(crate) node_policies: Vec<(Condition, Arc<Policy>)>,
     pub(crate) diagnostics: Vec<Diagnostic>,
     /// The policies that decide about connections, and are not evaluated or only in part.
     pub(crate) unevaluated: Vec<UnsupportedPolicy>,
@@ -49,6 +54,7 @@ pub(super) enum Dialect {
 pub(super) struct Findings {
     reports: Vec<(Problem, &'static str)>,
     is_partial: bool,
+    node_policies: Vec<(Condition, Policy)>,
 }
 
 impl Translation {
@@ -72,7 +78,8 @@ impl Translation {
         let mut idle = Vec::new();
         match &plugin {
             RunningPlugin::Cilium(namespace) => {
-                let any = settings.values().next().filter(|_| namespace.is_empty());
+                let any = settings.get("kube-system").or(settings.values().next());
+                let any = any.filter(|_| namespace.is_empty());
                 let settings = cilium::Settings::read(settings.get(namespace).or(any));
                 cilium::translate(&of_cilium, settings, &lookup, &mut translation);
                 idle = of_calico;
@@ -152,10 +159,14 @@ impl Translation {
                     policy.object.part = part;
                     self.policies.push(policy.into());
                 }
+                for (part, (nodes, mut policy)) in (1..).zip(findings.node_policies.drain(..)) {
+                    policy.object.part = part;
+                    self.node_policies.push((nodes, policy.into()));
+                }
             }
             Err(problem) => {
                 let reports = vec![(problem, "the object is refused, so it decides nothing")];
-                findings = Findings { reports, is_partial: false };
+                findings = Findings { reports, ..Findings::default() };
             }
         }
         for (Problem { path, what }, effect) in findings.reports {
@@ -183,6 +194,18 @@ impl Findings {
     pub(super) fn skip(&mut self, problem: Problem, effect: &'static str) {
         self.is_partial = true;
         self.report(problem, effect);
+    }
+
+    /// Adds policies for the nodes that meet `nodes`, which `selector` selects. Their subject is every
+    /// pod.
+    pub(super) fn add_for_nodes(
+        &mut self,
+        selector: &Field<'_>,
+        nodes: &Condition,
+        policies: impl IntoIterator<Item = Policy>,
+    ) {
+        self.skip(selector.problem("selects nodes"), "only check evaluates the firewall of nodes");
+        self.node_policies.extend(policies.into_iter().map(|policy| (nodes.clone(), policy)));
     }
 
     /// Reports a field that cannot be evaluated, and returns the condition that stands for it.

@@ -15,8 +15,9 @@ pub(crate) trait Lookup {
     fn running_plugin(&self) -> RunningPlugin;
     /// The Services with this namespace and name; an empty one stands for any.
     fn services_named(&self, namespace: &str, name: &str) -> Vec<ServiceView>;
-    /// Whether any Service is known.
-    fn has_services(&self) -> bool;
+    /// Whether the objects have Services of this namespace, or of any if it is empty. Otherwise a
+    /// missing one may exist.
+    fn has_services(&self, namespace: &str) -> bool;
     /// The addresses of the API server, each with the name of its node if it has one.
     fn api_server_addresses(&self) -> Vec<(IpAddr, Option<Arc<str>>)>;
     /// The labels of a namespace.
@@ -68,7 +69,7 @@ pub(crate) enum Topic<'a> {
 pub(crate) struct Answers {
     plugin: Option<RunningPlugin>,
     services: BTreeMap<(String, String), Vec<ServiceView>>,
-    has_services: Option<bool>,
+    has_services: BTreeMap<String, bool>,
     api_server: Option<Vec<(IpAddr, Option<Arc<str>>)>>,
     namespaces: BTreeMap<String, Labels>,
     roots: BTreeMap<String, bool>,
@@ -94,8 +95,11 @@ impl Answers {
                     .filter(|((namespace, _), _)| namespace.is_empty() || namespace == changed);
                 asked.all(|((namespace, name), known)| {
                     *known == cluster.services_named(namespace, name)
-                }) && self.has_services.is_none_or(|known| known == cluster.has_services())
-                    && has_same_api_server()
+                }) && ["", changed].into_iter().all(|namespace| {
+                    self.has_services
+                        .get(namespace)
+                        .is_none_or(|known| *known == cluster.has_services(namespace))
+                }) && has_same_api_server()
             }
             Topic::Namespace(name) => self
                 .namespaces
@@ -142,8 +146,9 @@ impl Lookup for RecordingLookup<'_> {
             .clone()
     }
 
-    fn has_services(&self) -> bool {
-        *self.answers.borrow_mut().has_services.get_or_insert_with(|| self.cluster.has_services())
+    fn has_services(&self, namespace: &str) -> bool {
+        let ask = || self.cluster.has_services(namespace);
+        *self.answers.borrow_mut().has_services.entry(namespace.into()).or_insert_with(ask)
     }
 
     fn api_server_addresses(&self) -> Vec<(IpAddr, Option<Arc<str>>)> {

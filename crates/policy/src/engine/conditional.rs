@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use super::condition_index::ConditionIndex;
 use super::rule_set::{RuleSet, RuleSetUnion};
 use crate::candidate::Candidate;
 use crate::condition::{Condition, Truth};
@@ -17,6 +18,7 @@ pub(super) struct ConditionalRules {
     pub(super) subjects: foldhash::HashMap<u32, Vec<SubjectPosition>>,
     /// Each condition on peers, with the rules that match if it holds and those that match if it may.
     peers: Vec<(Arc<Condition>, [RuleSet; 2])>,
+    index: ConditionIndex,
     /// Whether one of them tells a pod's own node from others.
     pub(super) has_own_node: bool,
 }
@@ -58,14 +60,17 @@ impl<'a> ConditionalBuilder<'a> {
         let peers = self.peers.into_iter().map(|(condition, lists)| {
             (Arc::clone(condition), lists.map(|positions| RuleSet::from_positions(&positions)))
         });
-        ConditionalRules { subjects: self.subjects, peers: peers.collect(), has_own_node }
+        let peers: Vec<_> = peers.collect();
+        let index = ConditionIndex::new(peers.iter().map(|(condition, _)| &**condition));
+        ConditionalRules { subjects: self.subjects, peers, index, has_own_node }
     }
 }
 
 impl ConditionalRules {
     /// Adds the rules whose conditions on peers an endpoint meets.
     pub(super) fn add_matching(&self, union: &mut RuleSetUnion, peer: Candidate<'_>) {
-        for (condition, [certain, possible]) in &self.peers {
+        for number in self.index.find(peer.endpoint) {
+            let (condition, [certain, possible]) = &self.peers[number];
             match peer.meets(condition) {
                 Truth::Yes => union.extend([certain, possible]),
                 Truth::Maybe(_) => union.add(possible),
@@ -76,13 +81,13 @@ impl ConditionalRules {
 }
 
 /// Those of the `positions` of a policy that apply to a pod; `None` if the policy does not.
-pub(super) fn applying(
-    (policy, rules): (&Policy, &[Rule]),
-    positions: &[SubjectPosition],
-    pod: &Endpoint,
-) -> Option<RuleSet> {
+pub(super) fn applying<'a>(
+    (policy, rules): (&'a Policy, &'a [Rule]),
+    positions: &'a [SubjectPosition],
+    pod: &'a Endpoint,
+) -> Option<impl Iterator<Item = u32>> {
     let of_policy = Some(policy.condition_holds(pod)).filter(|truth| *truth != Truth::No)?;
-    let applying = positions.iter().filter(|entry| {
+    let applying = positions.iter().filter(move |entry| {
         let condition = entry.rule.and_then(|index| rules[index as usize].subject_condition());
         match of_policy.and(Candidate::new(pod, None).meets_optional(condition)) {
             Truth::Yes => true,
@@ -90,5 +95,5 @@ pub(super) fn applying(
             Truth::No => false,
         }
     });
-    Some(RuleSet::from_positions(&applying.map(|entry| entry.position).collect::<Vec<_>>()))
+    Some(applying.map(|entry| entry.position))
 }

@@ -39,6 +39,8 @@ pub(super) struct EndpointRules {
     pub(super) peer: RuleSet,
     /// The indexes of the policies that isolate it, including staged ones.
     pub(super) isolating: Vec<u32>,
+    /// The staged ones among them.
+    pub(super) staged_isolating: Vec<u32>,
     /// The rules of staged policies with conditions that apply to it, by the index of the policy.
     pub(super) staged: Vec<(u32, RuleSet)>,
     /// The indexes of the policies whose condition it does not meet, sorted.
@@ -100,6 +102,8 @@ impl Engine {
             rules.peer = union.take();
             rules.isolating = policy_numbers(&[&index.isolating], &compiled);
             rules.isolating.retain(|number| rules.unselecting.binary_search(number).is_err());
+            let is_staged = |number: &u32| table.policies[*number as usize].is_staged;
+            rules.staged_isolating = rules.isolating.iter().copied().filter(is_staged).collect();
             compiled.rules[direction_index(direction)] = rules;
         }
         compiled
@@ -118,16 +122,21 @@ impl Engine {
         if index.conditional.subjects.is_empty() {
             return rules;
         }
+        let mut in_force = Vec::new();
         for number in policy_numbers(&[&index.isolating, &index.passing], compiled) {
             let Some(positions) = index.conditional.subjects.get(&number) else { continue };
             let policy = &*table.policies[number as usize];
             let written = policy.rules(direction).unwrap_or_default();
             match conditional::applying((policy, written), positions, endpoint) {
                 None => rules.unselecting.push(number),
-                Some(applying) if policy.is_staged => rules.staged.push((number, applying)),
-                Some(applying) => subject.add(&applying),
+                Some(applying) if policy.is_staged => {
+                    let positions: Vec<u32> = applying.collect();
+                    rules.staged.push((number, RuleSet::from_positions(&positions)));
+                }
+                Some(applying) => in_force.extend(applying),
             }
         }
+        subject.add(&RuleSet::from_positions(&in_force));
         rules
     }
 

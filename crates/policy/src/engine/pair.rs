@@ -65,8 +65,10 @@ impl<'a> PairRules<'a> {
 
     /// Each staged policy that would isolate the subject, and the rules if it alone came into force.
     pub fn with_each_staged(self) -> impl Iterator<Item = (&'a Arc<Policy>, Self)> {
-        let staged = self.isolating_or_staged().filter(|(_, policy)| policy.is_staged);
-        staged.map(move |(number, policy)| (policy, Self { staged: Some(number), ..self }))
+        let numbers = &self.subject.rules[direction_index(self.direction)].staged_isolating;
+        numbers.iter().map(move |number| {
+            (&self.table.policies[*number as usize], Self { staged: Some(*number), ..self })
+        })
     }
 
     /// The same rules with another peer.

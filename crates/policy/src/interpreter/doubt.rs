@@ -16,9 +16,16 @@ impl<'a> Policies<'a> {
     /// Why a denied connection may be allowed after all. `None` if it is allowed, or certainly
     /// denied.
     pub fn doubt(&self, connection: &Connection) -> Option<Doubt> {
+        self.doubt_in(&Direction::BOTH, connection)
+    }
+
+    /// The same, if only these directions count.
+    pub fn doubt_in(&self, directions: &[Direction], connection: &Connection) -> Option<Doubt> {
         let mut first = None;
         for (policies, query) in self.stages(connection) {
-            if !decide_in_layer(&policies, &query).is_allowed {
+            if directions.contains(&query.direction)
+                && !decide_in_layer(&policies, &query).is_allowed
+            {
                 first = first.or(Some(may_allow(&policies, &query)?));
             }
         }

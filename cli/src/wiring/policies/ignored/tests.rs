@@ -27,6 +27,21 @@ use super::*;
     &["NETWORKPOLICY a (unreadable)"],
     "NETWORKPOLICY a: ignored: networking.k8s.io/v1 has no such kind; did you mean NetworkPolicy?"
 )]
+#[case::misspelled_for_cilium(
+    "{apiVersion: cilium.io/v2, kind: CiliumNetworkPolcy, metadata: {name: a}}",
+    &["CiliumNetworkPolcy a (unreadable)"],
+    "CiliumNetworkPolcy a: ignored: cilium.io/v2 has no such kind; did you mean CiliumNetworkPolicy?"
+)]
+#[case::another_kind_of_cilium(
+    "{apiVersion: cilium.io/v2, kind: CiliumEgressNATPolicy, metadata: {name: a}}",
+    &[],
+    ""
+)]
+#[case::an_unknown_version_of_istio(
+    "{apiVersion: security.istio.io/v9, kind: AuthorizationPolicy, metadata: {name: a}}",
+    &["AuthorizationPolicy a (unreadable)"],
+    "state.yaml, line 1: AuthorizationPolicy/a cannot be read and was left out: this kind is not supported in security.istio.io/v9"
+)]
 #[case::a_copy_by_a_network_plugin(
     "{apiVersion: controlplane.antrea.io/v1beta2, kind: NetworkPolicy, metadata: {name: a}}",
     &[],

@@ -61,6 +61,11 @@ const FROM_WEB: &str = "{from: [{podSelector: {matchLabels: {app: web}}}]}";
 #[case::subjects_by_namespace(&[global("g", "namespaceSelector: team == 'ops'")], "web probe:80 deny, web api:80 allow")]
 #[case::accounts_are_missing(&[global("g", "serviceAccountSelector: has(strict)")], "web api:80 unknown")]
 #[case::accounts(&[global("g", "serviceAccountSelector: has(strict)"), "{apiVersion: v1, kind: ServiceAccount, metadata: {name: api, namespace: shop, labels: {strict: a}}}".into()], "web api:80 deny")]
+#[case::a_host_endpoint(&[object(V3, "HostEndpoint", "n2", "spec: {node: n2}").replace("metadata: {", "metadata: {labels: {host: a}, "), global("g", "selector: has(host), ingress: [{action: Allow}]")], "web node/n2:22 unknown, web node/n3:22 allow, node/n2 web:80 allow")]
+#[case::a_set_matches_pods(&[network_set("NetworkSet", "shop/set", "10.0.0.4/32"), policy("a", "ingress: [{action: Allow, source: {selector: has(role)}}]")], "probe api:80 allow, web api:80 deny")]
+#[case::a_service_as_the_source(&[global("g", "ingress: [{action: Allow, source: {services: {name: api, namespace: shop}}}]")], "api db:1 allow, web db:8080 deny")]
+#[case::names_and_labels_of_accounts(&[policy("a", "ingress: [{action: Allow, source: {serviceAccounts: {names: [web, default], selector: has(strict)}}}]"), "{apiVersion: v1, kind: ServiceAccount, metadata: {name: web, namespace: shop, labels: {strict: a}}}".into(), "{apiVersion: v1, kind: ServiceAccount, metadata: {name: default, namespace: shop}}".into()], "web api:80 allow, db api:80 deny")]
+#[case::no_names_in_cluster_policies(&[daemon_set("calico-node"), object("policy.networking.k8s.io/v1alpha2", "ClusterNetworkPolicy", "a", "spec: {tier: Admin, priority: 1, subject: {namespaces: {}}, egress: [{action: Accept, to: [{domainNames: [a.io]}, {networks: [1.1.1.0/24]}]}, {action: Deny, to: [{networks: [0.0.0.0/0]}]}]}")], "web 1.1.1.1:80 deny")]
 #[case::another_plugin(&[daemon_set("cilium"), acting("a", "order: 1", "Deny")], "web api:80 allow")]
 fn order(#[case] objects: &[String], #[case] claims: &str) {
     assert_claims(objects, claims);

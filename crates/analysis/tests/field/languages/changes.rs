@@ -1,7 +1,8 @@
 //! A translation follows the objects that it refers to, and readers are told so.
 
 use netenf_learn::Timestamp;
-use netenf_objects::{EngineFeed, Object};
+use netenf_objects::object::Kind;
+use netenf_objects::{EngineFeed, Object, ObjectNames};
 use netenf_policy::Engine;
 use rstest::rstest;
 
@@ -59,13 +60,46 @@ fn other_objects_change_nothing(#[case] added: String) {
     assert_eq!(changing.revision(), revision);
 }
 
-#[test]
-fn the_enforcer_of_nodes_keeps_to_kubernetes() {
+#[rstest]
+#[case::cilium("cilium", to_service())]
+#[case::calico("calico-node", calico::policy("a", "order: 1, ingress: [{action: Allow}]"))]
+#[case::istio(
+    "ztunnel",
+    object("security.istio.io/v1", "AuthorizationPolicy", "shop/a", "spec: {}")
+)]
+fn the_enforcer_of_nodes_keeps_to_kubernetes(#[case] plugin: &str, #[case] policy: String) {
     let (mut feed, mut engine) = (EngineFeed::default(), Engine::default());
-    let objects = [daemon_set("cilium"), to_service(), network_policy("{}")];
+    let objects = [daemon_set(plugin), policy, network_policy("{}")];
     for text in &objects {
         feed.apply(parse(text), &mut engine);
     }
     feed.finish(&mut engine);
-    assert!(engine.cluster().policies.values().eq(index(&objects).policies()));
+    assert!(engine.cluster().policies.values().eq(index(&objects[2..]).policies()));
+    assert_eq!(index(&objects).plugin_policies().len(), 1);
+}
+
+#[rstest]
+#[case::settings(
+    cilium::policy("api", "ingress: [{}]"),
+    "ConfigMap",
+    "kube-system/cilium-config",
+    "data: {enable-policy: never}"
+)]
+#[case::accounts(
+    calico::policy("a", "serviceAccountSelector: has(strict)"),
+    "ServiceAccount",
+    "shop/api",
+    "secrets: []"
+)]
+fn a_new_list_removes_the_objects_that_it_lacks(
+    #[case] policy: String,
+    #[case] kind: &str,
+    #[case] name: &str,
+    #[case] rest: &str,
+) {
+    let mut changing = index(&[policy, object("v1", kind, name, rest)]);
+    let verdict = |index: &Index| answer(index, PolicyScope::InForce, "web", "api:80").verdict;
+    assert_eq!(verdict(&changing), Verdict::Allowed);
+    changing.remove_unlisted(&Kind::Other(kind.into()), &ObjectNames::default(), Timestamp(0));
+    assert_ne!(verdict(&changing), Verdict::Allowed);
 }

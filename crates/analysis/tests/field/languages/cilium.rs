@@ -21,7 +21,7 @@ fn settings(data: &str) -> String {
     object("v1", "ConfigMap", "kube-system/cilium-config", &format!("data: {{{data}}}"))
 }
 
-const DNS: &str =
+pub(super) const DNS: &str =
     "{toEntities: [all], toPorts: [{ports: [{port: '53'}], rules: {dns: [{matchPattern: '*'}]}}]}";
 
 #[rstest]
@@ -118,6 +118,18 @@ const DNS: &str =
     "ingress: [{toPorts: [{ports: [{port: '80', protocol: TCP}], rules: {http: [{method: GET}]}}]}, {fromEndpoints: [{matchLabels: {app: db}}]}]",
     "web api:80 narrowed, db api:80 allow, web api:81 deny"
 )]
+#[case::http_without_default_deny(
+    "enableDefaultDeny: {ingress: false}, ingress: [{toPorts: [{ports: [{port: '80', protocol: TCP}], rules: {http: [{method: GET}]}}]}]",
+    "web api:80 narrowed, web api:81 allow"
+)]
+#[case::an_exception_denies_nothing(
+    "egress: [{toCIDRSet: [{cidr: 1.0.0.0/8, except: [1.1.1.0/24]}]}, {toCIDR: [1.1.1.1/32]}]",
+    "api 1.1.1.1:80 allow, api 1.1.1.2:80 deny"
+)]
+#[case::a_denied_service_is_not_resolved(
+    "egress: [{toEntities: [all]}], egressDeny: [{toServices: [{k8sService: {serviceName: api}}], toPorts: [{ports: [{port: '80'}]}]}]",
+    "api db:80 deny, api db:81 allow"
+)]
 #[case::an_unknown_field(
     "ingress: [{fromFriends: [a], toPorts: [{ports: [{port: '80'}]}]}, {fromEndpoints: [{matchLabels: {app: db}}]}]",
     "web api:80 unknown, web api:81 deny, db api:80 allow"
@@ -146,6 +158,10 @@ fn one_policy(#[case] spec: &str, #[case] claims: &str) {
 #[case::none_matches(
     "{toServices: [{k8sService: {serviceName: gone}}], toPorts: [{ports: [{port: '80'}]}]}",
     "web db:80 allow, web db:81 deny"
+)]
+#[case::of_a_namespace_that_is_not_given(
+    "{toServices: [{k8sService: {serviceName: a, namespace: far}}], toPorts: [{ports: [{port: '80'}]}]}",
+    "web db:80 unknown, web db:81 deny"
 )]
 fn services(#[case] rule: &str, #[case] claims: &str) {
     assert_claims(&[policy("web", &format!("egress: [{rule}]"))], claims);
@@ -206,9 +222,39 @@ fn names_need_a_dns_rule_of_any_policy_of_the_pod() {
 #[case::a_group(&[object("cilium.io/v2", "CiliumCIDRGroup", "office", "spec: {externalCIDRs: [1.1.1.0/24]}"), policy("api", "ingress: [{fromCIDRSet: [{cidrGroupRef: office}]}]")], "1.1.1.1 api:80 allow, 8.8.8.8 api:80 deny")]
 #[case::a_missing_group(&[policy("api", "ingress: [{fromCIDRSet: [{cidrGroupRef: office}]}]")], "1.1.1.1 api:80 unknown, web api:80 deny")]
 #[case::spec_and_specs(&[object("cilium.io/v2", "CiliumNetworkPolicy", "shop/both", "spec: {endpointSelector: {matchLabels: {app: api}}, ingress: [{}]}, specs: [{endpointSelector: {matchLabels: {app: db}}, ingress: [{}]}]")], "web api:80 deny, web db:80 deny, db web:80 allow")]
+#[case::another_cluster(&[settings("cluster-name: west"), policy("api", "ingress: [{fromEndpoints: [{matchLabels: {io.cilium.k8s.policy.cluster: east}}, {matchLabels: {io.cilium.k8s.policy.cluster: west, app: db}}]}]")], "web api:80 deny, db api:80 allow")]
+#[case::cidrs_for_pods(&[settings("policy-cidr-match-mode: pods"), policy("api", "egress: [{toCIDR: [192.168.0.0/24, 10.0.0.0/8]}]")], "api node/n2:80 deny, api db:80 allow")]
+#[case::a_group_by_labels(&[object("cilium.io/v2", "CiliumCIDRGroup", "office", "spec: {externalCIDRs: [1.1.1.0/24]}").replace("metadata: {", "metadata: {labels: {a: b}, "), policy("api", "ingress: [{fromCIDRSet: [{cidrGroupSelector: {matchLabels: {a: b}}}]}]")], "1.1.1.1 api:80 allow, 8.8.8.8 api:80 deny")]
+#[case::one_invalid_item(&[object("cilium.io/v2", "CiliumNetworkPolicy", "shop/both", "specs: [{endpointSelector: {}, ingress: [{}]}, {endpointSelector: {}}]")], "web api:80 allow")]
+#[case::found_invalid(&[policy("api", "ingress: [{}]").replace("spec: {", "status: {conditions: [{type: Valid, status: 'False', message: no}]}, spec: {")], "web api:80 allow")]
 #[case::another_plugin(&[daemon_set("calico-node"), policy("api", "ingress: [{}]")], "web api:80 allow")]
 fn several_objects(#[case] objects: &[String], #[case] claims: &str) {
     assert_claims(objects, claims);
+}
+
+#[rstest]
+#[case::on(
+    Some("enable-host-firewall: 'true'"),
+    "pool: edge",
+    "web node/n3:22 allow, web node/n3:80 deny, node/n1 node/n3:22 deny, web node/n2:80 allow, node/n3 web:80 allow, web api:80 allow"
+)]
+#[case::off(Some(""), "pool: edge", "web node/n3:80 allow")]
+#[case::not_known(
+    None,
+    "pool: edge",
+    "web node/n3:22 allow, web node/n3:80 unknown, web node/n2:80 allow"
+)]
+#[case::a_label_outside_the_identity(
+    Some("enable-host-firewall: 'true'"),
+    "kubernetes.io/hostname: n3",
+    "web node/n3:80 unknown"
+)]
+fn the_firewall_of_nodes(#[case] data: Option<&str>, #[case] labels: &str, #[case] claims: &str) {
+    let rules = "ingress: [{fromEndpoints: [{}], toPorts: [{ports: [{port: '22'}]}]}]";
+    let selector = format!("nodeSelector: {{matchLabels: {{{labels}}}}}");
+    let mut objects = vec![cluster_wide(rules).replace("endpointSelector: {}", &selector)];
+    objects.extend(data.map(settings));
+    assert_claims(&objects, claims);
 }
 
 #[rstest]

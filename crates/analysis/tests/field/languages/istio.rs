@@ -1,3 +1,5 @@
+use netenf_analysis::reachability::LinkEndpoint;
+use netenf_learn::Workload;
 use rstest::rstest;
 
 use super::*;
@@ -31,6 +33,10 @@ const API: &str = "selector: {matchLabels: {app: api}}";
 #[case::patterns(
     "rules: [{from: [{source: {principals: ['*/sa/web', 'cluster.*/default']}}]}]",
     "web api:80 allow, db api:80 deny, probe api:80 deny"
+)]
+#[case::a_star_in_the_middle(
+    "rules: [{from: [{source: {principals: ['cluster.local/ns/*/sa/web']}}]}]",
+    "web api:80 deny"
 )]
 #[case::any_identity(
     "rules: [{from: [{source: {principals: ['*']}}]}]",
@@ -106,12 +112,33 @@ const FROM_WEB: &str = "rules: [{from: [{source: {serviceAccounts: [web]}}]}]";
 #[case::the_pod_sees_the_waypoint(&[policy("shop/a", FROM_WEB)], "web svc/api:80 deny, web api:8080 allow")]
 #[case::the_waypoint_sees_the_client(&[policy("shop/a", &FROM_WEB.replace("web", "proxy")), policy("shop/b", &format!("targetRefs: [{{kind: Service, name: api}}], {FROM_WEB}"))], "web svc/api:80 allow, db svc/api:80 deny, web api:8080 deny")]
 #[case::by_its_gateway(&[policy("shop/b", "targetRef: {kind: Gateway, name: proxy}, rules: [{to: [{operation: {methods: [GET]}}]}]")], "web svc/api:80 narrowed, web api:8080 allow, probe svc/api:80 allow")]
+#[case::not_for_a_headless_service(&[object("v1", "Service", "shop/db", "spec: {clusterIP: None, selector: {app: db}, ports: [{port: 80}]}"), policy("shop/b", "targetRef: {kind: Gateway, name: proxy}")], "web svc/db:80 allow, web svc/api:80 deny")]
+#[case::it_ignores_policies_for_pods(&[object("v1", "Pod", "shop/proxy", "spec: {containers: [{name: istio-proxy}]}").replace("metadata: {", "metadata: {labels: {gateway.istio.io/managed: istio.io-mesh-controller}, "), policy("shop/a", "")], "web pod/proxy:15008 allow, web api:80 deny")]
 #[case::by_its_class(&[policy("istio-system/b", "targetRefs: [{kind: GatewayClass, name: istio-waypoint}]")], "web svc/api:80 deny")]
 fn waypoints(#[case] objects: &[String], #[case] claims: &str) {
     assert_claims(
         &[&[shop(&format!("{AMBIENT}, istio.io/use-waypoint: proxy"))], objects].concat(),
         claims,
     );
+}
+
+#[rstest]
+#[case::through_the_waypoint("web", true)]
+#[case::denied_by_the_waypoint("db", false)]
+fn links_lead_through_waypoints(#[case] client: &str, #[case] is_linked: bool) {
+    let index = index(&[
+        shop(&format!("{AMBIENT}, istio.io/use-waypoint: proxy")),
+        policy("shop/a", &FROM_WEB.replace("web", "proxy")),
+        policy("shop/b", &format!("targetRefs: [{{kind: Service, name: api}}], {FROM_WEB}")),
+    ]);
+    let policies = index.policies_with([]);
+    let workloads = context(&index, &policies).workloads_with_endpoints();
+    let links = Reachability::new(&policies).links(&index, &workloads, |_| true);
+    let pod = |name| LinkEndpoint::Workload(Workload::new("shop", "Pod", name));
+    let link =
+        links.iter().find(|link| link.source == pod(client) && link.destination == pod("api"));
+    let ports: Vec<_> = link.unwrap().allowed.any_pair.ports(Protocol::Tcp).cloned().collect();
+    assert_eq!(ports, if is_linked { vec![8080..=8080, 9000..=9000] } else { Vec::new() });
 }
 
 #[test]

@@ -80,9 +80,11 @@ impl OtherEndpoints {
         Condition::any([Condition::all([any_pod(), of_pods(selector)])].into_iter().chain(others))
     }
 
-    /// Whether a selector matches a host endpoint.
-    pub(super) fn has_host(&self, selector: &Expression) -> bool {
-        self.hosts.iter().any(|(labels, _)| matches(selector, labels) != Condition::NEVER)
+    /// Holds for the host endpoints that a selector may match.
+    pub(super) fn hosts(&self, selector: &Expression) -> Condition {
+        let hosts = self.hosts.iter();
+        let selected = hosts.filter(|(labels, _)| matches(selector, labels) != Condition::NEVER);
+        Condition::any(selected.map(|(_, host)| host.clone()))
     }
 }
 

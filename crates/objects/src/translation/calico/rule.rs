@@ -188,7 +188,7 @@ impl Translator<'_> {
             self.lookup.services_named(namespace, name).pop().filter(|_| !name.is_empty());
         let Some(service) = service else {
             let is_api_server = (namespace, name) == ("default", "kubernetes");
-            if self.lookup.has_services() && !is_api_server {
+            if !is_api_server && self.lookup.has_services(namespace) {
                 return Ok((Condition::NEVER, None));
             }
             let unknown = self

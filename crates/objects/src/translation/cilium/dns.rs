@@ -11,7 +11,7 @@ use super::{Settings, Translator, selector, specs};
 use crate::translation::field::{Field, Problem};
 use crate::translation::{PolicyDocument, condition};
 
-/// The pods that have DNS rules: by the namespace of the policy, and by the names that they allow.
+/// The pods that have DNS rules: by the namespace of the policy, and by the sorted names that they allow.
 #[derive(Default)]
 pub(super) struct DnsRules(BTreeMap<Option<Arc<str>>, PodsByNames>);
 
@@ -24,6 +24,7 @@ impl DnsRules {
         for spec in specs(document).unwrap_or_default() {
             let mut globs: Vec<NameGlob> =
                 entries(&spec).iter().filter_map(|entry| glob(entry).ok()).collect();
+            globs.sort();
             if globs.iter().any(NameGlob::matches_all) {
                 globs = NameGlob::parse("*").into_iter().collect();
             }
@@ -63,13 +64,18 @@ pub(super) fn names(
 ) -> Result<Vec<Peers>, Problem> {
     let globs = items.iter().map(glob).collect::<Result<Vec<_>, _>>()?;
     let any_of = |globs: &[NameGlob]| Condition::any(globs.iter().cloned().map(Condition::Name));
+    if translator.nodes.is_some() {
+        let unknown = translator.findings.unknown(items[0].problem("has names for nodes"));
+        let names = Condition::all([any_of(&globs), unknown]);
+        return Ok(vec![Peers::for_all_pods(condition::peers(names))]);
+    }
     let mut alternatives = Vec::new();
     for (resolved, subjects) in translator.context.dns.reaching(translator.namespace) {
         let covers_all =
             |subject: &Condition| *subject == translator.subject || *subject == Condition::ALWAYS;
         let is_for_all_pods = subjects.iter().any(covers_all);
         let resolves_all = resolved.iter().any(NameGlob::matches_all)
-            || globs.iter().all(|glob| resolved.contains(glob));
+            || globs.iter().all(|glob| resolved.binary_search(glob).is_ok());
         let peers = if resolves_all {
             plain(&globs)
         } else {

@@ -171,16 +171,18 @@ impl Translator<'_> {
             self.findings.report(items[0].problem("is not resolved in a denial"), effect);
             return Ok(None);
         }
-        if !lookup.has_services() {
-            let unknown = self
-                .findings
-                .unknown(items[0].problem("refers to a Service, and none is among the objects"));
-            return Ok(Some(vec![Peers::for_all_pods(condition::peers(unknown))]));
-        }
         let mut peers = Vec::new();
         let mut is_resolved = false;
         for item in items {
-            for service in matching_services(item, lookup)? {
+            let services = matching_services(item, lookup)?;
+            let reference = item.member("k8sServiceSelector").or(item.member("k8sService"));
+            let namespace = reference.map_or(Ok(""), |reference| reference.text_of("namespace"))?;
+            if services.is_empty() && !lookup.has_services(namespace) {
+                let problem = item.problem("refers to a Service that is not among the objects");
+                peers.extend(condition::peers(self.findings.unknown(problem)));
+                is_resolved = true;
+            }
+            for service in services {
                 is_resolved |= !service.selector.is_empty() || !service.addresses.is_empty();
                 if service.selector.is_empty() {
                     peers.push(networks(

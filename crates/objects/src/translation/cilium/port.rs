@@ -95,6 +95,9 @@ impl Translator<'_> {
             }
             (false, false) => Proxy::Dns,
         };
+        if self.nodes.is_some() && proxy == Proxy::Requests {
+            return Err(rules.problem("has HTTP rules, which are not for nodes"));
+        }
         names.iter().try_for_each(|name| dns::glob(name).map(drop))?;
         if self.context.settings.has_proxy() {
             Ok(proxy)

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use netenf_policy::{Condition, Namespaces, PodSet, Property, Requirement, Selector, ValueTest};
+use netenf_policy::{
+    Condition, Namespaces, Operator, PodSet, Property, Requirement, Selector, ValueTest,
+};
 use serde_json::{Map, Value};
 
 use super::Settings;
@@ -52,6 +54,24 @@ pub(super) fn subject(
     Ok(Condition::all(
         namespace.map(|name| equals(Property::Namespace, name)).into_iter().chain([own]),
     ))
+}
+
+/// The nodes that a `nodeSelector` selects.
+pub(super) fn nodes(field: &Field<'_>, settings: &Settings) -> Result<Condition, Problem> {
+    let selector = read(field)?;
+    if let Some(key) = keys(&selector).find(|key| {
+        *key != "reserved:host" && of_pods(key).is_none_or(|key| !settings.is_in_identity(key))
+    }) {
+        let reason = format!("{} has the label {key}, which Cilium may not see", field.path());
+        return Ok(Condition::Unknown(reason.into()));
+    }
+    Ok(condition::of_selector(&selector, |key, test| {
+        let Some(key) = of_pods(key) else { return Condition::constant(test.matches(Some(""))) };
+        let operator =
+            if let ValueTest::In(values) = test { Operator::In(values) } else { Operator::Exists };
+        let requirements = vec![Requirement { key: key.into(), operator }];
+        Condition::Nodes(Selector { requirements, ..Selector::default() })
+    }))
 }
 
 /// The endpoints that a selector of peers selects. `entity` gives those with a reserved label.

@@ -70,8 +70,12 @@ impl Settings {
         });
         let is_off = (!self.is_enforcing())
             .then(|| "enable-policy is never, so no network policy decides".to_owned());
+        let is_audited = (self.is_on("policy-audit-mode") == Some(true)).then(|| {
+            "policy-audit-mode is on, so Cilium only reports what the policies deny".to_owned()
+        });
         unread
             .chain(is_off)
+            .chain(is_audited)
             .map(|message| Diagnostic { location: "ConfigMap cilium-config".to_owned(), message })
     }
 

@@ -198,8 +198,10 @@ impl WrittenRule {
     fn matched(&self, can_match: impl Fn(&Clause) -> bool) -> Matched {
         let sources = self.sources.iter().filter(|clause| can_match(clause));
         let operations = self.operations.iter().filter(|clause| can_match(clause));
-        let ports = operations
-            .fold(TransportSet::default(), |all, clause| all.union(&clause.matched.ports));
+        let mut ports = TransportSet::default();
+        for range in operations.flat_map(|clause| clause.matched.ports.ports(Protocol::Tcp)) {
+            ports.insert(Protocol::Tcp, range.clone());
+        }
         let conditions = || self.conditions.iter().map(|clause| &clause.matched);
         let of_sources = Condition::any(sources.map(|clause| clause.matched.client.clone()));
         let is_possible = Condition::constant(self.conditions.iter().all(&can_match));

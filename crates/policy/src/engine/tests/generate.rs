@@ -395,6 +395,8 @@ fn condition() -> impl Strategy<Value = Condition> {
     ]);
     let test = select(vec![
         ValueTest::Exists,
+        ValueTest::In(vec!["a".into()]),
+        ValueTest::In(vec!["b".into(), "c".into()]),
         ValueTest::Contains("a".into()),
         ValueTest::EndsWith("b".into()),
     ]);

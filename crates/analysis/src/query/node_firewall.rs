@@ -1,0 +1,68 @@
+//! The policies of network plugins for nodes themselves, which include pods on the host's network.
+//!
+//! Policies of the model apply to pods, so a pod on the node stands for it.
+
+use std::sync::Arc;
+
+use netenf_objects::Index;
+use netenf_policy::{Direction, Doubt, Endpoint, PodEndpoint, Protocol, Truth};
+
+use crate::reachability::{Answer, Reachability, in_direction};
+
+/// The denial of a connection by the firewall of a node among its ends, a certain one first. Only
+/// the direction that is returned with it is explained.
+pub(super) fn denial(
+    index: &Index,
+    (sources, destinations): (&[Endpoint], &[Endpoint]),
+    transport: (Protocol, u16),
+) -> Option<(Direction, Answer)> {
+    let denials = Direction::BOTH.into_iter().flat_map(|direction| {
+        let (subjects, peers) = direction.subject_and_peer(sources, destinations);
+        let nodes = subjects.iter().filter(|subject| matches!(subject, Endpoint::Node { .. }));
+        nodes.filter_map(move |node| {
+            Some((direction, denial_by(index, direction, (node, peers), transport)?))
+        })
+    });
+    denials.min_by_key(|(_, answer)| answer.doubt.is_some())
+}
+
+fn denial_by(
+    index: &Index,
+    direction: Direction,
+    (node, peers): (&Endpoint, &[Endpoint]),
+    transport: (Protocol, u16),
+) -> Option<Answer> {
+    let (mut certain, mut possible, mut doubt) = (Vec::new(), Vec::new(), None);
+    for (nodes, policy) in index.node_policies() {
+        let Some(policy) = in_direction(policy, direction) else { continue };
+        match nodes.evaluate(node) {
+            Truth::No => continue,
+            Truth::Maybe(reason) => {
+                let (policy, reason) = (policy.object.whole(), reason.to_owned());
+                doubt.get_or_insert(Doubt { policy, rule: None, reason });
+            }
+            Truth::Yes => certain.push(Arc::clone(&policy)),
+        }
+        possible.push(policy);
+    }
+    if possible.is_empty() {
+        return None;
+    }
+    let is_itself = |peer: &&Endpoint| peer.as_pod().is_none() && peer.node() == node.node();
+    let peers: Vec<Endpoint> = peers.iter().filter(|peer| !is_itself(peer)).cloned().collect();
+    let stand_in =
+        [Endpoint::Pod(PodEndpoint { node: node.node().cloned(), ..PodEndpoint::default() })];
+    let (sources, destinations) = direction.subject_and_peer(&stand_in[..], &peers[..]);
+    let [with_certain, with_possible] = [certain, possible].map(|policies| {
+        let answer = Reachability::new(&policies).check(sources, destinations, transport);
+        answer.filter(|answer| answer.denied > 0)
+    });
+    let mut answer = match (with_certain, with_possible) {
+        (None, None) => return None,
+        (Some(_), Some(answer)) => answer,
+        (Some(answer), None) | (None, Some(answer)) => Answer { doubt, ..answer },
+    };
+    let (source, destination) = &mut answer.endpoints;
+    *direction.subject_and_peer(source, destination).0 = node.clone();
+    Some(answer)
+}
