@@ -85,7 +85,8 @@ kindnet\:"Denies connections from the pod'\''s own node"))' \
 '--subjects=[Kinds of workloads that get proposals]:KINDS:((standard\:"Deployment, StatefulSet and DaemonSet"
 all\:"Also Job, CronJob, Pod, and any other kind that controls pods, such as Rollout"))' \
 '--external=[How to treat addresses outside the cluster]:HOW:((uncovered\:"List them as uncovered, so that you can allow them"
-addresses\:"Add a rule for each address"))' \
+addresses\:"Add a rule for each address"
+names\:"Add a rule for each domain name; list other addresses as uncovered"))' \
 '--peer-scope=[Which pods the rule for a peer allows]:SCOPE:((workload\:"Those of its workload"
 namespace\:"All pods of its namespace, also those that were not seen"))' \
 '--max-rules=[Maximum number of peers in a proposal]:N:_default' \
@@ -506,6 +507,7 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--addresses[Allow each address that was seen (the default for external peers)]' \
+'--name[Allow the domain name that the pod asked for, wherever it points (Cilium, or install --enforce)]' \
 '--any[Allow all IPv4 and IPv6 addresses except private, shared, loopback and link-local ones; for Istio, every caller]' \
 '--peer[Allow the pods of the peer (the default for pods), or its mesh identity]' \
 '-A[Work in all namespaces and ignore -n]' \
@@ -917,8 +919,9 @@ _arguments "${_arguments_options[@]}" : \
 egress\:"Out of the workload"))' \
 '--form=[Kind of objects to export]:FORM:((native\:"NetworkPolicy and AuthorizationPolicy, which the cluster enforces"
 wnp\:"WorkloadNetworkPolicy, which the agent enforces"))' \
-'*--cluster-state=[The cluster'\''s objects, which show what Istio supports\: a file, a folder or - (repeatable)]:PLACE:_files' \
+'*--cluster-state=[The cluster'\''s objects, which show its enforcer and what Istio supports\: a file, a folder or - (repeatable)]:PLACE:_files' \
 '--output-dir=[Folder for one file per object and a kustomization.yaml; by default the objects are printed]:DIR:_files' \
+'(--form --output-dir)--into=[Add the rules to the NetworkPolicy or Cilium policy for the same pods in this file, and keep the rest of it]:FILE:_files' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
@@ -953,6 +956,7 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--assume-protect[Also export monitoring policies and proposals, as if they protected]' \
+'(--form --assume-protect --output-dir --into)--dns-proxy[Print only the Cilium policy that makes Hubble report domain names; it isolates nothing. It is for the namespace of -n, or else for all]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -1325,7 +1329,7 @@ never\:"Never"))' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
-'(--provider)--enforce[Let the node agents enforce policies, for a cluster whose network plugin does not]' \
+'(--provider)--enforce[Let the node agents enforce policies and report domain names, for a cluster whose network plugin enforces nothing]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -1850,7 +1854,7 @@ _kubectl-netenf_commands() {
 'get:List proposals and policies' \
 'diff:Show what promoting would allow, or what protecting would have denied' \
 'review:Review proposals rule by rule, promote them and follow violations, in a terminal' \
-'allow:Add a rule for an uncovered item, a violation or a suggested port range' \
+'allow:Add a rule for an uncovered item, a violation or a suggestion' \
 'ignore:Set a proposal aside, so that it is only promoted by name' \
 'relearn:Delete a proposal, so that it is learned again from new traffic' \
 'promote:Turn proposals into policies that monitor or protect' \
@@ -1963,7 +1967,7 @@ _kubectl-netenf__subcmd__help_commands() {
 'get:List proposals and policies' \
 'diff:Show what promoting would allow, or what protecting would have denied' \
 'review:Review proposals rule by rule, promote them and follow violations, in a terminal' \
-'allow:Add a rule for an uncovered item, a violation or a suggested port range' \
+'allow:Add a rule for an uncovered item, a violation or a suggestion' \
 'ignore:Set a proposal aside, so that it is only promoted by name' \
 'relearn:Delete a proposal, so that it is learned again from new traffic' \
 'promote:Turn proposals into policies that monitor or protect' \

@@ -66,6 +66,123 @@ spec:
                 - Ingress
                 - Egress
                 type: string
+              extendedRules:
+                description: "More allowed connections for the kubernetes backend: with domain names, the API server, nodes, the ingress proxy and other clusters."
+                items:
+                  description: Allows one peer that a `NetworkPolicy` cannot name.
+                  properties:
+                    peer:
+                      description: The other side of the connections.
+                      properties:
+                        domainName:
+                          description: "For egress: a domain name, or `*.` and a domain for all names below it."
+                          maxLength: 256
+                          pattern: ^(\*\.)?([a-zA-Z0-9_-]+\.)+[a-zA-Z0-9_-]+\.?$
+                          type: string
+                        entity:
+                          description: A part of the cluster that has no labels.
+                          enum:
+                          - ApiServer
+                          - Nodes
+                          - OwnNode
+                          - IngressProxy
+                          type: string
+                        remotePods:
+                          description: Pods of another cluster of the mesh.
+                          properties:
+                            cluster:
+                              description: The name of the cluster in the mesh.
+                              type: string
+                            namespace:
+                              description: The namespace there.
+                              type: string
+                            podSelector:
+                              description: Selects the pods.
+                              properties:
+                                matchExpressions:
+                                  description: >-
+                                    matchExpressions is a list of label selector requirements. The requirements are
+                                    ANDed.
+                                  items:
+                                    description: >-
+                                      A label selector requirement is a selector that contains values, a key, and an
+                                      operator that relates the key and values.
+                                    properties:
+                                      key:
+                                        description: key is the label key that the selector applies to.
+                                        type: string
+                                      operator:
+                                        description: >-
+                                          operator represents a key's relationship to a set of values. Valid operators
+                                          are In, NotIn, Exists and DoesNotExist.
+                                        type: string
+                                      values:
+                                        description: >-
+                                          values is an array of string values. If the operator is In or NotIn, the values
+                                          array must be non-empty. If the operator is Exists or DoesNotExist, the values
+                                          array must be empty. This array is replaced during a strategic merge patch.
+                                        items:
+                                          type: string
+                                        type: array
+                                    required:
+                                    - key
+                                    - operator
+                                    type: object
+                                  type: array
+                                matchLabels:
+                                  additionalProperties:
+                                    type: string
+                                  description: >-
+                                    matchLabels is a map of {key,value} pairs. A single {key,value} in the
+                                    matchLabels map is equivalent to an element of matchExpressions, whose key field is
+                                    "key", the operator is "In", and the values array contains only "value". The
+                                    requirements are ANDed.
+                                  type: object
+                              type: object
+                              x-kubernetes-map-type: atomic
+                          required:
+                          - cluster
+                          - namespace
+                          - podSelector
+                          type: object
+                      type: object
+                      x-kubernetes-validations:
+                      - message: peer must have exactly one of domainName, entity and remotePods
+                        rule: "(has(self.domainName) ? 1 : 0) + (has(self.entity) ? 1 : 0) + (has(self.remotePods) ? 1 : 0) == 1"
+                    ports:
+                      description: The server's ports, by number.
+                      items:
+                        description: NetworkPolicyPort describes a port to allow traffic on
+                        properties:
+                          endPort:
+                            description: >-
+                              endPort indicates that the range of ports from port to endPort if set,
+                              inclusive, should be allowed by the policy. This field cannot be defined if the port
+                              field is not defined or if the port field is defined as a named (string) port. The
+                              endPort must be equal or greater than port.
+                            format: int32
+                            type: integer
+                          port:
+                            description: >-
+                              port represents the port on the given protocol. This can either be a numerical
+                              or named port on a pod. If this field is not provided, this matches all port
+                              names and numbers. If present, only traffic on the specified protocol AND port will
+                              be matched.
+                            nullable: true
+                            x-kubernetes-int-or-string: true
+                          protocol:
+                            description: >-
+                              protocol represents the protocol (TCP, UDP, or SCTP) which traffic must match.
+                              If not specified, this field defaults to TCP.
+                            type: string
+                        type: object
+                      minItems: 1
+                      type: array
+                  required:
+                  - peer
+                  - ports
+                  type: object
+                type: array
               istio:
                 description: The allowed connections for the istio backend.
                 properties:
@@ -634,6 +751,8 @@ spec:
               rule: "!has(self.direction) || !has(self.kubernetes) || (has(self.kubernetes.policyTypes) && self.kubernetes.policyTypes == [self.direction])"
             - message: "the istio backend has no Egress: ztunnel enforces inbound traffic"
               rule: self.backend != 'istio' || !has(self.direction) || self.direction != 'Egress'
+            - message: extendedRules need kubernetes.policyTypes with exactly one direction
+              rule: "!has(self.extendedRules) || size(self.extendedRules) == 0 || (has(self.kubernetes) && has(self.kubernetes.policyTypes) && size(self.kubernetes.policyTypes) == 1)"
           status:
             description: The violations of the policy, its evidence, and whether it is enforced.
             nullable: true
@@ -1176,6 +1295,83 @@ spec:
                       format: int64
                       minimum: 0.0
                       type: integer
+                    extendedPeer:
+                      description: >-
+                        The peer for a rule in `spec.extendedRules`; absent unless the cluster's
+                        enforcer is known to enforce it.
+                      properties:
+                        domainName:
+                          description: "For egress: a domain name, or `*.` and a domain for all names below it."
+                          maxLength: 256
+                          pattern: ^(\*\.)?([a-zA-Z0-9_-]+\.)+[a-zA-Z0-9_-]+\.?$
+                          type: string
+                        entity:
+                          description: A part of the cluster that has no labels.
+                          enum:
+                          - ApiServer
+                          - Nodes
+                          - OwnNode
+                          - IngressProxy
+                          type: string
+                        remotePods:
+                          description: Pods of another cluster of the mesh.
+                          properties:
+                            cluster:
+                              description: The name of the cluster in the mesh.
+                              type: string
+                            namespace:
+                              description: The namespace there.
+                              type: string
+                            podSelector:
+                              description: Selects the pods.
+                              properties:
+                                matchExpressions:
+                                  description: >-
+                                    matchExpressions is a list of label selector requirements. The requirements are
+                                    ANDed.
+                                  items:
+                                    description: >-
+                                      A label selector requirement is a selector that contains values, a key, and an
+                                      operator that relates the key and values.
+                                    properties:
+                                      key:
+                                        description: key is the label key that the selector applies to.
+                                        type: string
+                                      operator:
+                                        description: >-
+                                          operator represents a key's relationship to a set of values. Valid operators
+                                          are In, NotIn, Exists and DoesNotExist.
+                                        type: string
+                                      values:
+                                        description: >-
+                                          values is an array of string values. If the operator is In or NotIn, the values
+                                          array must be non-empty. If the operator is Exists or DoesNotExist, the values
+                                          array must be empty. This array is replaced during a strategic merge patch.
+                                        items:
+                                          type: string
+                                        type: array
+                                    required:
+                                    - key
+                                    - operator
+                                    type: object
+                                  type: array
+                                matchLabels:
+                                  additionalProperties:
+                                    type: string
+                                  description: >-
+                                    matchLabels is a map of {key,value} pairs. A single {key,value} in the
+                                    matchLabels map is equivalent to an element of matchExpressions, whose key field is
+                                    "key", the operator is "In", and the values array contains only "value". The
+                                    requirements are ANDed.
+                                  type: object
+                              type: object
+                              x-kubernetes-map-type: atomic
+                          required:
+                          - cluster
+                          - namespace
+                          - podSelector
+                          type: object
+                      type: object
                     firstSeen:
                       description: When a connection was first observed.
                       format: date-time

@@ -10,7 +10,7 @@ use netenf_analysis::root_policy::{Reach, find_reach};
 use netenf_api::{Backend, Mode, WorkloadNetworkPolicy};
 use netenf_flows::node::PolicyVersions;
 use netenf_learn::{ClusterLookup as _, Provider};
-use netenf_objects::enforcer::Enforcer;
+use netenf_objects::enforcer::{Enforcer, ExtendedSupport};
 use netenf_objects::istio::DryRunSupport;
 use netenf_objects::{Index, Plugin};
 use netenf_proposals::lifecycle::Resource;
@@ -23,7 +23,17 @@ pub(crate) struct Enforcement {
     backend: Backend,
     /// `None` unless node agents report to this controller.
     versions: Option<PolicyVersions>,
-    last: Mutex<(Enforcer, DryRunSupport, Vec<IpAddr>)>,
+    last: Mutex<Facts>,
+}
+
+/// What every policy depends on.
+#[derive(Default, PartialEq)]
+struct Facts {
+    enforcer: Enforcer,
+    dry_run: DryRunSupport,
+    api_server: Vec<IpAddr>,
+    extended_support: Option<ExtendedSupport>,
+    outdated_nodes: Vec<Arc<str>>,
 }
 
 // === impl Enforcement ===
@@ -71,6 +81,18 @@ impl Enforcement {
         index.enforcer(self.provider, self.backend)
     }
 
+    /// Which extended rules are enforced. The objects count before the provider: Hubble also runs
+    /// where Cilium has no policies of its own.
+    pub(crate) fn extended_support(&self) -> Option<ExtendedSupport> {
+        let found = self.index.read().unwrap_or_else(PoisonError::into_inner).extended_support();
+        found.or_else(|| self.enforcer().extended_support())
+    }
+
+    /// The nodes whose agents enforce policies, and do not know extended rules.
+    pub(crate) fn outdated_nodes(&self) -> Vec<Arc<str>> {
+        self.versions.as_ref().map(PolicyVersions::outdated_nodes).unwrap_or_default()
+    }
+
     /// Whether Istio reports dry runs instead of enforcing them.
     pub(crate) fn dry_run_support(&self) -> DryRunSupport {
         self.index.read().unwrap_or_else(PoisonError::into_inner).dry_run_support()
@@ -98,9 +120,15 @@ impl Enforcement {
         index.api_server().map(|target| target.addresses).unwrap_or_default()
     }
 
-    /// Whether the enforcer, the support of dry runs or the API server changed since the last call.
+    /// Whether the enforcer, what it supports, or the API server changed since the last call.
     pub(crate) fn has_changed(&self) -> bool {
-        let new = (self.enforcer(), self.dry_run_support(), self.api_server_addresses());
+        let new = Facts {
+            enforcer: self.enforcer(),
+            dry_run: self.dry_run_support(),
+            api_server: self.api_server_addresses(),
+            extended_support: self.extended_support(),
+            outdated_nodes: self.outdated_nodes(),
+        };
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         let has_changed = *last != new;
         *last = new;

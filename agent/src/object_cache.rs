@@ -12,6 +12,7 @@ use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_cluster::Kind;
 use netenf_cluster::watch::{Change, UnreadableObject};
 use netenf_learn::proposal::Proposal;
+use netenf_objects::object::PolicyDocument;
 use netenf_objects::{Object, ObjectNames};
 use netenf_proposals::native_policy::{NativePolicy, NativePolicyKind};
 use serde_json::Value;
@@ -20,6 +21,9 @@ use crate::compressed::Compressed;
 use crate::micro_time::end_of_microsecond;
 use crate::object_key::ObjectKey;
 use crate::pending_changes::{PendingChanges, SavedObject};
+
+/// The kind that holds the extended rules for Cilium.
+const COMPANION: NativePolicyKind = NativePolicyKind::CiliumNetworkPolicy;
 
 /// An object cache behind a lock. Clones share it.
 #[derive(Debug, Clone, Default)]
@@ -206,6 +210,7 @@ impl ObjectCache {
             }
             Kind::NetworkPolicy => NativePolicyKind::NetworkPolicy,
             Kind::AuthorizationPolicy => NativePolicyKind::AuthorizationPolicy,
+            Kind::Evaluated(kind) if kind.name() == COMPANION.as_str() => COMPANION,
             _ => return BTreeSet::new(),
         };
         let removed = self
@@ -215,7 +220,7 @@ impl ObjectCache {
     }
 }
 
-/// Converts a `NetworkPolicy` or an `AuthorizationPolicy`; `None` for other kinds.
+/// Converts an object of a kind that the agent writes; `None` for other kinds.
 fn to_native_policy(object: &Object) -> Option<NativePolicy> {
     match object {
         Object::NetworkPolicy(NetworkPolicy { metadata, spec }) => Some(NativePolicy {
@@ -223,6 +228,18 @@ fn to_native_policy(object: &Object) -> Option<NativePolicy> {
             metadata: metadata.clone(),
             spec: serde_json::to_value(spec).ok()?,
         }),
+        Object::PolicyDocument(PolicyDocument { kind, document })
+            if kind.name() == COMPANION.as_str() =>
+        {
+            // Rules that somebody adds in `specs` are a change too.
+            let spec =
+                if document["specs"].is_null() { &document["spec"] } else { &document["specs"] };
+            Some(NativePolicy {
+                kind: COMPANION,
+                metadata: serde_json::from_value(document["metadata"].clone()).ok()?,
+                spec: spec.clone(),
+            })
+        }
         Object::Other(document) if document["kind"] == "AuthorizationPolicy" => {
             Some(NativePolicy {
                 kind: NativePolicyKind::AuthorizationPolicy,

@@ -110,6 +110,7 @@ learning:
   ignoreLabels: []
   selectorLabels: []
   # Peers outside the cluster. uncovered: list them for you to decide. addresses: add ipBlock rules.
+  # names: add rules by domain name, which need Cilium or nodeAgent.enforce.
   externalPeers: uncovered
   # Limits: peers per proposal, ports per peer, proposals.
   maxRules: 250

@@ -8,7 +8,7 @@ use crate::objects::policy;
 use crate::plane;
 
 /// The `DaemonSet` of a network plugin, which uses the host network.
-fn plugin(name: &str) -> Value {
+pub(crate) fn plugin(name: &str) -> Value {
     json!({
         "apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": name},
         "spec": {

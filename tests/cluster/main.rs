@@ -16,6 +16,7 @@ mod crds;
 mod derive;
 mod enforcer;
 mod event;
+mod extended_rules;
 mod fault;
 mod feed;
 mod grpc;

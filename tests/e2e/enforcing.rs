@@ -27,7 +27,7 @@ spec:
   - {action: Deny, to: [{networks: [172.30.0.254/32]}]}";
 
 /// A cluster of one node, with the commands of its user.
-struct User(Cluster);
+pub(crate) struct User(pub(crate) Cluster);
 
 #[test]
 fn a_cluster_without_an_enforcer_is_protected_until_the_uninstall() {
@@ -56,7 +56,7 @@ fn a_cluster_without_an_enforcer_is_protected_until_the_uninstall() {
 }
 
 impl User {
-    fn install(&self) {
+    pub(crate) fn install(&self) {
         self.0.load_archive(agent_archive().path()).unwrap();
         let values = "learning.flushInterval=1s,controller.wnpStatusUpdateInterval=1s,\
                       nodeAgent.args={--report-interval=1s,--report-delay=2s}";
@@ -67,7 +67,7 @@ impl User {
         assert!(!text.contains("hint: "), "{text}");
     }
 
-    fn start_workloads(&self) {
+    pub(crate) fn start_workloads(&self) {
         let idle = pod("node-1", "exec /agnhost pause");
         let server = pod("node-1", "httpd -p 8080; exec /agnhost pause");
         for (name, spec) in [("db", server), ("web", idle.clone()), ("guest", idle)] {
@@ -111,22 +111,27 @@ impl User {
         });
     }
 
-    fn is_blocked(&self, target: &str) -> bool {
+    pub(crate) fn is_blocked(&self, target: &str) -> bool {
         let result = self.connect("guest", target, "3s");
         result.is_err_and(|error| error.to_string().contains("TIMEOUT"))
     }
 
-    fn connect(&self, from: &str, target: &str, timeout: &str) -> anyhow::Result<String> {
+    pub(crate) fn connect(
+        &self,
+        from: &str,
+        target: &str,
+        timeout: &str,
+    ) -> anyhow::Result<String> {
         self.kubectl(&format!(
             "exec deployment/{from} -- /agnhost connect --timeout={timeout} {target}"
         ))
     }
 
-    fn kubectl(&self, words: &str) -> anyhow::Result<String> {
+    pub(crate) fn kubectl(&self, words: &str) -> anyhow::Result<String> {
         self.0.admin().kubectl(&words.split(' ').collect::<Vec<_>>())
     }
 
-    fn plugin(&self, words: &str) -> Command {
+    pub(crate) fn plugin(&self, words: &str) -> Command {
         let mut command = self.0.command(workspace_program("kubectl-netenf"));
         command.args(words.split(' '));
         command

@@ -12,6 +12,7 @@ mod failure;
 mod lasting;
 mod learning;
 mod live_flows;
+mod names;
 mod namespace;
 mod new_pods;
 mod node_agent;

@@ -27,6 +27,7 @@ mod engine;
 mod folder;
 mod languages;
 mod measure;
+mod names;
 mod objects;
 mod page;
 mod recording;
@@ -36,7 +37,7 @@ mod verdicts;
 type Section = (&'static str, Benchmark);
 
 /// The sections of a run that names none.
-const DEFAULT_SECTIONS: [Section; 12] = [
+const DEFAULT_SECTIONS: [Section; 13] = [
     ("recording", Function(recording::compare)),
     ("memory", Function(recording::measure_memory)),
     ("folder", Function(folder::run)),
@@ -44,6 +45,7 @@ const DEFAULT_SECTIONS: [Section; 12] = [
     ("derive", Function(derive::run)),
     ("verdicts", Function(verdicts::run)),
     ("languages", Function(languages::run)),
+    ("names", Function(names::run)),
     ("monitor", Test("cluster", "scale::monitor_benchmark::figures")),
     ("agent", Test("cluster", "scale::benchmark::figures")),
     ("sources", Test("cluster", "live::benchmark::figures")),

@@ -74,6 +74,8 @@ enum ExternalPeers {
     Uncovered,
     /// Add a rule for each address
     Addresses,
+    /// Add a rule for each domain name; list other addresses as uncovered
+    Names,
 }
 
 // === impl LearningArguments ===
@@ -97,6 +99,7 @@ impl LearningArguments {
             external: match self.learning_external_peers {
                 ExternalPeers::Uncovered => netenf_learn::ExternalPeers::Uncovered,
                 ExternalPeers::Addresses => netenf_learn::ExternalPeers::Addresses,
+                ExternalPeers::Names => netenf_learn::ExternalPeers::Names,
             },
             limits: Limits {
                 peers: limit(self.learning_max_rules),

@@ -1,6 +1,7 @@
 //! Plans the next steps for a key from the cached objects.
 
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use kube::ResourceExt;
 use netenf_analysis::root_policy::{Reach, has_root_namespace};
@@ -8,9 +9,10 @@ use netenf_api::metadata::DECISIONS_ANNOTATION;
 use netenf_api::{Mode, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_learn::{self as learn, Limits};
 use netenf_objects::Enforcer;
+use netenf_objects::enforcer::ExtendedSupport;
 use netenf_objects::istio::DryRunSupport;
 use netenf_proposals::lifecycle::Resource;
-use netenf_proposals::native_policy::NativePolicyKind;
+use netenf_proposals::native_policy::{ExtendedEnforcer, NativePolicyKind};
 use netenf_reconcile::{self as reconcile, LearnedChange, Learning, Step};
 
 use super::Reconciler;
@@ -40,6 +42,9 @@ struct ClusterState {
     /// The nodes that must acknowledge the policy.
     nodes: Option<reconcile::NodeVersions>,
     api_server: Vec<IpAddr>,
+    extended_support: Option<ExtendedSupport>,
+    /// The nodes whose agents do not know extended rules.
+    outdated_nodes: Vec<Arc<str>>,
 }
 
 // === impl Reconciler ===
@@ -161,6 +166,14 @@ impl Reconciler {
             backend: self.backend,
             enforcer: cluster.enforcer,
             dry_run: cluster.dry_run,
+            extended: reconcile::ExtendedState {
+                enforcer: ExtendedEnforcer {
+                    support: cluster.extended_support,
+                    api_server: &cluster.api_server,
+                },
+                companion: cache.native_policy(NativePolicyKind::CiliumNetworkPolicy, key),
+                outdated_nodes: &cluster.outdated_nodes,
+            },
             reach: cluster.reach.as_ref(),
             missed_pods: &cluster.missed_pods,
             nodes: cluster.nodes.as_ref(),
@@ -181,6 +194,8 @@ impl Reconciler {
             dry_run: self.enforcement.dry_run_support(),
             missed_pods: missed_pods.unwrap_or_default(),
             api_server: self.enforcement.api_server_addresses(),
+            extended_support: self.enforcement.extended_support(),
+            outdated_nodes: self.enforcement.outdated_nodes(),
             nodes,
             reach: policy.and_then(|policy| self.enforcement.reach(&policy)),
         }

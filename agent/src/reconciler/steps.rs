@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::api::ObjectMeta;
-use netenf_api::{AuthorizationPolicy, WorkloadNetworkPolicy};
+use netenf_api::{AuthorizationPolicy, CiliumNetworkPolicy, WorkloadNetworkPolicy};
 use netenf_cluster::writer::{Cause, Verb, WritableObject, WriteError};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::{NativePolicy, NativePolicyKind};
@@ -134,6 +134,16 @@ impl Reconciler {
             ManagedObject::Native(policy) => match policy.kind {
                 NativePolicyKind::NetworkPolicy => {
                     let policy = from_native_policy::<NetworkPolicy>(&policy)?;
+                    self.write_typed(policy, written, operation).await
+                }
+                NativePolicyKind::CiliumNetworkPolicy => {
+                    // A deletion has the stored spec, which can be anything.
+                    let spec =
+                        if policy.spec.is_object() { policy.spec } else { serde_json::json!({}) };
+                    let policy = from_native_policy::<CiliumNetworkPolicy>(&NativePolicy {
+                        spec,
+                        ..*policy
+                    })?;
                     self.write_typed(policy, written, operation).await
                 }
                 NativePolicyKind::AuthorizationPolicy => {

@@ -9,15 +9,20 @@ use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::wiring::session::Session;
 
-/// Add a rule for an uncovered item, a violation or a suggested port range
+/// Add a rule for an uncovered item, a violation or a suggestion
 ///
 /// IDs are those that diff, violations and the preflight print; the first four characters are
 /// enough if they are unique. By default an external peer is allowed only by the addresses that
-/// were seen. The port behind a node port is opened to everyone, unless you give --cidr.
+/// were seen. The port behind a node port is opened to everyone, unless you give --cidr. Peers
+/// that no address matches get an extended rule: on Cilium the API server, nodes, the ingress proxy
+/// and pods of another cluster.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Allow an external peer by all addresses that were seen
   kubectl netenf allow u3f9k2a --dir policies
+
+  # Allow it by its domain name
+  kubectl netenf allow u3f9k2a --name --dir policies
 
   # Allow it by a CIDR
   kubectl netenf allow u3f9k2a --cidr 203.0.113.0/24 --dir policies
@@ -31,6 +36,10 @@ pub(crate) struct Args {
     /// Allow each address that was seen (the default for external peers)
     #[arg(long, group = "choice")]
     addresses: bool,
+    /// Allow the domain name that the pod asked for, wherever it points (Cilium, or install --enforce)
+    #[arg(long, group = "choice")]
+    name: bool,
+
     /// Allow a CIDR that contains the addresses that were seen (repeatable)
     #[arg(long, group = "choice", value_name = "CIDR", value_parser = parse_cidr)]
     cidr: Vec<IpNet>,
@@ -56,6 +65,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         Args { cidr, .. } if !cidr.is_empty() => AllowBy::Networks(cidr),
         Args { any: true, except, .. } => AllowBy::Any(except),
         Args { addresses: true, .. } => AllowBy::Addresses,
+        Args { name: true, .. } => AllowBy::Name,
         Args { peer: true, .. } => AllowBy::Peer,
         Args { .. } => AllowBy::Narrowest,
     };

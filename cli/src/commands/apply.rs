@@ -107,7 +107,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let form = args.form(cluster, &derivation)?;
     let language =
         if form == Form::Native { derivation.enforcer.language } else { Language::NetworkPolicy };
-    let policies = derivation.policies(language);
+    let policies = match form {
+        Form::Native => derivation.policies(language),
+        Form::Protect => derivation.agent_policies(),
+    };
     summary::report_warnings(&derivation, &policies);
     summary::report_assumed_dns(&derivation);
     summary::report_counts(&derivation, &inputs);

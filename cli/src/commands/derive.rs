@@ -242,9 +242,7 @@ impl Args {
             (None, Form::Native | Form::Intent) => {
                 derivation.policies(derivation.enforcer.language)
             }
-            (None, Form::Monitor | Form::Protect) => {
-                derivation.policies(netenf_derive::Language::NetworkPolicy)
-            }
+            (None, Form::Monitor | Form::Protect) => derivation.agent_policies(),
             (Some(_), _) | (None, Form::Proposal) => derivation.proposals(),
         };
         let mut exit = if lacks_objects(derivation) { Exit::Negative } else { Exit::Done };

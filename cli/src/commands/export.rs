@@ -6,19 +6,28 @@ use std::path::PathBuf;
 use clap::ValueEnum;
 use netenf_analysis::root_policy::find_reach;
 use netenf_api::{Backend, Mode, WorkloadNetworkPolicy};
+use netenf_learn::ClusterLookup as _;
 use netenf_objects::Index;
+use netenf_objects::istio::DryRunSupport;
+use netenf_proposals::backend::dns_proxy_spec;
 use netenf_proposals::native_policy;
-use netenf_proposals::native_policy::NativePolicy;
+use netenf_proposals::native_policy::{ExtendedEnforcer, NativePolicy};
 use netenf_store::{Resource, Stored};
+use serde_json::json;
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, pluralize, print, report};
+use crate::wiring::cluster_state::read_cluster_state;
 use crate::wiring::manifest::to_manifest;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 
 mod folder;
+mod into;
+
+/// The name of the policy of `--dns-proxy`.
+const DNS_PROXY: &str = "netenf-dns-proxy";
 
 /// Export policies as Kubernetes objects to apply
 ///
@@ -29,6 +38,9 @@ mod folder;
 /// For a policy in monitor mode nothing is exported, because the cluster could enforce it: many
 /// versions of Istio ignore the annotation istio.io/dry-run. Only if --cluster-state shows that every
 /// istiod and ztunnel supports it, an AuthorizationPolicy with that annotation is exported.
+///
+/// Extended rules are exported for the cluster's enforcer: for Cilium as CiliumNetworkPolicies, each to be
+/// applied before its NetworkPolicy and deleted after it, and for netenf's node agents as an annotation.
 ///
 /// With --output-dir, files of earlier exports are removed if their policy is gone or no longer
 /// enforced. This affects only the selected namespace and workloads. Your own files are never
@@ -41,6 +53,12 @@ mod folder;
   # Write one file per object, and a kustomization.yaml
   kubectl netenf export -n shop --dir policies --output-dir deploy
 
+  # Add a workload's rules to a policy that you keep by hand
+  kubectl netenf export deployment/web -n shop --dir policies --into web.yaml
+
+  # Let Hubble report the domain names that pods connect to
+  kubectl netenf export --dns-proxy -n shop | kubectl apply -f -
+
   # Print WorkloadNetworkPolicies, which the agent enforces
   kubectl netenf export --form wnp --dir policies")]
 pub(crate) struct Args {
@@ -52,12 +70,22 @@ pub(crate) struct Args {
     /// Also export monitoring policies and proposals, as if they protected
     #[arg(long)]
     assume_protect: bool,
-    /// The cluster's objects, which show what Istio supports: a file, a folder or - (repeatable)
+    /// The cluster's objects, which show its enforcer and what Istio supports: a file, a folder or - (repeatable)
     #[arg(long, value_name = "PLACE")]
     cluster_state: Vec<PathBuf>,
     /// Folder for one file per object and a kustomization.yaml; by default the objects are printed
     #[arg(long, value_name = "DIR")]
     output_dir: Option<PathBuf>,
+
+    /// Add the rules to the NetworkPolicy or Cilium policy for the same pods in this file, and keep the
+    /// rest of it
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["form", "output_dir"])]
+    into: Option<PathBuf>,
+
+    /// Print only the Cilium policy that makes Hubble report domain names; it isolates nothing. It is
+    /// for the namespace of -n, or else for all
+    #[arg(long, conflicts_with_all = ["names", "form", "assume_protect", "output_dir", "into"])]
+    dns_proxy: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -82,21 +110,36 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         ))
         .with_hint("write --form native or --form wnp"));
     }
+    if args.dns_proxy {
+        return print_dns_proxy(global, &args.cluster_state);
+    }
     let global = &global.with_store()?;
     let session = Session::open(global)?;
     session.require_readable()?;
     let selected = args.selection.find(&session, global)?;
     let index = session.index(&args.cluster_state, global)?;
-    let mut files = Vec::new();
+    // A folder whose counters cannot be read can still be exported.
+    let index = match session.state() {
+        Ok(state) => state.with_enforcement(index),
+        Err(_) => index,
+    };
+    let (mut files, mut added) = (Vec::new(), Vec::new());
     let mut skipped = Vec::new();
     for stored in &selected {
-        let file = match args.policy(&stored.object) {
-            Some(policy) => args.file(policy, &index)?,
-            None => None,
-        };
-        match file {
-            Some(file) => files.push(file),
-            None => skipped.push(&stored.object),
+        let policy = args.policy(&stored.object);
+        let count = files.len() + added.len();
+        match policy {
+            Some(policy) if args.into.is_none() => files.extend(args.files(policy, &index)?),
+            // This also checks the fields.
+            Some(policy)
+                if native_policy::native_policy(&policy, DryRunSupport::Unknown)?.is_some() =>
+            {
+                added.push(Resource::from(policy));
+            }
+            Some(_) | None => {}
+        }
+        if files.len() + added.len() == count {
+            skipped.push(&stored.object);
         }
     }
     if !skipped.is_empty() {
@@ -105,9 +148,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             pluralize(skipped.len(), "object")
         ));
     }
-    match &args.output_dir {
-        Some(path) => folder::update(path, &files, &args.removal_scope(global, &selected))?,
-        None => {
+    match (&args.into, &args.output_dir) {
+        (Some(path), _) => into::update(path, &added)?,
+        (None, Some(path)) => folder::update(path, &files, &args.removal_scope(global, &selected))?,
+        (None, None) => {
             report_earlier_dry_runs(&skipped);
             print(&files.iter().map(|file| file.text.as_str()).collect::<Vec<_>>().join("---\n"))?;
         }
@@ -151,26 +195,83 @@ impl Args {
         }
     }
 
-    /// The file of a policy, if it has an object in its mode.
-    fn file(
+    /// The files of a policy, in the order of applying them; none if it has no object in its mode.
+    fn files(
         &self,
         policy: WorkloadNetworkPolicy,
         index: &Index,
-    ) -> Result<Option<File>, CommandError> {
+    ) -> Result<Vec<File>, CommandError> {
         let object = Resource::from(policy.clone());
         let native = native_policy::native_policy(&policy, index.dry_run_support())?;
         if native.is_none() && self.form == Form::Native {
-            return Ok(None);
+            return Ok(Vec::new());
         }
         netenf_workflow::field_warnings(&object).for_each(output::report_message);
         if policy.spec.mode == Mode::Protect {
             check_reach(index, &object)?;
         }
         match self.form {
-            Form::Wnp => wnp(policy).map(Some),
-            Form::Native => native.map(native_file).transpose(),
+            Form::Wnp => Ok(vec![wnp(policy)?]),
+            Form::Native => {
+                let Some(mut native) = native else { return Ok(Vec::new()) };
+                let companion = add_extended_rules(&mut native, &object, index)?;
+                companion.into_iter().chain([native]).map(native_file).collect()
+            }
         }
     }
+}
+
+/// Adds the extended rules of `object` for the cluster's enforcer, and returns the companion for
+/// Cilium. Fails if they would not be enforced, since the NetworkPolicy alone denies too much.
+fn add_extended_rules(
+    native: &mut NativePolicy,
+    object: &Resource,
+    index: &Index,
+) -> Result<Option<NativePolicy>, CommandError> {
+    let Some(policy) = object.as_policy().filter(|_| !object.extended_rules().is_empty()) else {
+        return Ok(None);
+    };
+    let api_server = index.api_server().map(|target| target.addresses).unwrap_or_default();
+    let enforcer = ExtendedEnforcer { support: index.extended_support(), api_server: &api_server };
+    if let Some(obstacle) = enforcer.obstacle(object.extended_rules()) {
+        return Err(CommandError::negative(format!(
+            "nothing was exported: cannot export {}: {obstacle}",
+            object.key()
+        ))
+        .with_hint(
+            "kubectl netenf promote --protect --dry-run lists the rules and their addresses",
+        ));
+    }
+    if enforcer.support.is_none() {
+        report(&escaped(&format!(
+            "warning: {}: only Cilium and netenf's node agents enforce its extended rules; \
+                 --cluster-state shows whether the cluster has one of them",
+            object.key()
+        )));
+    }
+    Ok(native.add_extended_rules(&policy.spec, enforcer))
+}
+
+/// Prints the policy that sends lookups through Cilium's DNS proxy.
+fn print_dns_proxy(global: &GlobalArgs, cluster_state: &[PathBuf]) -> Result<Exit, CommandError> {
+    let namespace = global.selected_namespace();
+    let servers = read_cluster_state(cluster_state, namespace)?.dns();
+    if servers.is_none() {
+        report(
+            "note: the policy is for the usual pods of kube-dns; give --cluster-state if the cluster has others",
+        );
+    }
+    let (kind, metadata) = match namespace {
+        Some(namespace) => {
+            ("CiliumNetworkPolicy", json!({"name": DNS_PROXY, "namespace": namespace}))
+        }
+        None => ("CiliumClusterwideNetworkPolicy", json!({"name": DNS_PROXY})),
+    };
+    let spec = dns_proxy_spec(servers.as_ref());
+    print(&output::yaml_value(
+        &json!({"apiVersion": "cilium.io/v2", "kind": kind, "metadata": metadata, "spec": spec}),
+    )?)?;
+    Ok(Exit::Done)
 }
 
 /// Reports how to delete the dry runs that earlier versions printed for Istio policies in monitor

@@ -50,7 +50,8 @@ pub(crate) struct Args {
     /// Source of the flows; a new installation takes the first that the cluster has
     #[arg(long, value_name = "NAME", value_parser = ["auto", "cilium", "calico", "istio", "node"])]
     provider: Option<String>,
-    /// Let the node agents enforce policies, for a cluster whose network plugin does not
+    /// Let the node agents enforce policies and report domain names, for a cluster whose network
+    /// plugin enforces nothing
     #[arg(long, conflicts_with = "provider")]
     enforce: bool,
     /// File with values of the chart (repeatable)
@@ -130,7 +131,7 @@ impl Args {
             self.provider.iter().map(|name| format!("--set=controller.provider.name={name}")),
         );
         if self.enforce {
-            arguments.push("--set=controller.provider.name=node,nodeAgent.enforce=true".to_owned());
+            arguments.push("--set=controller.provider.name=node,nodeAgent.enforce=true,nodeAgent.dnsNames=true".to_owned());
         }
         arguments.extend(self.set.iter().map(|value| format!("--set={value}")));
         // The provider auto has to look into the cluster, also for a dry run of the client.

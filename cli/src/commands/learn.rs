@@ -109,6 +109,8 @@ enum ExternalName {
     Uncovered,
     /// Add a rule for each address
     Addresses,
+    /// Add a rule for each domain name; list other addresses as uncovered
+    Names,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -228,6 +230,7 @@ impl Args {
         let external = match self.external {
             ExternalName::Uncovered => ExternalPeers::Uncovered,
             ExternalName::Addresses => ExternalPeers::Addresses,
+            ExternalName::Names => ExternalPeers::Names,
         };
         Ok(Config {
             scope,

@@ -79,6 +79,13 @@ fn condition(whole: &Condition) -> String {
         }
         Condition::NodeNamed(name) => format!("node/{name}"),
         Condition::OwnNode => "the own node".to_owned(),
+        Condition::IngressProxy => "the ingress proxy".to_owned(),
+        Condition::RemotePods(remote) => format!(
+            "{} in {} of the cluster {}",
+            pods(&remote.pods),
+            remote.namespace,
+            remote.cluster
+        ),
         Condition::World => "outside the cluster".to_owned(),
         Condition::Networks(blocks) => join(blocks),
         Condition::Name(glob) => glob.to_string(),

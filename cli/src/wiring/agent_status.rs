@@ -6,6 +6,7 @@ use jiff::Timestamp;
 use netenf_api::FlowSourceStatus;
 use netenf_client::{ClientError, Connection, Leader};
 use netenf_objects::Plugin;
+use netenf_policy::ExtendedSupport;
 use netenf_proto::netenf::v1;
 use netenf_workflow::Level;
 use serde::Serialize;
@@ -114,6 +115,16 @@ impl AgentStatus {
     pub(crate) fn version(&self) -> Option<&str> {
         let answered = self.answer.as_ref().ok().map(|answer| answer.version.as_str());
         answered.or_else(|| self.leader.as_ref().ok()?.version.as_deref())
+    }
+
+    /// Which extended rules are enforced, as far as the source and the agent's answer show it.
+    pub(crate) fn extended_support(&self) -> Option<ExtendedSupport> {
+        let nodes_enforce =
+            self.answer.as_ref().is_ok_and(|answer| answer.enforcer == Plugin::NODE_AGENT.title);
+        match self.flows.as_ref()?.source.provider.as_str() {
+            "cilium" => Some(ExtendedSupport::Cilium),
+            _ => nodes_enforce.then_some(ExtendedSupport::NodeAgent),
+        }
     }
 
     /// The source and the counts, as lines of text.

@@ -95,6 +95,14 @@ pub(crate) struct Unassigned {
 // === impl LearnedState ===
 
 impl LearnedState {
+    /// The objects, with the enforcer that the folder remembers if they show none.
+    pub(crate) fn with_enforcement(&self, mut index: Index) -> Index {
+        if let Some(known) = &self.enforcement {
+            index.restore_enforcement(known);
+        }
+        index
+    }
+
     /// Adds the result of another recording, which covers the time `recorded`.
     pub(crate) fn add(&mut self, learned: &LearningResult, recorded: &RecordedTime) {
         let mut all = self.recorded();
@@ -130,10 +138,8 @@ impl LearnedState {
 
     /// The recorded traffic. If `index` does not show how policies are enforced, it gets what is
     /// known about that.
-    pub(crate) fn traffic(&self, mut index: Index) -> RecordedTraffic {
-        if let Some(known) = &self.enforcement {
-            index.restore_enforcement(known);
-        }
+    pub(crate) fn traffic(&self, index: Index) -> RecordedTraffic {
+        let index = self.with_enforcement(index);
         let coverage = Coverage::Recordings(self.recorded());
         RecordedTraffic {
             edges: self.edges(),

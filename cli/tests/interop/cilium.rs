@@ -28,7 +28,7 @@ mod generate;
 const FLOWS: usize = 100;
 
 /// The running evaluator.
-struct Oracle(Child);
+pub(crate) struct Oracle(Child);
 
 /// `NETENF_CILIUM_CLUSTERS` sets the number of clusters for a long run.
 #[test]
@@ -176,12 +176,12 @@ fn resolved_names() -> DomainCache {
 }
 
 impl Oracle {
-    fn start() -> Self {
+    pub(crate) fn start() -> Self {
         let mut command = Command::new(netenf_testkit::binary::peer_program("cilium-oracle"));
         Self(command.arg("judge").stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap())
     }
 
-    fn judge(&mut self, objects: &[Value], flows: &[Value]) -> Value {
+    pub(crate) fn judge(&mut self, objects: &[Value], flows: &[Value]) -> Value {
         let line = format!("{}\n", json!({"objects": objects, "flows": flows}));
         self.0.stdin.as_mut().unwrap().write_all(line.as_bytes()).unwrap();
         let mut line = String::new();

@@ -8,6 +8,9 @@
 #[path = "../it/candidates.rs"]
 mod candidates;
 mod cilium;
+#[path = "../it/cilium_recording.rs"]
+mod cilium_recording;
+mod extended_rules;
 mod folder;
 mod invalid_fields;
 mod invalid_objects;

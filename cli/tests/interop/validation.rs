@@ -45,6 +45,12 @@ fn validate(documents: &str, old: Option<&Path>) -> Validation {
     if documents.contains("AuthorizationPolicy") {
         command.arg("-crds").arg(istio_definition().expect("the test checks this first"));
     }
+    for kind in ["CiliumNetworkPolicy", "CiliumClusterwideNetworkPolicy"] {
+        if documents.contains(&format!("kind: {kind}")) {
+            let definition = netenf_testkit::foreign_crds::published(kind);
+            command.arg("-crds").arg(definition.expect("the test checks this first"));
+        }
+    }
     if let Some(old) = old {
         command.arg("-old").arg(old);
     }

@@ -174,7 +174,7 @@ pub fn endpoint_name(endpoint: &Endpoint) -> String {
         Endpoint::Node { name, .. } => format!("node/{name}"),
         Endpoint::Address(address) => address.to_string(),
         Endpoint::DomainName(name) => name.to_string(),
-        Endpoint::Unknown => "unknown".to_owned(),
+        Endpoint::Foreign(_) | Endpoint::Unknown => "unknown".to_owned(),
     }
 }
 

@@ -175,8 +175,7 @@ impl Monitor {
         index: &Index,
         attempts: &[ConnectionAttempt<'_>],
     ) -> Vec<ConnectionVerdict> {
-        let mut evaluator =
-            TrafficEvaluator::new(self, index, attempts.iter().map(|attempt| attempt.edge));
+        let mut evaluator = TrafficEvaluator::new(self, index);
         let verdicts = attempts.iter().map(|ConnectionAttempt { edge, direction, denied }| {
             let decision = evaluator.decision(edge, *direction);
             let denied = match denied {
@@ -198,7 +197,7 @@ impl Monitor {
         index: &Index,
         outcome: &mut LearningResult,
     ) -> Vec<DeniedTraffic> {
-        let mut evaluator = TrafficEvaluator::new(self, index, outcome.edges.iter());
+        let mut evaluator = TrafficEvaluator::new(self, index);
         let mut all = Vec::new();
         for edge in &outcome.edges {
             let found = evaluator.denied(edge);
@@ -285,7 +284,7 @@ pub fn find_denied_traffic(
     edges: &[ObservedEdge],
 ) -> Vec<DeniedTraffic> {
     let monitor = Monitor::new(index, monitored_policies);
-    let mut evaluator = TrafficEvaluator::new(&monitor, index, edges.iter());
+    let mut evaluator = TrafficEvaluator::new(&monitor, index);
     edges.iter().flat_map(|edge| evaluator.denied(edge)).collect()
 }
 

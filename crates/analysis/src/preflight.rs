@@ -12,6 +12,7 @@ mod check_name;
 mod cluster;
 mod dns;
 mod expected;
+mod extended;
 mod open;
 mod outlook;
 mod recorded_time;
@@ -111,6 +112,7 @@ pub fn run_checks(input: &PreflightInput<'_>, requirements: &Requirements) -> Ve
         traffic(input),
         enforcer(input),
     ];
+    items.extend(extended::check(input));
     items.extend(unchecked(input));
     items.extend(dns::check(input));
     items.extend(input.reach.map(namespaces));

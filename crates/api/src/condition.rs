@@ -30,6 +30,8 @@ words! {
         Valid = "Valid",
         /// The spec is not valid; the last valid one stays enforced.
         InvalidSpec = "InvalidSpec",
+        /// Nothing in the cluster is known to enforce one of the extended rules.
+        Unenforceable = "Unenforceable",
         /// The policy is for another backend than the agent's, which ignores it.
         OtherBackend = "OtherBackend",
         /// An object that netenf did not create has the name of the object to write.

@@ -5,6 +5,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, Time};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::extended::ExtendedPeer;
 use crate::reference::{PeerRef, Protocol};
 use crate::string_enum::words;
 
@@ -143,6 +144,9 @@ pub struct UncoveredPeer {
     /// The labels that select the peer's pods; absent if no labels do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub selector: Option<LabelSelector>,
+    /// The peer for a rule in `spec.extendedRules`; absent unless the cluster's enforcer is known to enforce it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub extended_peer: Option<ExtendedPeer>,
     /// The protocol of the connections.
     pub protocol: Protocol,
     /// Why there is no rule for these connections.

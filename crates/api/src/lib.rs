@@ -15,6 +15,7 @@
 pub mod backend;
 pub mod condition;
 pub mod evidence;
+pub mod extended;
 pub mod flow_source;
 pub mod istio;
 pub mod leader;
@@ -34,6 +35,7 @@ pub use condition::{ConditionReason, ConditionType};
 pub use evidence::{
     ExampleConnection, Gap, Provenance, RuleEvidence, Suggestion, UncoveredPeer, UncoveredReason,
 };
+pub use extended::{CiliumNetworkPolicy, Entity, ExtendedPeer, ExtendedRule, RemotePodSelector};
 pub use flow_source::{AuditedPolicy, FlowSource, FlowSourceSpec, FlowSourceStatus};
 pub use istio::{AuthorizationPolicy, AuthorizationPolicySpec, IstioPolicySpec};
 pub use policy::{WorkloadNetworkPolicy, WorkloadNetworkPolicySpec, WorkloadNetworkPolicyStatus};

@@ -39,6 +39,9 @@ pub const DERIVED_LABEL: &str = "networkenforcer.kubewarden.io/derived";
 /// Annotation on a derived native policy: the declared connections for which it has no rule.
 pub const UNCOVERED_ANNOTATION: &str = "networkenforcer.kubewarden.io/uncovered";
 
+/// Annotation on a `NetworkPolicy`: extended rules as JSON, which our node agents enforce with it.
+pub const EXTENDED_RULES_ANNOTATION: &str = "networkenforcer.kubewarden.io/extended-rules";
+
 /// Annotation on a workload: the peers that connect to it.
 pub const INTENT_FROM_ANNOTATION: &str = "networkenforcer.kubewarden.io/intent-from";
 

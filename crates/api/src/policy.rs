@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::backend::{self, Backend, Mode};
 use crate::condition::ConditionReason;
 use crate::evidence::{Gap, RuleEvidence, UncoveredPeer};
+use crate::extended::ExtendedRule;
 use crate::istio::IstioPolicySpec;
 use crate::reference::{Direction, TargetRef};
 use crate::schema::{atomic_selectors, without_null};
@@ -88,6 +89,9 @@ pub struct WorkloadNetworkPolicySpec {
     /// The allowed connections for the kubernetes backend, as the spec of a `NetworkPolicy`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kubernetes: Option<NetworkPolicySpec>,
+    /// More allowed connections for the kubernetes backend: with domain names, the API server, nodes, the ingress proxy and other clusters.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub extended_rules: Vec<ExtendedRule>,
 }
 
 /// The violations of the policy, its evidence, and whether it is enforced.

@@ -14,6 +14,7 @@ impl WorkloadNetworkPolicyProposalSpec {
             direction: self.direction,
             istio: self.istio.clone(),
             kubernetes: self.kubernetes.clone(),
+            extended_rules: self.extended_rules.clone(),
         }
     }
 }
@@ -27,6 +28,7 @@ impl WorkloadNetworkPolicySpec {
             direction: self.direction,
             istio: self.istio.clone(),
             kubernetes: self.kubernetes.clone(),
+            extended_rules: self.extended_rules.clone(),
         }
     }
 }

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::backend::{self, Backend};
 use crate::evidence::{Gap, RuleEvidence, Suggestion, UncoveredPeer};
+use crate::extended::ExtendedRule;
 use crate::istio::IstioPolicySpec;
 use crate::reference::{Direction, TargetRef};
 use crate::schema::{atomic_selectors, without_null};
@@ -94,6 +95,9 @@ pub struct WorkloadNetworkPolicyProposalSpec {
     /// The allowed connections for the kubernetes backend, as the spec of a `NetworkPolicy`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kubernetes: Option<NetworkPolicySpec>,
+    /// More allowed connections for the kubernetes backend: with domain names, the API server, nodes, the ingress proxy and other clusters.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub extended_rules: Vec<ExtendedRule>,
 }
 
 /// The evidence for the proposal, and what it does not cover.
@@ -153,6 +157,7 @@ impl WorkloadNetworkPolicyProposalSpec {
             direction: None,
             istio: None,
             kubernetes: Some(policy),
+            extended_rules: Vec::new(),
         }
     }
 
@@ -164,6 +169,7 @@ impl WorkloadNetworkPolicyProposalSpec {
             direction: None,
             istio: Some(policy),
             kubernetes: None,
+            extended_rules: Vec::new(),
         }
     }
 }

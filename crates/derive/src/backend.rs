@@ -3,9 +3,11 @@
 use std::sync::Arc;
 
 use netenf_api::metadata::{DERIVED_LABEL, UNCOVERED_ANNOTATION};
-use netenf_api::{Backend, GROUP, Mode, VERSION};
+use netenf_api::{Backend, ExtendedRule, GROUP, Mode, Protocol, VERSION};
 use netenf_objects::Language;
-use netenf_proposals::backend::{api_version_and_kind, default_deny_spec, policy_spec};
+use netenf_proposals::backend::{
+    Target, api_version_and_kind, default_deny_spec, extended, policy_spec, port,
+};
 use serde_json::{Value, json};
 
 use crate::derivation::Derivation;
@@ -35,7 +37,7 @@ pub fn native(policy: &Policy<'_>, language: Language) -> Value {
     object
 }
 
-/// The policies as `WorkloadNetworkPolicies`. `policies` are those for [`Language::NetworkPolicy`].
+/// The policies as `WorkloadNetworkPolicies`. `policies` are [`Derivation::agent_policies`].
 /// One that they cannot hold is a NetworkPolicy in protect mode, and is left out in monitor mode.
 pub fn for_agent(policies: &[Policy<'_>], mode: Mode) -> Vec<Value> {
     let objects = policies.iter().filter_map(|policy| {
@@ -52,6 +54,10 @@ pub fn for_agent(policies: &[Policy<'_>], mode: Mode) -> Vec<Value> {
             "direction": policy.direction,
             "kubernetes": object["spec"].take(),
         });
+        let extended = extended_rules(policy);
+        if !extended.is_empty() {
+            object["spec"]["extendedRules"] = json!(extended);
+        }
         Some(object)
     });
     objects.collect()
@@ -70,6 +76,16 @@ pub fn default_deny(
 ) -> Value {
     let spec = default_deny_spec(language, derivation.options.default_deny.directions());
     object(language, namespace, DEFAULT_DENY, spec)
+}
+
+fn extended_rules(policy: &Policy<'_>) -> Vec<ExtendedRule> {
+    let rules = policy.rules().into_iter().filter_map(|rule| {
+        let Target::Extended(target) = rule.target else { return None };
+        let every_port = [Protocol::Tcp, Protocol::Udp].map(|protocol| port(protocol, None, None));
+        let ports = if rule.ports.is_empty() { every_port.to_vec() } else { rule.ports };
+        Some(ExtendedRule { peer: extended::render_peer(target), ports })
+    });
+    rules.collect()
 }
 
 fn object(language: Language, namespace: &str, name: &str, spec: Value) -> Value {

@@ -5,10 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ipnet::IpNet;
-use netenf_api::{Direction, UncoveredReason};
+use netenf_api::{Direction, TargetRef, UncoveredReason};
 use netenf_learn::{self as learn, cluster_dns};
 use netenf_objects::Language;
-use netenf_policy::Selector;
+use netenf_policy::{DomainPattern, ExtendedTarget, Selector};
 use netenf_proposals::backend::{Target, TargetRule};
 use netenf_proposals::render::learned_direction;
 
@@ -55,6 +55,8 @@ pub(crate) enum Form {
     Native(Language),
     /// Proposals hold the rules of a NetworkPolicy, and can list an unknown DNS for review.
     Proposal,
+    /// The agent's policies, which hold extended rules too.
+    Agent,
 }
 
 const NODE_ENTITIES: [Target; 2] = [Target::Entity("host"), Target::Entity("remote-node")];
@@ -66,6 +68,11 @@ impl<'a> Derivation<'a> {
     /// they allow its usual pods, since without DNS nothing works.
     pub fn policies(&'a self, language: Language) -> Vec<Policy<'a>> {
         self.assemble(Form::Native(language))
+    }
+
+    /// The policies as `WorkloadNetworkPolicies` can express them.
+    pub fn agent_policies(&'a self) -> Vec<Policy<'a>> {
+        self.assemble(Form::Agent)
     }
 
     /// The policies as proposals can express them.
@@ -123,7 +130,11 @@ impl<'a> Derivation<'a> {
         let keeps_symbol =
             matches!(peer, EdgeEnd::Symbol(Symbol::Dns | Symbol::ApiServer | Symbol::Nodes));
         for peer in if keeps_symbol { vec![peer] } else { self.bind(peer) } {
-            let targets = if self.is_accepted(edge) {
+            let extended =
+                self.extended_target(policy, peer, form).filter(|_| self.is_accepted(edge));
+            let targets = if let Some(target) = extended {
+                Ok(vec![Target::Extended(target)])
+            } else if self.is_accepted(edge) {
                 let is_client = policy.direction == Direction::Ingress;
                 self.targets(peer, form).map(|targets| {
                     if is_client {
@@ -144,6 +155,31 @@ impl<'a> Derivation<'a> {
                 Err(reason) => policy.uncovered.push(Uncovered { edge, peer, reason }),
             }
         }
+    }
+
+    /// The peer of an extended rule, if the policy can hold one, the enforcer enforces it, and no
+    /// address would do.
+    fn extended_target(
+        &self,
+        policy: &Policy<'_>,
+        peer: &EdgeEnd,
+        form: Form,
+    ) -> Option<ExtendedTarget> {
+        policy.target().filter(|_| !matches!(form, Form::Native(_)))?;
+        let needs_entities = !self.enforcer.blocks_match_nodes;
+        let target = match peer {
+            EdgeEnd::DomainName(name) if policy.direction == Direction::Egress => {
+                ExtendedTarget::Name(DomainPattern::parse(name)?)
+            }
+            EdgeEnd::Symbol(Symbol::ApiServer) if needs_entities => ExtendedTarget::ApiServer,
+            EdgeEnd::Symbol(Symbol::Nodes) if needs_entities => ExtendedTarget::Nodes,
+            EdgeEnd::Workload(id) if needs_entities && self.workloads[id].is_host_network => {
+                ExtendedTarget::Nodes
+            }
+            EdgeEnd::Symbol(Symbol::CiliumIngress) => ExtendedTarget::IngressProxy,
+            _ => return None,
+        };
+        self.enforcer.extended_support().enforces(&target).then_some(target)
     }
 
     /// Adds the identities under which Cilium sees a client, since no address matches those.
@@ -260,6 +296,13 @@ const fn reason(symbol: Symbol) -> UncoveredReason {
 // === impl Policy ===
 
 impl Policy<'_> {
+    /// Its workload; `None` if a proposal cannot name it, as for the pods of operators.
+    pub fn target(&self) -> Option<TargetRef> {
+        let id = &self.workload.id;
+        let kind = id.kind.parse().ok().filter(|_| self.workload.origin == Origin::Manifest)?;
+        Some(TargetRef { kind, owner_kind: None, name: id.name.to_string() })
+    }
+
     /// The name of its object, which learning would give it too.
     pub fn name(&self) -> String {
         let direction = learned_direction(self.direction);
@@ -311,7 +354,7 @@ impl Uncovered<'_> {
             }
             (_, EdgeEnd::Unknown(_)) => "complete the intent that --form intent prints".to_owned(),
             (_, EdgeEnd::Symbol(Symbol::CiliumIngress)) => {
-                "only a CiliumNetworkPolicy can name Cilium's proxy; use --enforcer cilium and --form native".to_owned()
+                "no NetworkPolicy can name Cilium's proxy; use --enforcer cilium".to_owned()
             }
             (_, EdgeEnd::Symbol(symbol)) => format!("say who this is with {}", symbol.flag()),
             (UncoveredReason::HostNetwork, _) => {

@@ -6,7 +6,7 @@
 use std::net::IpAddr;
 use std::sync::{Arc, PoisonError, RwLock};
 
-use netenf_policy::{Labels, Protocol, Selector};
+use netenf_policy::{ExtendedSupport, Labels, Protocol, Selector};
 
 use crate::identity::{DeletedWorkload, Workload};
 use crate::label::{Keys, LabelRules};
@@ -127,6 +127,11 @@ pub trait ClusterLookup {
 
     /// Which pods and nodes an `ipBlock` matches; `None` if no network plugin is known.
     fn address_matching(&self) -> Option<AddressMatching> {
+        None
+    }
+
+    /// Which extended rules the network plugin enforces; `None` if no plugin is known.
+    fn extended_support(&self) -> Option<ExtendedSupport> {
         None
     }
 
@@ -257,6 +262,7 @@ forward_queries! {
     nodes_of(workload: &Workload) -> Vec<Arc<str>>;
     labels(workload: &Workload) -> Option<Labels>;
     address_matching() -> Option<AddressMatching>;
+    extended_support() -> Option<ExtendedSupport>;
     is_ambient(namespace: &str, pod_labels: &Labels) -> Option<bool>;
     probe_ports(workload: &Workload) -> Vec<u16>;
     is_probe_port(workload: &Workload, port: u16) -> Option<bool>;

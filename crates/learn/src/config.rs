@@ -100,6 +100,8 @@ pub enum ExternalPeers {
     Uncovered,
     /// Each address becomes a rule.
     Addresses,
+    /// Each domain name that a workload connects to becomes a rule. Other addresses are uncovered.
+    Names,
 }
 
 /// Which pods the rule for a peer allows.

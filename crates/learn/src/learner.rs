@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use foldhash::fast::RandomState;
-use netenf_policy::Protocol;
+use netenf_policy::{ExtendedSupport, Protocol};
 
 use crate::classify::{SkipReason, classify};
 use crate::cluster_lookup::ClusterLookup;
@@ -20,7 +20,7 @@ use crate::config::Config;
 use crate::connection_table::{ConnectionTable, IcmpErrors};
 use crate::gap::NodeReports;
 use crate::identity::{Identity, Workload};
-use crate::observation::{Interruption, LostEvents, NodeStatus, Observation};
+use crate::observation::{Interruption, LostEvents, NodeStatus, Observation, Provider};
 use crate::shared_vec::SharedVec;
 use crate::time::Timestamp;
 use crate::totals::{
@@ -68,6 +68,10 @@ pub struct Learner<D> {
     last_reporting_node: Option<(Arc<str>, u32)>,
     /// DNS names by address, from DNS answers.
     pub(crate) dns_names: Map<IpAddr, BTreeSet<Arc<str>>>,
+    /// The names under which a client reached a server, by their identities.
+    pub(crate) asked_names: Map<(u32, u32), BTreeSet<Arc<str>>>,
+    /// Whether Hubble reported an observation, which shows that Cilium runs.
+    pub(crate) has_hubble_flows: bool,
     pub(crate) node_reports: NodeReports,
     /// How many entries were not stored because a limit was reached, by kind of entry.
     pub(crate) entries_over_limit: BTreeMap<&'static str, u64>,
@@ -130,6 +134,8 @@ impl<D: ClusterLookup> Learner<D> {
             reporting_node_ids: Map::default(),
             last_reporting_node: None,
             dns_names: Map::default(),
+            asked_names: Map::default(),
+            has_hubble_flows: false,
             node_reports: NodeReports::default(),
             entries_over_limit: BTreeMap::new(),
             first_observed: None,
@@ -145,6 +151,7 @@ impl<D: ClusterLookup> Learner<D> {
 
     /// Adds one observation, and returns why nothing is learned from it if that is already certain.
     pub fn try_observe(&mut self, observation: &Observation) -> Result<(), SkipReason> {
+        self.has_hubble_flows |= observation.provider == Provider::Hubble;
         self.counters.received += 1;
         if let Some(time) = observation.time {
             self.first_observed = Some(self.first_observed.map_or(time, |first| first.min(time)));
@@ -222,6 +229,11 @@ impl<D: ClusterLookup> Learner<D> {
             denials: self.denials.len(),
             reporting_nodes: self.reporting_nodes.len(),
         }
+    }
+
+    /// Which extended rules the network plugin enforces; `None` if no plugin is known.
+    pub fn extended_support(&self) -> Option<ExtendedSupport> {
+        self.cluster.extended_support().or(self.has_hubble_flows.then_some(ExtendedSupport::Cilium))
     }
 
     /// Every workload that was observed, in no particular order.

@@ -37,6 +37,7 @@ pub mod cluster_dns;
 pub mod cluster_lookup;
 pub mod config;
 mod connection_table;
+pub mod domain;
 mod gap;
 pub mod identity;
 pub mod label;
@@ -69,4 +70,5 @@ pub use observation::{
     ReportedIdentity, Reporter, ServiceRef, TcpFlags, Transport, Verdict, WorkloadName,
 };
 pub use proposal_builder::{Proposals, Traffic, TrafficState, describe_endpoint, resolve_endpoint};
+pub use resolve::is_own_node_address;
 pub use time::Timestamp;

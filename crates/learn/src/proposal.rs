@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use ipnet::IpNet;
-use netenf_policy::{Labels, Protocol, Selector};
+use netenf_policy::{ExtendedTarget, Labels, Protocol, Selector};
 
 use crate::classify::SkipReason;
 use crate::config::Capabilities;
@@ -141,6 +141,8 @@ pub enum RulePeer {
     Block(IpNet),
     /// A mesh identity without `spiffe://`.
     Account(Arc<str>),
+    /// A peer that a NetworkPolicy cannot name.
+    Extended(ExtendedTarget),
 }
 
 /// The observed traffic behind a rule.
@@ -215,7 +217,7 @@ pub struct Uncovered {
     pub port: Option<u16>,
     /// Why there is no rule.
     pub reason: Reason,
-    /// The rule that a user can still allow, if the peer can be selected.
+    /// The rule that a user can still allow, if the peer can be selected or the enforcer can name it.
     pub rule: Option<RulePeer>,
     /// Number of connections, or of packets if their direction is unknown.
     pub count: u64,

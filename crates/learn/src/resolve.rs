@@ -46,6 +46,17 @@ impl ResolvedIdentity {
     pub(crate) fn new(identity: Identity) -> Self {
         Self { identity, labels: None, note: None }
     }
+
+    /// A pod of another cluster, with its labels if a rule can have them.
+    pub(crate) fn remote(
+        identity: Identity,
+        cluster: &dyn ClusterLookup,
+        reported: &ReportedIdentity,
+    ) -> Self {
+        let stable = stable_labels(&cluster.label_rules(), reported);
+        let is_valid = !stable.labels.is_empty() && has_valid_names(reported, &stable);
+        Self { labels: is_valid.then_some(stable), ..Self::new(identity) }
+    }
 }
 
 /// Resolves `endpoint` as it was at `time`.
@@ -104,6 +115,11 @@ pub(crate) fn remote_identity(node: Option<&str>, reported: &ReportedIdentity) -
 pub(crate) fn is_remote(node: Option<&str>, reported: &ReportedIdentity) -> bool {
     let (Some(cluster), Some(node)) = (&reported.cluster, node) else { return false };
     node.split_once('/').is_some_and(|(own, _)| own != &**cluster)
+}
+
+/// Whether the name of a node is a link-local address, which only pods of that node reach.
+pub fn is_own_node_address(name: &str) -> bool {
+    name.parse().is_ok_and(is_link_local)
 }
 
 /// Whether a DNS name is all that is known about the endpoint.

@@ -91,7 +91,11 @@ impl ReportQueue for Outbox {
         // This cannot fail, since `self` has a sender.
         let policy_version =
             versions.wait_for(|version| *version != sent).await.map_or(sent, |version| *version);
-        self.with_identity(ReportEdgesRequest { policy_version, ..ReportEdgesRequest::default() })
+        self.with_identity(ReportEdgesRequest {
+            policy_version,
+            enforces_extended_rules: true,
+            ..ReportEdgesRequest::default()
+        })
     }
 
     fn acknowledge(&self, sequence: u64) {

@@ -14,6 +14,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use netenf_api::Backend;
 use netenf_learn::Provider;
 use netenf_learn::cluster_lookup::AddressMatching;
+pub use netenf_policy::ExtendedSupport;
 
 use crate::plugin::Plugin;
 
@@ -37,6 +38,17 @@ pub enum Enforcer {
     /// No known plugin was found, or its settings are unclear.
     #[default]
     Unknown,
+}
+
+impl Enforcer {
+    /// Which extended rules it enforces; `None` if it is unknown.
+    pub fn extended_support(self) -> Option<ExtendedSupport> {
+        match self {
+            Self::Present { name } => Some(Plugin::titled(name).extended_support()),
+            Self::Absent { .. } => Some(ExtendedSupport::Unsupported),
+            Self::Unknown => None,
+        }
+    }
 }
 
 /// What a `DaemonSet` or node shows about the enforcement of policies.

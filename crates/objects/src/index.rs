@@ -39,6 +39,7 @@ mod deleted_pod;
 mod deleted_workload;
 mod enforcement;
 mod engine_feed;
+mod extended_rules;
 mod hidden_client;
 mod istio;
 mod languages;

@@ -4,6 +4,7 @@
 //! `detect_by_settings` in `enforcer.rs` reads them.
 
 use netenf_learn::Compat;
+use netenf_policy::ExtendedSupport;
 
 /// A network plugin, and what it can do with its default settings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -120,6 +121,15 @@ impl Plugin {
     /// The plugin of this name.
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|plugin| plugin.name.eq_ignore_ascii_case(name))
+    }
+
+    /// Which extended rules it enforces.
+    pub fn extended_support(self) -> ExtendedSupport {
+        match self.language {
+            Language::Cilium => ExtendedSupport::Cilium,
+            Language::NetworkPolicy if self == Self::NODE_AGENT => ExtendedSupport::NodeAgent,
+            Language::NetworkPolicy => ExtendedSupport::Unsupported,
+        }
     }
 
     /// The plugin with a stored title, which a later version may have written.

@@ -20,6 +20,7 @@ mod cidr;
 mod cilium;
 mod cluster_policy;
 mod condition;
+mod extended;
 mod field;
 mod kind;
 mod languages;
@@ -33,6 +34,7 @@ mod unsupported;
 pub use authorization_policy::authorization_policy;
 
 pub use cidr::parse_cidr;
+pub use extended::{add_extended_rules, extended_target};
 pub(crate) use kind::Family;
 pub use kind::{PolicyDocument, PolicyKind, Scope};
 pub use languages::with_staged_in_force;

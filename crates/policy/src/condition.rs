@@ -13,6 +13,7 @@ use ipnet::IpNet;
 
 use crate::dns::NameGlob;
 use crate::endpoint::{Endpoint, MeshMode};
+use crate::extended::RemotePods;
 use crate::peer::{PodSet, Principal};
 use crate::selector::Selector;
 
@@ -39,6 +40,10 @@ pub enum Condition {
     NodeNamed(Arc<str>),
     /// It is the node of the pod whose policies are evaluated.
     OwnNode,
+    /// It is the network plugin's own proxy for Ingress and Gateway API.
+    IngressProxy,
+    /// It is one of these pods of another cluster.
+    RemotePods(RemotePods),
     /// It is neither a pod nor a node.
     World,
     /// It has an address in one of these blocks.

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::direction::Direction;
 use crate::dns::DomainName;
 use crate::explanation::DecisionReason;
+use crate::extended::ForeignEndpoint;
 use crate::label::Labels;
 use crate::peer::PodLabels;
 use crate::port::{NamedPort, Protocol};
@@ -44,6 +45,8 @@ pub enum Endpoint {
     },
     /// A destination outside the cluster that is known by name; its address is unknown.
     DomainName(DomainName),
+    /// An endpoint that only the network plugin can name.
+    Foreign(ForeignEndpoint),
     /// An endpoint of which nothing is known: only rules for every peer match it.
     Unknown,
 }
@@ -128,7 +131,7 @@ impl Endpoint {
         match self {
             Self::Pod(pod) => pod.node.as_ref(),
             Self::Node { name, .. } => Some(name).filter(|name| !name.is_empty()),
-            Self::Address(_) | Self::DomainName(_) | Self::Unknown => None,
+            Self::Address(_) | Self::DomainName(_) | Self::Foreign(_) | Self::Unknown => None,
         }
     }
 
@@ -142,7 +145,7 @@ impl Endpoint {
         match self {
             Self::Pod(PodEndpoint { addresses, .. }) | Self::Node { addresses, .. } => addresses,
             Self::Address(address) => std::slice::from_ref(address),
-            Self::DomainName(_) | Self::Unknown => &[],
+            Self::DomainName(_) | Self::Foreign(_) | Self::Unknown => &[],
         }
     }
 

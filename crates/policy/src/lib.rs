@@ -48,6 +48,7 @@ pub mod dns;
 pub mod endpoint;
 pub mod engine;
 pub mod explanation;
+pub mod extended;
 pub mod interpreter;
 pub mod label;
 pub mod packet;
@@ -70,6 +71,7 @@ pub use engine::{CompiledEndpoint, Decision, Engine, MatchingRules, PairRules, S
 pub use explanation::{
     DecisionReason, Doubt, ExplainedDecision, Explanation, Mismatch, NearestRule, RuleId,
 };
+pub use extended::{ExtendedSupport, ExtendedTarget, ForeignEndpoint, RemotePods};
 pub use interpreter::Policies;
 pub use label::Labels;
 pub use packet::{Packet, Transport};

@@ -5,6 +5,7 @@
 //! |---|---|---|
 //! | `network_policy` | NetworkPolicy | the [`Body`] of the kubernetes backend |
 //! | `authorization_policy` | Istio's `AuthorizationPolicy` | the [`Body`] of the istio backend |
+//! | `extended` | rules that a NetworkPolicy cannot hold | `spec.extendedRules`, a part of the kubernetes backend's [`Body`] |
 //! | `cilium` | `CiliumNetworkPolicy` | – |
 //!
 //! To add a backend, add it to `netenf_api::Backend`, [`BackendKind`], [`Body`] and the specs, and
@@ -14,12 +15,14 @@
 
 use k8s_openapi::api::networking::v1::{NetworkPolicyPeer, NetworkPolicyPort};
 use netenf_api::{Backend, WorkloadNetworkPolicyProposalSpec};
-use netenf_learn::proposal::Proposal;
+use netenf_learn::proposal::{Proposal, RulePeer};
 use netenf_learn::{BackendKind, Capabilities};
+use netenf_policy::ExtendedTarget;
 
 pub(crate) mod authorization_policy;
 mod body;
-mod cilium;
+pub(crate) mod cilium;
+pub mod extended;
 mod findings;
 pub(crate) mod network_policy;
 mod order;
@@ -29,6 +32,7 @@ mod target;
 mod writer;
 
 pub use body::{Body, BodyMut};
+pub use cilium::dns_proxy_spec;
 pub use findings::{Findings, InvalidField};
 pub use network_policy::target_peers;
 pub use replacement::removes_rules;
@@ -45,6 +49,8 @@ pub enum AllowedPeer {
     Peer(NetworkPolicyPeer),
     /// A mesh identity or a pattern of them.
     Principal(String),
+    /// A peer that a `NetworkPolicy` cannot name.
+    Extended(ExtendedTarget),
 }
 
 /// A peer with its ports; `None` is every port.
@@ -70,7 +76,17 @@ pub(crate) const fn of_kind(kind: BackendKind) -> Backend {
 pub(crate) fn render_spec(proposal: &Proposal) -> WorkloadNetworkPolicyProposalSpec {
     match of_kind(proposal.backend.kind) {
         Backend::Kubernetes => {
-            WorkloadNetworkPolicyProposalSpec::kubernetes(network_policy::render_body(proposal))
+            let mut spec = WorkloadNetworkPolicyProposalSpec::kubernetes(
+                network_policy::render_body(proposal),
+            );
+            for (peer, ports) in &proposal.rules {
+                let RulePeer::Extended(target) = peer else { continue };
+                for &(protocol, number) in ports {
+                    let port = port(crate::convert::protocol(protocol), Some(number), None);
+                    extended::add(&mut spec.extended_rules, target, port);
+                }
+            }
+            spec
         }
         Backend::Istio => {
             WorkloadNetworkPolicyProposalSpec::istio(authorization_policy::render_body(proposal))

@@ -27,6 +27,7 @@ use crate::condition::SELECTOR_INFERRED;
 use crate::lifecycle::Resource;
 use crate::lifecycle::peer::{is_same_or_wider, violation_peer};
 use crate::policy_body::{self, PolicyBody};
+use crate::render::identity;
 use crate::{condition, gap, render};
 
 mod after_promotion;
@@ -80,11 +81,17 @@ pub fn merge(
     let identity = identity(fresh);
     new.extend(capacity.uncovered(&identity));
     let (uncovered, unlisted) = status::merge_uncovered(items, new, &identity, limits.uncovered);
-    let suggestions = render::suggestions(fresh);
+    let mut suggestions =
+        status::merge_suggestions(known.suggestions, render::suggestions(fresh), &rules, &after);
+    let patterns = render::suggest_patterns(&identity, &rules, &uncovered).into_iter();
+    suggestions.extend(patterns.filter(|pattern| {
+        let port = backend::port(pattern.protocol, pattern.port, None);
+        !backend::extended::allows_peer(&merged.spec.extended_rules, &pattern.peer, &port)
+    }));
     let mut status = WorkloadNetworkPolicyProposalStatus {
         selector,
         uncovered,
-        suggestions: status::merge_suggestions(known.suggestions, suggestions, &rules, &after),
+        suggestions,
         learned_until: known.learned_until,
         learned_since: earlier(known.learned_since, fresh.learned_since.and_then(api_time)),
         last_new_rule: last_new_rule(&rules).or(known.last_new_rule),
@@ -233,13 +240,6 @@ fn selector_of(spec: &WorkloadNetworkPolicyProposalSpec) -> Option<&LabelSelecto
 fn body_of(object: &WorkloadNetworkPolicyProposal, direction: learn::Direction) -> PolicyBody {
     let namespace = object.metadata.namespace.as_deref().unwrap_or_default();
     PolicyBody::new(namespace, direction, Body::of_proposal(&object.spec))
-}
-
-/// The text that identifies the workload and direction in the ids of items. It contains the `Debug`
-/// text of the direction, so renaming its variants would change stored ids.
-fn identity(fresh: &Proposal) -> String {
-    let subject = &fresh.subject;
-    format!("{}/{}/{} {:?}", subject.namespace, subject.kind, subject.name, fresh.direction)
 }
 
 /// When the newest rule was first seen.

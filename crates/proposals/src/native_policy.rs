@@ -9,6 +9,9 @@
 //! Istio honours dry runs in the whole cluster, there is an `AuthorizationPolicy` that is marked as
 //! one, so that ztunnel logs the denials too. Other versions would enforce it.
 //!
+//! Extended rules are added to it afterwards, in the form of the cluster's enforcer: see
+//! [`NativePolicy::add_extended_rules`].
+//!
 //! A new kind needs an entry in [`NativePolicyKind`], and a module in `backend` for its rules.
 
 use std::collections::BTreeMap;
@@ -27,6 +30,11 @@ use serde_json::Value;
 use crate::backend::authorization_policy::is_eased;
 use crate::lifecycle::{Refusal, RefusalReason, Resource, ResourceKind, check_fields};
 
+mod extended;
+pub mod manual;
+
+pub use extended::{ExtendedEnforcer, unenforceable_targets};
+
 /// The kind of a native policy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum NativePolicyKind {
@@ -34,6 +42,8 @@ pub enum NativePolicyKind {
     NetworkPolicy,
     /// `AuthorizationPolicy` of `security.istio.io/v1`.
     AuthorizationPolicy,
+    /// `CiliumNetworkPolicy` of `cilium.io/v2`, with the extended rules beside a `NetworkPolicy`.
+    CiliumNetworkPolicy,
 }
 
 /// A native policy, as it should be or as it is stored. Its spec is a document and not a struct, so
@@ -76,7 +86,11 @@ fn render(
         (Mode::Monitor, NativePolicyKind::AuthorizationPolicy, DryRunSupport::Honoured) => {
             Some(native.dry_run())
         }
-        (Mode::Monitor, NativePolicyKind::NetworkPolicy, _)
+        (
+            Mode::Monitor,
+            NativePolicyKind::NetworkPolicy | NativePolicyKind::CiliumNetworkPolicy,
+            _,
+        )
         | (Mode::Monitor, _, DryRunSupport::Unknown) => None,
     })
 }
@@ -120,6 +134,7 @@ impl NativePolicyKind {
         match self {
             Self::NetworkPolicy => "NetworkPolicy",
             Self::AuthorizationPolicy => "AuthorizationPolicy",
+            Self::CiliumNetworkPolicy => "CiliumNetworkPolicy",
         }
     }
 
@@ -128,6 +143,7 @@ impl NativePolicyKind {
         match self {
             Self::NetworkPolicy => "networking.k8s.io/v1",
             Self::AuthorizationPolicy => "security.istio.io/v1",
+            Self::CiliumNetworkPolicy => "cilium.io/v2",
         }
     }
 
@@ -138,7 +154,7 @@ impl NativePolicyKind {
             (Self::NetworkPolicy, Value::Object(fields)) => {
                 crate::backend::network_policy::add_defaults(fields);
             }
-            (Self::NetworkPolicy | Self::AuthorizationPolicy, _) => {}
+            (Self::NetworkPolicy | Self::AuthorizationPolicy | Self::CiliumNetworkPolicy, _) => {}
         }
         spec
     }

@@ -3,13 +3,15 @@
 
 use std::collections::BTreeSet;
 
+use k8s_openapi::api::networking::v1::NetworkPolicyPort;
 use netenf_learn::proposal::RulePeer;
 use netenf_policy::{
-    Direction, Endpoint, Labels, Layer, Operator, Peer, PodEndpoint, Policy, Port, PortMatch,
-    PortRange, Protocol, Rule, Selector, Transport,
+    Direction, Endpoint, ExtendedTarget, Labels, Layer, Operator, Peer, PodEndpoint, Policy, Port,
+    PortMatch, PortRange, Protocol, Rule, Selector, Transport,
 };
 
-use crate::backend::Body;
+use crate::backend::{Body, extended, rule};
+use crate::convert;
 
 /// A policy body and the direction in which it is evaluated.
 pub(super) struct PolicyBody {
@@ -18,12 +20,21 @@ pub(super) struct PolicyBody {
     policy: Option<Policy>,
     /// The same policy with every named port as any port; `None` if it has no named ports.
     without_port_names: Option<Policy>,
+    /// The peers of the extended rules, with their ports.
+    extended: Vec<(ExtendedTarget, Vec<NetworkPolicyPort>)>,
 }
 
 impl PolicyBody {
     pub(super) fn new(namespace: &str, direction: Direction, body: Option<Body<'_>>) -> Self {
         let policy = body.map(|body| body.translate(("", namespace, "")).0);
-        Self { direction, without_port_names: policy.as_ref().and_then(without_port_names), policy }
+        let extended = extended::targets(body.map(Body::extended_rules).unwrap_or_default());
+        let extended = extended.map(|(target, ports)| (target, ports.to_vec())).collect();
+        Self {
+            direction,
+            without_port_names: policy.as_ref().and_then(without_port_names),
+            policy,
+            extended,
+        }
     }
 
     /// Whether the body can have such a rule: those of a mesh name identities, those of the
@@ -31,7 +42,7 @@ impl PolicyBody {
     pub(super) fn can_express(&self, peer: &RulePeer) -> bool {
         let layer = match peer {
             RulePeer::Account(_) => Layer::Mesh,
-            RulePeer::Pods { .. } | RulePeer::Block(_) => Layer::Network,
+            RulePeer::Pods { .. } | RulePeer::Block(_) | RulePeer::Extended(_) => Layer::Network,
         };
         self.policy.as_ref().is_some_and(|policy| policy.tier.layer == layer)
     }
@@ -75,6 +86,13 @@ impl PolicyBody {
         self.can_express(peer)
             && match peer {
                 RulePeer::Account(identity) => allows(&Endpoint::mesh_client(identity)),
+                RulePeer::Extended(target) => {
+                    let port = rule::port(convert::protocol(protocol), Some(port), None);
+                    let has_port =
+                        |ports: &[_]| ports.iter().any(|wide| rule::contains(wide, &port));
+                    self.extended.iter().any(|(own, ports)| own.contains(target) && has_port(ports))
+                        || allows(&Endpoint::Unknown)
+                }
                 RulePeer::Pods { .. } | RulePeer::Block(_) => {
                     let mut rules = policy.rules(direction).into_iter().flatten();
                     rules.any(|rule| names_block(rule, peer, transport))
@@ -149,7 +167,7 @@ pub(super) fn sample_endpoints(rule: &RulePeer) -> Vec<Endpoint> {
         RulePeer::Block(cidr) => {
             vec![Endpoint::Address(cidr.network()), Endpoint::Address(cidr.broadcast())]
         }
-        RulePeer::Account(_) => Vec::new(),
+        RulePeer::Account(_) | RulePeer::Extended(_) => Vec::new(),
     }
 }
 

@@ -14,6 +14,7 @@ use netenf_api::{
 };
 use netenf_learn as learn;
 use netenf_learn::proposal::{self as model, RulePeer};
+use netenf_policy::ExtendedTarget;
 
 use crate::backend;
 use crate::condition;
@@ -23,8 +24,10 @@ pub use crate::convert::{
 use crate::gap;
 use netenf_objects::time::api_time;
 
+mod name_pattern;
 mod node_port;
 
+pub(crate) use name_pattern::suggest_patterns;
 pub(crate) use node_port::fold_forwarded;
 
 /// The most services and the most notes of an evidence entry. A recording may contain any number,
@@ -55,6 +58,13 @@ fn spec(proposal: &model::Proposal) -> WorkloadNetworkPolicyProposalSpec {
     spec
 }
 
+/// The text that identifies the workload and direction in the ids of items. It contains the `Debug`
+/// text of the direction, so renaming its variants would change stored ids.
+pub(crate) fn identity(fresh: &model::Proposal) -> String {
+    let subject = &fresh.subject;
+    format!("{}/{}/{} {:?}", subject.namespace, subject.kind, subject.name, fresh.direction)
+}
+
 /// The reference to a workload in a spec.
 pub(crate) fn target_ref(subject: &learn::Workload) -> TargetRef {
     TargetRef::new(&subject.kind, &subject.name)
@@ -76,6 +86,11 @@ fn status(
     };
     status.rules.sort_by_cached_key(evidence_key);
     fold_forwarded(&mut status.uncovered);
+    status.suggestions.extend(suggest_patterns(
+        &identity(proposal),
+        &status.rules,
+        &status.uncovered,
+    ));
     let is_inferred = proposal.selector.origin == learn::SelectorOrigin::Inferred;
     let selector = (status.selector.as_ref(), is_inferred);
     status.conditions =
@@ -135,7 +150,8 @@ pub(crate) fn evidence(evidence: &model::Evidence) -> RuleEvidence {
 fn pod_selector(rule: &RulePeer) -> Option<LabelSelector> {
     match rule {
         RulePeer::Pods { selector: pods, .. } => Some(selector(pods)),
-        RulePeer::Block(_) | RulePeer::Account(_) => None,
+        RulePeer::Extended(ExtendedTarget::RemotePods(remote)) => Some(selector(&remote.pods)),
+        RulePeer::Block(_) | RulePeer::Account(_) | RulePeer::Extended(_) => None,
     }
 }
 
@@ -154,6 +170,10 @@ fn uncovered_peer(uncovered: &model::Uncovered) -> UncoveredPeer {
         id: uncovered.id.clone(),
         peer: peer(&uncovered.peer),
         selector: uncovered.rule.as_ref().and_then(pod_selector),
+        extended_peer: match &uncovered.rule {
+            Some(RulePeer::Extended(target)) => Some(backend::extended::render_peer(target)),
+            Some(RulePeer::Pods { .. } | RulePeer::Block(_) | RulePeer::Account(_)) | None => None,
+        },
         port: uncovered.port,
         protocol: uncovered.protocol.parse().unwrap_or(Protocol::Other),
         reason: reason(uncovered.reason),

@@ -48,6 +48,12 @@ pub(super) fn of_protecting(
     ConditionUpdate { type_: ConditionType::WouldDeny, status, reason, message }
 }
 
+/// The condition of a policy in monitor mode whose extended rules cannot be enforced.
+pub(super) const fn of_obstacle(message: String) -> ConditionUpdate {
+    let (status, reason) = (ConditionStatus::True, ConditionReason::Unenforceable);
+    ConditionUpdate { type_: ConditionType::WouldDeny, status, reason, message }
+}
+
 /// Whether it is the condition `WouldDeny`, which only policies in monitor mode have.
 pub(super) fn is_effect(condition: &Condition) -> bool {
     condition.type_ == ConditionType::WouldDeny.as_str()

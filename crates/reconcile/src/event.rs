@@ -45,6 +45,7 @@ impl EventKind {
             | ConditionReason::NothingObserved
             | ConditionReason::Promoted => Self::Normal,
             ConditionReason::InvalidSpec
+            | ConditionReason::Unenforceable
             | ConditionReason::OtherBackend
             | ConditionReason::ForeignObject
             | ConditionReason::Refused

@@ -38,7 +38,7 @@ pub use decisions::reconcile_decisions;
 pub use event::{Event, EventKind};
 pub use learned::{LearnedChange, LearnedInput, reconcile_learned};
 pub use netenf_workflow::Learning;
-pub use policy::{NodeVersions, PolicyState, reconcile_policy};
+pub use policy::{ExtendedState, NodeVersions, PolicyState, reconcile_policy};
 pub use proposal::{ProposalState, reconcile_proposal};
 pub use resolved_violation::{clear_allowed_violations, has_violations};
 pub use revert::reconcile_revert;

@@ -12,10 +12,12 @@ use netenf_proposals::lifecycle::{Refusal, Resource, ResourceKey};
 use netenf_proposals::native_policy::native_policy;
 use netenf_proposals::native_policy::{NativePolicy, NativePolicyKind};
 
+mod extended;
 mod native_policy;
 mod node_versions;
 mod status;
 
+pub use extended::ExtendedState;
 pub use node_versions::NodeVersions;
 
 /// Everything that the decision about a policy needs.
@@ -29,6 +31,8 @@ pub struct PolicyState<'a> {
     pub backend: Backend,
     /// The enforcer of the cluster.
     pub enforcer: Enforcer,
+    /// What enforces extended rules.
+    pub extended: ExtendedState<'a>,
     /// Whether Istio reports a dry run instead of enforcing it.
     pub dry_run: DryRunSupport,
     /// What the policy selects in other namespaces, if it is an Istio policy in the root namespace.
@@ -58,8 +62,8 @@ enum DesiredObject {
     /// The stored one, unchanged, because the policy is for another backend than the agent's. Only
     /// in monitor mode it is deleted.
     OtherBackend,
-    /// The one of the last valid spec, because the spec is invalid now.
-    KeepStored { problem: String },
+    /// The one of the last valid spec, because the spec is invalid now or cannot be enforced.
+    KeepStored { problem: String, reason: ConditionReason },
 }
 
 /// The native policy that exists.
@@ -80,7 +84,13 @@ pub fn reconcile_policy(state: &PolicyState<'_>) -> Vec<Step> {
     if state.policy.metadata.deletion_timestamp.is_some() {
         return Vec::new();
     }
-    let (desired, stored) = (state.desired(), state.stored());
+    let (mut desired, stored) = (state.desired(), state.stored());
+    let companion = match &mut desired {
+        DesiredObject::Object(object) => {
+            object.add_extended_rules(&state.policy.spec, state.extended.enforcer)
+        }
+        _ => None,
+    };
     let write = native_policy::write_step(&desired, stored, state.policy.spec.mode);
     let conditions = status::conditions(state, &desired, stored, write.is_none());
     let status = state.status_steps(&conditions);
@@ -88,7 +98,12 @@ pub fn reconcile_policy(state: &PolicyState<'_>) -> Vec<Step> {
         return status;
     }
     let drift = state.drift(write.as_ref());
-    write.into_iter().chain(status).chain(drift).collect()
+    // The NetworkPolicy isolates the pods, so the companion is created first and removed last.
+    let writes = match state.companion_step(&desired, companion) {
+        removal @ Some(Step::Delete(_)) => [write, removal],
+        other => [other, write],
+    };
+    writes.into_iter().flatten().chain(status).chain(drift).collect()
 }
 
 /// Renders the native policy of a policy, or returns why the spec is invalid.
@@ -118,17 +133,27 @@ impl PolicyState<'_> {
         }
         match render_native(self.policy, self.dry_run) {
             Ok(Some(native)) => {
+                if let Some(problem) = self.obstacle() {
+                    return DesiredObject::KeepStored {
+                        problem,
+                        reason: ConditionReason::Unenforceable,
+                    };
+                }
                 let object = Box::new(native.owned_by(self.policy));
                 match (self.problem_of_reach(), self.stored()) {
                     (None, _) => DesiredObject::Object(object),
                     (Some(problem), StoredObject::Own(stored)) if stored.is_eased_by(&object) => {
                         DesiredObject::Eased { object, problem }
                     }
-                    (Some(problem), _) => DesiredObject::KeepStored { problem },
+                    (Some(problem), _) => {
+                        DesiredObject::KeepStored { problem, reason: ConditionReason::InvalidSpec }
+                    }
                 }
             }
             Ok(None) => DesiredObject::Absent,
-            Err(problem) => DesiredObject::KeepStored { problem },
+            Err(problem) => {
+                DesiredObject::KeepStored { problem, reason: ConditionReason::InvalidSpec }
+            }
         }
     }
 
@@ -141,7 +166,11 @@ impl PolicyState<'_> {
     /// Finds the native policy. One that belongs to a deleted policy of the same name is foreign
     /// until the garbage collector removes it.
     fn stored(&self) -> StoredObject<'_> {
-        let Some(native) = self.native else { return StoredObject::Absent };
+        self.find(self.native)
+    }
+
+    fn find<'n>(&self, native: Option<&'n NativePolicy>) -> StoredObject<'n> {
+        let Some(native) = native else { return StoredObject::Absent };
         let uid = self.policy.metadata.uid.as_ref();
         let mut owners = native.metadata.owner_references.iter().flatten();
         let is_own = owners.any(|owner| owner.controller == Some(true) && Some(&owner.uid) == uid);
@@ -174,8 +203,12 @@ impl PolicyState<'_> {
         let status = policy.status.get_or_insert_default();
         status.observed_generation = generation;
         let is_own = self.policy.spec.backend == self.backend;
-        let effect = (is_own && self.policy.spec.mode == Mode::Monitor)
-            .then(|| effect::of_protecting(self.policy, self.missed_pods));
+        let effect = (is_own && self.policy.spec.mode == Mode::Monitor).then(|| {
+            self.obstacle().map_or_else(
+                || effect::of_protecting(self.policy, self.missed_pods),
+                effect::of_obstacle,
+            )
+        });
         let protects = is_own && self.policy.spec.mode == Mode::Protect;
         let stale = stale::condition(self.missed_pods).filter(|_| protects);
         let mut kept = known.conditions.clone();

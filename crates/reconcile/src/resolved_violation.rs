@@ -2,13 +2,15 @@
 
 use std::net::IpAddr;
 
-use netenf_api::{ConditionReason, PeerRef, Violation, ViolationReason, WorkloadNetworkPolicy};
+use netenf_api::{
+    ConditionReason, ExtendedRule, PeerRef, Violation, ViolationReason, WorkloadNetworkPolicy,
+};
 use netenf_learn::{self as learn, Workload};
 use netenf_policy::{Endpoint, Layer, Policy, Transport};
 
 use crate::Step;
 use netenf_objects::index::Index;
-use netenf_proposals::backend::Body;
+use netenf_proposals::backend::{self, Body, extended};
 use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::lifecycle::{Resource, ResourceKind};
 use netenf_proposals::render::{learned_direction, port_protocol};
@@ -48,16 +50,21 @@ pub fn has_violations(policy: &WorkloadNetworkPolicy) -> bool {
 /// Decides whether a policy allows a violation's traffic.
 struct Allowed<'a> {
     model: Option<Policy>,
+    extended: &'a [ExtendedRule],
     index: &'a Index,
 }
 
 // === impl Allowed ===
 
 impl<'a> Allowed<'a> {
-    fn new(policy: &WorkloadNetworkPolicy, index: &'a Index) -> Self {
+    fn new(policy: &'a WorkloadNetworkPolicy, index: &'a Index) -> Self {
         let key = crate::policy::policy_key(policy);
         let object = (ResourceKind::Policy.as_str(), &*key.namespace, &*key.name);
-        Self { model: Body::of_policy(&policy.spec).map(|body| body.translate(object).0), index }
+        Self {
+            model: Body::of_policy(&policy.spec).map(|body| body.translate(object).0),
+            extended: &policy.spec.extended_rules,
+            index,
+        }
     }
 
     fn contains(&self, violation: &Violation) -> bool {
@@ -66,6 +73,13 @@ impl<'a> Allowed<'a> {
             return false;
         }
         let peer = violation_peer(violation);
+        if extended::allows_peer(
+            self.extended,
+            peer,
+            &backend::port(violation.protocol, Some(port), None),
+        ) {
+            return true;
+        }
         let (Some(policy), Some(protocol)) = (&self.model, port_protocol(violation.protocol))
         else {
             return false;

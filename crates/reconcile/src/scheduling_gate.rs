@@ -28,7 +28,7 @@ pub fn may_schedule<'a>(
     let labels: Labels = pod.labels.clone().into_iter().flatten().collect();
     let selects = |policy: &&WorkloadNetworkPolicy| {
         let selector = match Body::of_policy(&policy.spec) {
-            Some(Body::NetworkPolicy(spec)) => spec.pod_selector.as_ref(),
+            Some(Body::NetworkPolicy(spec, _)) => spec.pod_selector.as_ref(),
             Some(Body::AuthorizationPolicy(_)) | None => None,
         };
         selector.is_some_and(|selector| translation::selector(selector).0.matches(&labels))

@@ -119,6 +119,7 @@ fn plan(server: &Server, controller: Controller) -> Vec<Step> {
             enforcer: PRESENT,
             dry_run: DryRunSupport::Unknown,
             reach: None,
+            extended: crate::ExtendedState::default(),
             missed_pods: &[],
             nodes: None,
             refusal: None,
@@ -197,7 +198,7 @@ fn ports(server: &Server) -> BTreeSet<u16> {
     let rules = resources.iter().flat_map(Resource::evidence).filter_map(|rule| rule.port);
     let items = resources.iter().flat_map(Resource::uncovered).filter_map(|item| item.port);
     let written = resources.iter().filter_map(|object| match object.body()? {
-        Body::NetworkPolicy(spec) => spec.egress.as_ref(),
+        Body::NetworkPolicy(spec, _) => spec.egress.as_ref(),
         Body::AuthorizationPolicy(_) => None,
     });
     let written = written.flatten().flat_map(|rule| &rule.ports).flatten();
@@ -393,6 +394,7 @@ fn handles_empty_objects() {
         enforcer: Enforcer::Unknown,
         dry_run: DryRunSupport::Unknown,
         reach: None,
+        extended: crate::ExtendedState::default(),
         missed_pods: &[],
         nodes: None,
         refusal: None,

@@ -145,6 +145,11 @@ impl Cluster {
         command
     }
 
+    /// A command that runs on the gateway of the nodes, which is a host outside the pod network.
+    pub fn gateway_command(&self, program: impl AsRef<OsStr>) -> Command {
+        self.sandbox.command(program)
+    }
+
     /// Connects to a pod or a node from outside the cluster.
     pub fn connect(&self, address: SocketAddr) -> anyhow::Result<TcpStream> {
         forward::connect(&self.sandbox.network()?, address)

@@ -28,6 +28,8 @@ pub enum Decision {
     Note(RuleKey, String),
     /// Adds the narrowest rule for the uncovered item or suggestion with this ID.
     Allow(String),
+    /// Allows the uncovered item with this ID by its domain names.
+    AllowName(String),
     /// Allows the uncovered item with this ID by these CIDRs, separated by commas.
     AllowNetworks(String, String),
     /// Accepts that the uncovered item with this ID has no rule.
@@ -82,6 +84,7 @@ impl Decision {
                 lifecycle::accept_uncovered(object, Selection::Ids(slice::from_ref(id)))
             }
             Self::Allow(id) => return allow(id, AllowScope::narrowest(object, id)),
+            Self::AllowName(id) => return allow(id, AllowScope::Name),
             Self::AllowNetworks(id, networks) => return allow(id, parse_networks(networks)?),
         };
         Ok((changed?, Vec::new()))
@@ -102,6 +105,7 @@ impl fmt::Display for Decision {
             Self::Edit(rule, value) => write!(formatter, "change {rule} to {value}"),
             Self::Note(rule, note) => write!(formatter, "note on {rule}: {note}"),
             Self::Allow(id) => write!(formatter, "allow {id}"),
+            Self::AllowName(id) => write!(formatter, "allow {id} by name"),
             Self::AllowNetworks(id, networks) => write!(formatter, "allow {id} as {networks}"),
             Self::Deny(id) => write!(formatter, "leave {id} denied"),
         }

@@ -2,6 +2,7 @@
 
 use jiff::Timestamp;
 use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::text::NextStep;
 use netenf_proposals::text::escaped;
 
 use crate::decision::{Decision, Draft};
@@ -49,6 +50,9 @@ impl Questions {
             Item::Rule(_) => "refuse, edit PORTS or CIDR, note TEXT",
             Item::Uncovered(_) if step.as_ref().is_some_and(|step| !step.can_allow) => {
                 "allow CIDR, deny"
+            }
+            Item::Uncovered(_) if step.as_ref().is_some_and(NextStep::is_by_name) => {
+                "allow name, allow, allow CIDR, deny"
             }
             Item::Uncovered(_) => "allow, allow CIDR, deny",
             Item::Suggestion(_) => "allow",
@@ -98,6 +102,7 @@ fn parse(row: &Row, answer: &str) -> Result<Option<Decision>, String> {
         ("allow", "", Some(Item::Uncovered(id) | Item::Suggestion(id))) => {
             Some(Decision::Allow(id))
         }
+        ("allow", "name", Some(Item::Uncovered(id))) => Some(Decision::AllowName(id)),
         ("allow", list, Some(Item::Uncovered(id))) => {
             Some(Decision::AllowNetworks(id, list.to_owned()))
         }

@@ -34,12 +34,15 @@ const NOT_EXTERNAL: [&str; 9] = [
 /// How a new rule names its peer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AllowBy<'a> {
-    /// An external peer by its addresses, and pods by their labels or their mesh identity.
+    /// An external peer by its addresses, pods by their labels or their mesh identity, and what
+    /// neither matches by an extended rule.
     Narrowest,
     /// By each address that was seen.
     Addresses,
     /// By its pods, or its mesh identity.
     Peer,
+    /// By the domain names under which it was reached.
+    Name,
     /// By networks that contain the addresses that were seen.
     Networks(&'a [IpNet]),
     /// By all external addresses outside these networks; for Istio, by every caller.
@@ -146,6 +149,18 @@ fn scope<S: StoreView>(
             AllowScope::Any { except: not_external.chain(except.iter().copied()).collect() }
         }
         (_, AllowScope::Range) => AllowScope::Range,
+        (AllowBy::Name, _) | (AllowBy::Narrowest, AllowScope::Name) => AllowScope::Name,
+        (AllowBy::Narrowest | AllowBy::Peer, AllowScope::Entity { .. }) => {
+            let remote = peer(object, id).filter(|peer| peer.kind.as_deref() == Some("Remote"));
+            AllowScope::Entity {
+                selector: remote.map_or(Ok(None), |peer| peer_selector(store, peer))?,
+            }
+        }
+        (AllowBy::Narrowest, AllowScope::Addresses)
+            if is_unmatched_violation(store, object, id)? =>
+        {
+            AllowScope::Entity { selector: None }
+        }
         (AllowBy::Narrowest | AllowBy::Peer, AllowScope::NodePort(_)) => {
             let client = peer(object, id).filter(|_| object.direction() == Some(Direction::Egress));
             AllowScope::NodePort(client.map_or(Ok(Vec::new()), |peer| servers_behind(store, peer))?)
@@ -158,6 +173,18 @@ fn scope<S: StoreView>(
             AllowScope::Peer { selector }
         }
     })
+}
+
+/// Whether the ID is that of a violation with a node or the API server, and only an entity matches
+/// these. Uncovered items say that themselves.
+fn is_unmatched_violation<S: StoreView>(
+    store: &S,
+    object: &Resource,
+    id: &str,
+) -> Result<bool, S::Error> {
+    let kind = peer(object, id).and_then(|peer| peer.kind.as_deref());
+    let is_item = object.uncovered().iter().any(|item| is_id_match(&item.id, id));
+    Ok(!is_item && matches!(kind, Some("Node" | "ApiServer")) && store.needs_entities()?)
 }
 
 /// The pods to which a node port was seen to forward; none if its Service was called on several

@@ -44,6 +44,12 @@ pub trait StoreView {
     /// The connections that policies of others denied. Only a folder keeps them.
     fn denied_by_others(&self) -> Result<Vec<Violation>, Self::Error>;
 
+    /// Whether the enforcer is known to match nodes and the API server as entities, and not by their
+    /// addresses.
+    fn needs_entities(&self) -> Result<bool, Self::Error> {
+        Ok(false)
+    }
+
     /// The object with this key.
     fn find(&self, key: &ResourceKey) -> Option<&Stored> {
         Stored::find(self.objects(), key)

@@ -9,13 +9,17 @@
 use std::collections::BTreeMap;
 use std::hint::black_box;
 use std::io::BufRead as _;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::time::{Duration, Instant};
 
 use netenf_objects::{Index, object};
-use netenf_policy::{Cluster, Engine, Packet, Protocol, Snapshot};
+use netenf_policy::dns::{Answer, CacheScope, CacheSettings, DnsClient, Record, RecordData};
+use netenf_policy::{Cluster, DomainCache, Engine, Packet, Protocol, Snapshot};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+
+/// The sender of all DNS answers.
+const RESOLVER: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
 /// An operation to measure. Lines that are none are objects of the cluster.
 #[derive(Deserialize)]
@@ -23,6 +27,7 @@ use serde_json::Value;
 enum Line {
     Packets { packets: Vec<Sent> },
     Update { update: String, objects: Vec<Value> },
+    Answers { pod: (String, String), answers: Vec<(String, IpAddr)> },
 }
 
 /// A packet of TCP.
@@ -50,7 +55,12 @@ struct Times {
 }
 
 fn main() {
-    let mut engine = Engine::default();
+    let settings = CacheSettings {
+        scope: CacheScope::Pod,
+        resolvers: [RESOLVER].into(),
+        ..CacheSettings::default()
+    };
+    let mut engine = Engine::new(Cluster { dns: DomainCache::new(settings), ..Cluster::default() });
     let mut packets = Vec::new();
     let mut updates = Vec::new();
     for line in std::io::stdin().lock().lines() {
@@ -58,6 +68,7 @@ fn main() {
         match serde_json::from_str(&line) {
             Ok(Line::Packets { packets: sent }) => packets = sent,
             Ok(Line::Update { update, objects }) => updates.push((update, objects)),
+            Ok(Line::Answers { pod, answers }) => resolve(&mut engine, &pod, &answers),
             Err(_) => apply(&mut engine, read(&line)),
         }
     }
@@ -98,6 +109,20 @@ fn apply(engine: &mut Engine, cluster: Cluster) {
     }
     for policy in cluster.policies.into_values() {
         engine.apply_policy(policy);
+    }
+}
+
+/// Gives a pod a DNS answer for each name and address, as the node agent does.
+fn resolve(engine: &mut Engine, (namespace, pod): &(String, String), answers: &[(String, IpAddr)]) {
+    for (name, address) in answers {
+        let client = DnsClient::Pod(namespace.as_str().into(), pod.as_str().into());
+        let records = vec![Record {
+            owner: name,
+            ttl: Duration::from_mins(1),
+            data: RecordData::Address(*address),
+        }];
+        let answer = Answer { resolver: RESOLVER, client, question: name, records };
+        engine.apply_dns_answer(&answer, Duration::ZERO).unwrap();
     }
 }
 

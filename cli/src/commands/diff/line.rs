@@ -101,6 +101,9 @@ impl Rule {
         let peer = match &self.peer {
             AllowedPeer::Any => json!(null),
             AllowedPeer::Peer(peer) => json!(peer),
+            AllowedPeer::Extended(target) => {
+                json!(netenf_proposals::backend::extended::render_peer(target))
+            }
             AllowedPeer::Principal(principal) => json!({"principal": principal}),
         };
         json!({"peer": peer, "port": self.port})

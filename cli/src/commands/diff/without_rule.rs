@@ -96,14 +96,12 @@ fn refused(rule: &RuleEvidence, direction: Direction) -> Line {
 }
 
 fn suggested(suggestion: &Suggestion, direction: Direction) -> Line {
-    let (first, last) =
-        (suggestion.port.unwrap_or_default(), suggestion.end_port.unwrap_or_default());
     Line {
         change: Change::Same,
         kind: "suggest",
         direction,
         peer: output::peer(&suggestion.peer),
-        port: format!("{first}-{last}/{}", suggestion.protocol),
+        port: port_name(suggestion.port, suggestion.end_port, suggestion.protocol),
         rule: None,
         evidence: Evidence {
             id: Some(suggestion.id.clone()),

@@ -126,6 +126,7 @@ impl<'a> FileName<'a> {
         let (name, suffix) = rest.strip_suffix(".yaml")?.rsplit_once('.')?;
         let (kind, form) = match suffix {
             "networkpolicy" => ("networkpolicy", Form::Native),
+            "ciliumnetworkpolicy" => ("ciliumnetworkpolicy", Form::Native),
             "authorizationpolicy" => ("authorizationpolicy", Form::Native),
             "policy" => ("workloadnetworkpolicy", Form::Wnp),
             _ => return None,

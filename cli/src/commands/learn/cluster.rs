@@ -5,10 +5,12 @@ use std::ops::ControlFlow;
 use std::time::Instant;
 
 use netenf_analysis::endpoint::parse_workload;
+use netenf_api::Direction;
 use netenf_client::WatchEvent;
 use netenf_learn::{Limits, Workload};
 use netenf_store::{Resource, ResourceKey};
 
+use super::hints::report_missing_names;
 use super::{Args, ExternalName, Format, PeerScopeName, SubjectsName, report_totals};
 use crate::args::GlobalArgs;
 use crate::clock;
@@ -185,6 +187,16 @@ impl Learned<'_> {
                 "above are counted for the whole cluster, and are in none of these proposals",
             ),
         );
+        let egress =
+            self.objects.values().filter(|object| object.direction() == Some(Direction::Egress));
+        let servers = egress
+            .flat_map(Resource::uncovered)
+            .filter(|item| !item.accepted)
+            .map(|item| &item.peer);
+        let unnamed = servers
+            .filter(|peer| peer.kind.as_deref() == Some("External") && peer.names.is_empty());
+        let unnamed: BTreeSet<_> = unnamed.filter_map(|peer| peer.address.as_ref()).collect();
+        report_missing_names(unnamed.len(), agent.extended_support());
         report(&escaped(&format!("hint: {}", self.next_step(count))));
         Ok(())
     }

@@ -7,6 +7,7 @@ use netenf_learn::classify::SkipReason;
 use netenf_learn::proposal::{LearningResult, Peer, Unassigned};
 use netenf_learn::{Learner, Subjects, Workload};
 use netenf_objects::Index;
+use netenf_policy::ExtendedSupport;
 
 use super::{Args, SubjectsName};
 use crate::output::{self, escaped, report};
@@ -25,6 +26,17 @@ impl Args {
         learn_again: &str,
     ) {
         report_unassigned(outcome);
+        let servers = outcome
+            .edges
+            .iter()
+            .filter(|edge| edge.source.labels.is_some())
+            .map(|edge| &edge.destination.peer);
+        let unnamed = servers
+            .filter(|peer| peer.kind.as_deref() == Some("External") && peer.names.is_empty());
+        report_missing_names(
+            unnamed.filter_map(|peer| peer.address).collect::<BTreeSet<_>>().len(),
+            learner.extended_support(),
+        );
         let (unknown_pods, missing_owners) =
             (unknown_pods(outcome, learner), index.missing_owners());
         let of_other_kinds: BTreeSet<&str> = outcome
@@ -70,6 +82,23 @@ impl Args {
             );
         }
     }
+}
+
+/// Says how to turn on names for `count` outside servers without one, where rules can have names.
+pub(super) fn report_missing_names(count: usize, support: Option<ExtendedSupport>) {
+    let how = match support.filter(|_| count > 0) {
+        Some(ExtendedSupport::Cilium) => {
+            "Hubble reports names after kubectl netenf export --dns-proxy | kubectl apply -f -"
+        }
+        Some(ExtendedSupport::NodeAgent) => {
+            "node agents report names after kubectl netenf install --set nodeAgent.dnsNames=true"
+        }
+        Some(ExtendedSupport::Unsupported) | None => return,
+    };
+    report(&format!(
+        "hint: no domain name is known of {}; {how}",
+        output::pluralize(count, "outside server")
+    ));
 }
 
 fn report_unassigned(outcome: &LearningResult) {

@@ -5,8 +5,10 @@ use std::mem;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::Violation;
+use netenf_learn::ClusterLookup as _;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::Index;
+use netenf_policy::ExtendedSupport;
 use netenf_store::{ResourceKey, Revision, Stored};
 use netenf_workflow::{Level, ObjectResult, Plan, StoreView};
 
@@ -15,6 +17,7 @@ use crate::args::{DryRunArgs, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, print};
+use crate::wiring::cluster_state::fetch_cluster_state;
 
 impl Session {
     /// Shows and writes a plan on the command line.
@@ -113,6 +116,27 @@ impl StoreView for Session {
             Some(edges) => Ok(edges),
             None => self.read_edges().map(|edges| &**self.edges.get_or_init(|| edges)),
         }
+    }
+
+    fn needs_entities(&self) -> Result<bool, CommandError> {
+        let index = match self.cluster() {
+            Some(store) => {
+                let listed =
+                    self.listing.objects.first().map(|stored| stored.object.key().namespace);
+                fetch_cluster_state(store.connection(), listed.as_deref(), &self.reporter)?
+            }
+            None => self.state()?.with_enforcement(Index::default()),
+        };
+        Ok(match index.extended_support() {
+            Some(support) => {
+                support == ExtendedSupport::Cilium
+                    && index.address_matching().is_none_or(|matching| !matching.nodes)
+            }
+            None => self
+                .cluster()
+                .and_then(|store| store.connection().flow_source(None))
+                .is_some_and(|source| source.provider == "cilium"),
+        })
     }
 
     fn denied_by_others(&self) -> Result<Vec<Violation>, CommandError> {

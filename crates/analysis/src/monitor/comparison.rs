@@ -34,7 +34,7 @@ pub fn compare_with_source(
         return comparison;
     }
     let monitor = Monitor::new(index, monitored);
-    let mut evaluator = TrafficEvaluator::new(&monitor, index, learned.edges.iter());
+    let mut evaluator = TrafficEvaluator::new(&monitor, index);
     let is_of_others = |reason: &DecisionReason| match reason {
         DecisionReason::Isolated(policies) => policies
             .iter()

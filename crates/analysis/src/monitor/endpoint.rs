@@ -7,8 +7,13 @@ use ipnet::IpNet;
 use netenf_learn::proposal::{ObservedEndpoint, Peer};
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::index::Index;
-use netenf_policy::{AddressRange, Endpoint, Labels, MeshMode, PodEndpoint};
+use netenf_policy::dns::DomainName;
+use netenf_policy::{
+    AddressRange, Endpoint, ExtendedTarget, ForeignEndpoint, Labels, MeshMode, PodEndpoint,
+};
+use netenf_proposals::backend::extended;
 use netenf_proposals::lifecycle::peer::private_blocks;
+use netenf_proposals::render;
 
 use super::compiled::CompiledPolicies;
 
@@ -29,6 +34,9 @@ impl<'a> EndpointResolver<'a> {
 
     /// The pod with the recorded labels and identity, if the endpoint was recorded as a pod.
     pub(super) fn pod(&self, endpoint: &ObservedEndpoint) -> Option<PodEndpoint> {
+        if endpoint.peer.kind.as_deref() == Some("Remote") {
+            return None;
+        }
         let (namespace, labels) = (endpoint.peer.namespace.as_ref()?, endpoint.labels.clone()?);
         let identity = endpoint.peer.identity.clone();
         let mut pod = self
@@ -65,6 +73,18 @@ impl<'a> EndpointResolver<'a> {
         });
         let at = |address| Endpoint::Pod(PodEndpoint { addresses: vec![address], ..pod.clone() });
         addresses.into_iter().map(at).collect()
+    }
+
+    /// A recorded pod of another cluster.
+    pub(super) fn remote_pod(
+        ObservedEndpoint { peer, labels }: &ObservedEndpoint,
+    ) -> Option<Endpoint> {
+        let name = peer.name.as_ref().filter(|_| peer.kind.as_deref() == Some("Remote"))?;
+        Some(Endpoint::Foreign(ForeignEndpoint::RemotePod {
+            cluster: name.split_once('/')?.0.into(),
+            namespace: peer.namespace.clone()?,
+            labels: labels.clone().unwrap_or_default(),
+        }))
     }
 
     /// All endpoints that one may have been that was not recorded as a pod; never empty.
@@ -105,6 +125,7 @@ impl<'a> EndpointResolver<'a> {
             (Some("Network"), Some(name)) if addresses.is_empty() => self.network(name),
             _ => addresses.into_iter().map(Endpoint::Address).collect(),
         };
+        let found = if found.is_empty() { without_address(peer) } else { found };
         if found.is_empty() { vec![Endpoint::Unknown] } else { found }
     }
 
@@ -137,7 +158,15 @@ impl<'a> EndpointResolver<'a> {
         let Some(Endpoint::Node { name, labels, addresses: known }) =
             self.index.endpoint_of_node(name)
         else {
-            return addresses.into_iter().map(|address| self.index.endpoint_at(address)).collect();
+            let at = |address| match self.index.endpoint_at(address) {
+                Endpoint::Address(_) => Endpoint::Node {
+                    name: name.into(),
+                    labels: Labels::default(),
+                    addresses: vec![address],
+                },
+                known => known,
+            };
+            return addresses.into_iter().map(at).collect();
         };
         addresses.extend(known);
         let at =
@@ -147,6 +176,25 @@ impl<'a> EndpointResolver<'a> {
         }
         addresses.into_iter().map(|address| at(vec![address])).collect()
     }
+}
+
+/// The endpoints that extended rules name, for a peer of which no address counts.
+fn without_address(peer: &Peer) -> Vec<Endpoint> {
+    let endpoint = |target| match target {
+        ExtendedTarget::ApiServer => Some(Endpoint::api_server()),
+        ExtendedTarget::Nodes | ExtendedTarget::OwnNode => Some(Endpoint::Node {
+            name: "".into(),
+            labels: Labels::default(),
+            addresses: Vec::new(),
+        }),
+        ExtendedTarget::IngressProxy => Some(Endpoint::Foreign(ForeignEndpoint::IngressProxy)),
+        // Any name below a pattern stands for it.
+        ExtendedTarget::Name(pattern) => {
+            DomainName::parse(&pattern.to_string().replace('*', "_")).map(Endpoint::DomainName)
+        }
+        ExtendedTarget::RemotePods(_) => None,
+    };
+    extended::for_peer(&render::peer(peer), None).into_iter().filter_map(endpoint).collect()
 }
 
 #[cfg(test)]

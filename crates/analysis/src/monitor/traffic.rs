@@ -29,7 +29,7 @@ use super::{DeniedTraffic, Monitor};
 pub(super) struct TrafficEvaluator<'a> {
     monitor: &'a Monitor,
     resolver: EndpointResolver<'a>,
-    domains: DomainCache,
+
     /// Cache: each recorded endpoint is compiled once.
     candidates: HashMap<Arc<ObservedEndpoint>, Rc<Candidates>>,
 }
@@ -61,16 +61,11 @@ struct SideDecision<'a> {
 }
 
 impl<'a> TrafficEvaluator<'a> {
-    /// Prepares the evaluation of `edges`, whose DNS names count for all of them.
-    pub(super) fn new<'e>(
-        monitor: &'a Monitor,
-        index: &'a Index,
-        edges: impl Iterator<Item = &'e ObservedEdge>,
-    ) -> Self {
+    pub(super) fn new(monitor: &'a Monitor, index: &'a Index) -> Self {
         Self {
             monitor,
             resolver: EndpointResolver::new(index, &monitor.compiled),
-            domains: domain_cache(edges.take_while(|_| monitor.compiled.has_domains)),
+
             candidates: HashMap::new(),
         }
     }
@@ -178,14 +173,17 @@ impl<'a> TrafficEvaluator<'a> {
         if let Some(known) = self.candidates.get(recorded) {
             return Rc::clone(known);
         }
-        let compile = |endpoint: &Endpoint| {
-            self.monitor.compiled.engine.compile_endpoint(endpoint, &self.domains)
-        };
+        // Many names share an address, and a client may only use those that it looked up.
+        let domains =
+            &domain_cache(Some(&recorded.peer).filter(|_| self.monitor.compiled.has_domains));
+        let compile =
+            |endpoint: &Endpoint| self.monitor.compiled.engine.compile_endpoint(endpoint, domains);
         let pod = self.resolver.pod(recorded);
         let are_pods = pod.is_some();
         let endpoints = match pod {
             Some(pod) => self.resolver.pods(&recorded.peer, pod),
-            None => self.resolver.outside(&recorded.peer),
+            None => EndpointResolver::remote_pod(recorded)
+                .map_or_else(|| self.resolver.outside(&recorded.peer), |pod| vec![pod]),
         };
         let identity = recorded.peer.identity.as_deref().filter(|_| !are_pods);
         let mesh_client = identity.map(|identity| compile(&Endpoint::mesh_client(identity)));
@@ -297,12 +295,12 @@ impl SideDecision<'_> {
     }
 }
 
-/// The recorded DNS names of addresses, which rules with domain names need.
-fn domain_cache<'e>(edges: impl Iterator<Item = &'e ObservedEdge>) -> DomainCache {
+/// The recorded DNS names of the addresses of a peer, which rules with domain names need.
+fn domain_cache(peer: Option<&learn::proposal::Peer>) -> DomainCache {
     let resolver = IpAddr::from([127, 0, 0, 1]);
     let resolvers = [resolver].into();
     let mut cache = DomainCache::new(CacheSettings { resolvers, ..CacheSettings::default() });
-    for peer in edges.flat_map(|edge| [&edge.source.peer, &edge.destination.peer]) {
+    if let Some(peer) = peer {
         for name in &peer.names {
             for address in peer.address.iter().chain(&peer.addresses) {
                 let (ttl, data) = (Duration::ZERO, RecordData::Address(*address));

@@ -21,6 +21,8 @@ pub enum CheckName {
     Endpoints,
     /// The cluster enforces policies.
     Enforcer,
+    /// The enforcer can enforce the extended rules.
+    ExtendedRules,
     /// Selected workloads on the host's network.
     HostNetwork,
     /// The ports that Linkerd's proxy needs are allowed.
@@ -101,6 +103,7 @@ impl CheckName {
             Self::Dns => "dns",
             Self::Endpoints => "endpoints",
             Self::Enforcer => "enforcer",
+            Self::ExtendedRules => "extended-rules",
             Self::HostNetwork => "host-network",
             Self::Linkerd => "linkerd",
             Self::Namespaces => "namespaces",

@@ -12,6 +12,7 @@ use netenf_policy::{
 };
 use netenf_proposals::backend::Body;
 use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::text::NextStep;
 
 use super::selectors::{find_missed_pods, target};
 use super::{Check, CheckName, CheckResult, network_policy};
@@ -118,18 +119,13 @@ impl<'a> ClusterChecks<'a> {
                 }
             }
         }
-        let field = match object.direction() {
-            Some(netenf_api::Direction::Ingress) => "fromEntities",
-            Some(netenf_api::Direction::Egress) | None => "toEntities",
-        };
         let open = object.uncovered().iter().filter(|item| !matching.nodes && !item.accepted);
         let api_server = open.filter(|item| item.reason == UncoveredReason::ApiServer);
-        details.extend(api_server.map(|item| {
-            format!(
-                "allow the API server [{}] with a CiliumNetworkPolicy and {field}: [kube-apiserver]",
-                item.id
-            )
-        }));
+        details.extend(
+            api_server.map(|item| {
+                format!("the API server [{}]: {}", item.id, NextStep::of(object, item))
+            }),
+        );
         warning(CheckName::Addresses, "peers that Cilium does not match by address", details)
     }
 
@@ -207,7 +203,7 @@ impl<'a> ClusterChecks<'a> {
     fn waypoints(&self, object: &Resource) -> Option<Check> {
         let (policy, namespace) = match object.body()? {
             Body::AuthorizationPolicy(policy) => (policy, object.key().namespace),
-            Body::NetworkPolicy(_) => return None,
+            Body::NetworkPolicy(..) => return None,
         };
         let selector = translation::selector(&policy.selector).0;
         let labels = self.index.namespace_labels(&namespace);

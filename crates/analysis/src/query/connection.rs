@@ -281,7 +281,7 @@ fn with_family(endpoint: &Endpoint, is_family: fn(&IpAddr) -> bool) -> Option<En
             addresses: own(addresses)?,
         },
         Endpoint::Address(address) => Endpoint::Address(*own(&[*address])?.first()?),
-        Endpoint::DomainName(_) | Endpoint::Unknown => endpoint.clone(),
+        Endpoint::DomainName(_) | Endpoint::Foreign(_) | Endpoint::Unknown => endpoint.clone(),
     })
 }
 

@@ -311,6 +311,6 @@ fn pattern_of(endpoint: &Endpoint) -> Option<EndpointPattern> {
         }),
         Endpoint::Node { name, .. } => Some(EndpointPattern::Node(name.to_string())),
         Endpoint::Address(address) => Some(EndpointPattern::IpBlock((*address).into())),
-        Endpoint::DomainName(_) | Endpoint::Unknown => None,
+        Endpoint::DomainName(_) | Endpoint::Foreign(_) | Endpoint::Unknown => None,
     }
 }

@@ -74,7 +74,7 @@ impl QueryContext<'_> {
         let has_address = |(endpoint, _): &(Endpoint, u16)| match endpoint {
             Endpoint::Pod(pod) => !pod.addresses.is_empty(),
             Endpoint::Node { .. } | Endpoint::Address(_) => true,
-            Endpoint::DomainName(_) | Endpoint::Unknown => false,
+            Endpoint::DomainName(_) | Endpoint::Foreign(_) | Endpoint::Unknown => false,
         };
         if !servers.iter().any(has_address) {
             let external = reach.external_endpoints(self.index).into_iter();

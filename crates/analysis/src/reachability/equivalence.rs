@@ -158,7 +158,7 @@ impl Reachability {
             },
             Endpoint::Address(address) => VisibleProperties::Address(self.range_of(*address)),
             Endpoint::DomainName(name) => VisibleProperties::Name(name.clone()),
-            Endpoint::Unknown => VisibleProperties::Unknown,
+            Endpoint::Foreign(_) | Endpoint::Unknown => VisibleProperties::Unknown,
         }
     }
 
@@ -242,7 +242,10 @@ fn split_by_family(endpoint: &Endpoint) -> Vec<Endpoint> {
     let with = |addresses| match endpoint.clone() {
         Endpoint::Pod(pod) => Endpoint::Pod(PodEndpoint { addresses, ..pod }),
         Endpoint::Node { name, labels, .. } => Endpoint::Node { name, labels, addresses },
-        endpoint @ (Endpoint::Address(_) | Endpoint::DomainName(_) | Endpoint::Unknown) => endpoint,
+        endpoint @ (Endpoint::Address(_)
+        | Endpoint::DomainName(_)
+        | Endpoint::Foreign(_)
+        | Endpoint::Unknown) => endpoint,
     };
     vec![with(v4), with(v6)]
 }
@@ -256,7 +259,10 @@ fn of_source(endpoint: &Endpoint) -> Option<Relation<'_>> {
     match endpoint {
         Endpoint::Pod(pod) => Some(Relation::Pod(&pod.namespace, pod.name.as_deref()?)),
         Endpoint::Node { name, .. } => Some(Relation::Node(name)),
-        Endpoint::Address(_) | Endpoint::DomainName(_) | Endpoint::Unknown => None,
+        Endpoint::Address(_)
+        | Endpoint::DomainName(_)
+        | Endpoint::Foreign(_)
+        | Endpoint::Unknown => None,
     }
 }
 
@@ -270,6 +276,7 @@ fn of_destination(endpoint: &Endpoint) -> Vec<Relation<'_>> {
         Endpoint::Node { .. }
         | Endpoint::Address(_)
         | Endpoint::DomainName(_)
+        | Endpoint::Foreign(_)
         | Endpoint::Unknown => Vec::new(),
     }
 }

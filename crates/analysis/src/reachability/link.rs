@@ -76,6 +76,7 @@ pub(super) fn any_pod(endpoint: &Endpoint) -> Endpoint {
         Endpoint::Node { .. }
         | Endpoint::Address(_)
         | Endpoint::DomainName(_)
+        | Endpoint::Foreign(_)
         | Endpoint::Unknown => endpoint.clone(),
     }
 }

@@ -154,6 +154,7 @@ fn find_own_pods(workloads: &[ClassifiedWorkload<'_>]) -> Vec<bool> {
                 Endpoint::Pod(_)
                 | Endpoint::Address(_)
                 | Endpoint::DomainName(_)
+                | Endpoint::Foreign(_)
                 | Endpoint::Unknown => {}
             }
         }

@@ -236,6 +236,7 @@ fn by_address(endpoints: &[Endpoint]) -> Vec<Endpoint> {
         | Endpoint::Node { .. }
         | Endpoint::Address(_)
         | Endpoint::DomainName(_)
+        | Endpoint::Foreign(_)
         | Endpoint::Unknown => {
             vec![endpoint.clone()]
         }
@@ -249,7 +250,7 @@ fn address(endpoint: &Endpoint) -> Option<IpAddr> {
         Endpoint::Pod(pod) => pod.addresses.first().copied(),
         Endpoint::Node { addresses, .. } => addresses.first().copied(),
         Endpoint::Address(address) => Some(*address),
-        Endpoint::DomainName(_) | Endpoint::Unknown => None,
+        Endpoint::DomainName(_) | Endpoint::Foreign(_) | Endpoint::Unknown => None,
     }
 }
 

@@ -31,6 +31,8 @@ pub struct Leader {
     pub version: Option<String>,
     /// Whether it removes our scheduling gate from pods.
     pub removes_gates: bool,
+    /// Whether it knows `spec.extendedRules`.
+    pub(crate) knows_extended_rules: bool,
     /// The port of its gRPC service; `None` if that is turned off.
     pub(crate) port: Option<u16>,
 }
@@ -131,6 +133,7 @@ fn holder(lease: &Lease, now: Timestamp) -> Option<Leader> {
         pod,
         port: details.as_ref().map_or(Some(DEFAULT_PORT), |details| details.grpc_port),
         removes_gates: details.as_ref().is_some_and(|details| details.removes_gates),
+        knows_extended_rules: details.as_ref().is_some_and(|details| details.knows_extended_rules),
         version: details.map(|details| details.version),
     })
 }

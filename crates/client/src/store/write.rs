@@ -33,6 +33,7 @@ pub(super) struct Writer<'a> {
 impl Writer<'_> {
     /// Returns the version of the written object.
     pub(super) fn write(self, operation: &Operation) -> Result<Version, StoreError> {
+        self.check_agent(operation)?;
         let written = match operation {
             Operation::Create(object) => {
                 self.create(object).and_then(|_| self.write_status(object))?
@@ -45,6 +46,22 @@ impl Writer<'_> {
         Ok(Version::new(written["metadata"]["resourceVersion"].as_str().unwrap_or_default()))
     }
 
+    /// Refuses to add extended rules, or to promote them, while an agent leads that does not know them.
+    /// It would drop them, and deny their connections.
+    fn check_agent(self, operation: &Operation) -> Result<(), ClientError> {
+        let Some(after) = operation.after().filter(|after| !after.extended_rules().is_empty())
+        else {
+            return Ok(());
+        };
+        let is_new = operation.before().is_none_or(|before| {
+            before.extended_rules() != after.extended_rules() || before.mode() < after.mode()
+        });
+        if is_new && self.connection.leader().is_ok_and(|leader| !leader.knows_extended_rules) {
+            return Err(too_old("agent", after));
+        }
+        Ok(())
+    }
+
     fn update(self, before: &Resource, after: &Resource) -> Result<Value, StoreError> {
         let key = before.key();
         for _ in 0..ATTEMPTS {
@@ -55,7 +72,7 @@ impl Writer<'_> {
             let request = requests(&key).replace(&key.name, &self.parameters(), body);
             match send(self.connection, &format!("change the {key}"), request) {
                 Err(error) if error.code() == Some(409) => {}
-                other => return Ok(other?),
+                other => return Ok(check_stored(after, other?)?),
             }
         }
         Err(changed(&key))
@@ -128,7 +145,7 @@ impl Writer<'_> {
     fn create(self, object: &Resource) -> Result<Value, ClientError> {
         let (key, body) = (object.key(), json!(object).to_string().into_bytes());
         let request = requests(&key).create(&self.parameters(), body);
-        send(self.connection, &format!("create the {key}"), request)
+        check_stored(object, send(self.connection, &format!("create the {key}"), request)?)
     }
 
     fn write_status(self, object: &Resource) -> Result<Value, ClientError> {
@@ -159,4 +176,23 @@ impl Writer<'_> {
 
 fn requests(key: &ResourceKey) -> Request {
     resource::collection(key.kind, Some(&key.namespace)).requests
+}
+
+/// Fails if the API server dropped the extended rules of `sent`. The dry run before each write finds
+/// that out.
+fn check_stored(sent: &Resource, stored: Value) -> Result<Value, ClientError> {
+    if !sent.extended_rules().is_empty() && stored["spec"]["extendedRules"].is_null() {
+        return Err(too_old("custom resource definition", sent));
+    }
+    Ok(stored)
+}
+
+fn too_old(part: &str, object: &Resource) -> ClientError {
+    ClientError::config(
+        format!(
+            "the cluster's {part} is too old, and would drop the extended rules of the {}",
+            object.key()
+        ),
+        "upgrade it with kubectl netenf install, or allow the peers by --addresses or --cidr",
+    )
 }

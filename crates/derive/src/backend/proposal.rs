@@ -2,12 +2,12 @@
 //! ones.
 
 use netenf_api::{
-    PeerRef, Protocol, Provenance, RuleEvidence, TargetKind, TargetRef, UncoveredPeer,
+    PeerRef, Protocol, Provenance, RuleEvidence, TargetRef, UncoveredPeer,
     WorkloadNetworkPolicyProposal,
 };
 use netenf_learn::cluster_dns;
 use netenf_policy::Selector;
-use netenf_proposals::backend::{Target, target_peers};
+use netenf_proposals::backend::{Target, extended, target_peers};
 use netenf_proposals::merge::declared::{
     ALL_PODS, Declared, DeclaredRule, item_id, merge_proposal,
 };
@@ -17,17 +17,13 @@ use crate::derivation::Derivation;
 use crate::edge::{Edge, Rule};
 use crate::peer::{EdgeEnd, Symbol};
 use crate::policy::{Allowed, Policy, Uncovered};
-use crate::workload::Origin;
 
 /// The most places that the evidence of a rule names.
 const MAX_PLACES: usize = 4;
 
 /// The workload of a policy; `None` if a proposal cannot name it, as for the pods of operators.
 pub fn target(policy: &Policy<'_>) -> Option<TargetRef> {
-    let id = &policy.workload.id;
-    let kind: TargetKind =
-        id.kind.parse().ok().filter(|_| policy.workload.origin == Origin::Manifest)?;
-    Some(TargetRef { kind, owner_kind: None, name: id.name.to_string() })
+    policy.target()
 }
 
 /// A policy of [`Derivation::proposals`] as a new proposal, if it has a [`target`].
@@ -57,7 +53,10 @@ pub fn declared(derivation: &Derivation<'_>, policy: &Policy<'_>) -> Option<Decl
 
 fn rules(allowed: &Allowed<'_>) -> Vec<DeclaredRule> {
     let Allowed { edge, peer, target } = allowed;
-    let Some(peers) = target_peers(target) else { return Vec::new() };
+    let is_extended = matches!(target, Target::Extended(_));
+    let Some(peers) = target_peers(target).or(is_extended.then(Vec::new)) else {
+        return Vec::new();
+    };
     let provenance = match peer {
         _ if edge.is_hint() => Provenance::Hint,
         EdgeEnd::Symbol(Symbol::Dns | Symbol::ApiServer) => Provenance::Infrastructure,
@@ -73,25 +72,31 @@ fn rules(allowed: &Allowed<'_>) -> Vec<DeclaredRule> {
         Target::Block(block) => {
             (reference.namespace, reference.address) = (None, Some(address(block)));
         }
+        Target::Extended(target) => reference = extended::evidence_peer(target, &reference),
         Target::AllPods | Target::Anywhere | Target::Entity(_) | Target::DomainName(_) => {}
     }
-    let protocols =
-        edge.port.map_or(netenf_policy::Protocol::ALL.to_vec(), |port| vec![port.protocol]);
-    let rule = |protocol| DeclaredRule {
+    let ports: Vec<_> = match (edge.port, &edge.destination) {
+        (Some(port), _) => vec![(port.protocol, Some(port))],
+        (None, EdgeEnd::Symbol(Symbol::ApiServer)) if is_extended => {
+            crate::Port::API_SERVER.map(|port| (port.protocol, Some(port))).to_vec()
+        }
+        (None, _) => netenf_policy::Protocol::ALL.map(|protocol| (protocol, None)).to_vec(),
+    };
+    let rule = |(protocol, port): (_, Option<crate::Port>)| DeclaredRule {
         peer: peers.first().cloned(),
         evidence: RuleEvidence {
-            end_port: edge.port.and_then(crate::Port::end),
+            end_port: port.and_then(crate::Port::end),
             selector: selector.clone(),
             declared_by: places(edge),
             ..RuleEvidence::new(
                 reference.clone(),
-                edge.port.map(|port| port.first),
+                port.map(|port| port.first),
                 render::protocol(protocol),
                 provenance,
             )
         },
     };
-    protocols.into_iter().map(rule).collect()
+    ports.into_iter().map(rule).collect()
 }
 
 fn uncovered(
@@ -126,6 +131,7 @@ fn uncovered(
         selector: selector.as_ref().filter(|it| !Selector::is_empty(it)).map(render::selector),
         protocol: edge.port.map_or(Protocol::Tcp, |port| render::protocol(port.protocol)),
         reason: *reason,
+        extended_peer: None,
         count: 0,
         first_seen: None,
         last_seen: None,

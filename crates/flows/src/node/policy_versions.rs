@@ -1,6 +1,6 @@
 //! What the node agents that enforce have put in force.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
@@ -17,6 +17,8 @@ struct State {
     since: Option<Instant>,
     /// The run of each node's agent, and its version.
     nodes: BTreeMap<Arc<str>, (String, u64)>,
+    /// The nodes whose agents do not know extended rules.
+    outdated: BTreeSet<Arc<str>>,
 }
 
 impl PolicyVersions {
@@ -35,9 +37,25 @@ impl PolicyVersions {
             .collect()
     }
 
+    /// The nodes whose agents enforce policies, and do not know extended rules.
+    pub fn outdated_nodes(&self) -> Vec<Arc<str>> {
+        let state = self.lock();
+        state.outdated.iter().filter(|node| state.nodes.contains_key(*node)).cloned().collect()
+    }
+
+    /// Takes what an agent says about extended rules when it sends its version.
+    pub(super) fn set_extended_rules(&self, node: &str, are_enforced: bool) {
+        let outdated = &mut self.lock().outdated;
+        if are_enforced {
+            outdated.remove(node);
+        } else {
+            outdated.insert(node.into());
+        }
+    }
+
     /// Forgets all versions, at the start of a server.
     pub(super) fn restart(&self, now: Instant) {
-        *self.lock() = State { since: Some(now), nodes: BTreeMap::new() };
+        *self.lock() = State { since: Some(now), ..State::default() };
     }
 
     /// Takes a message of an agent, which may have no version.
@@ -51,7 +69,9 @@ impl PolicyVersions {
     }
 
     pub(super) fn remove(&self, node: &str) {
-        self.lock().nodes.remove(node);
+        let mut state = self.lock();
+        state.nodes.remove(node);
+        state.outdated.remove(node);
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -64,6 +84,16 @@ mod tests {
     use rstest::rstest;
 
     use super::*;
+
+    #[test]
+    fn an_agent_without_extended_rules_is_outdated_until_it_is_replaced() {
+        let versions = PolicyVersions::default();
+        for (are_enforced, expected) in [(false, vec![Arc::from("n1")]), (true, Vec::new())] {
+            versions.set_extended_rules("n1", are_enforced);
+            versions.update("n1", "run", Some(7));
+            assert_eq!(versions.outdated_nodes(), expected);
+        }
+    }
 
     #[rstest]
     #[case::newer("first", Some(8), Some(8))]

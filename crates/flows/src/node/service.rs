@@ -280,6 +280,9 @@ impl Stream {
         if self.agent(report)? != *agent {
             return Err(Status::invalid_argument("node and run must not change within a stream"));
         }
+        if report.policy_version.is_some() {
+            self.service.versions.set_extended_rules(&agent.node, report.enforces_extended_rules);
+        }
         self.service.versions.update(&agent.node, &agent.run, report.policy_version);
         if report.sequence == 0 && report.policy_version.is_some() {
             return Ok(None);

@@ -73,6 +73,9 @@ impl<D: ClusterLookup> Learner<D> {
         let source = self.resolve_cached(observation, &observation.source, true, node)?;
         let destination =
             self.resolve_cached(observation, &observation.destination, false, node)?;
+        if !observation.destination.names.is_empty() {
+            self.add_asked_names((source, destination), &observation.destination.names);
+        }
         Ok(ResolvedEndpoints { source, destination, node, before_translation: false })
     }
 
@@ -144,6 +147,9 @@ impl<D: ClusterLookup> Learner<D> {
         let account = || self.mesh_account(observation, endpoint).filter(|_| is_source);
         let node = || calling_node(observation).filter(|_| is_source);
         let resolved = match remote.or_else(account).or_else(node) {
+            Some(identity @ Identity::RemotePod { .. }) => {
+                ResolvedIdentity::remote(identity, &self.cluster, &endpoint.identity)
+            }
             Some(identity) => ResolvedIdentity::new(identity),
             None => resolve(&self.cluster, endpoint, observation.address_time())?,
         };
@@ -228,6 +234,24 @@ impl<D: ClusterLookup> Learner<D> {
         };
         self.last_reporting_node = Some((node.clone(), id));
         Some(id)
+    }
+
+    fn add_asked_names(&mut self, client_and_server: (u32, u32), names: &[Arc<str>]) {
+        let is_full = self.asked_names.len() >= self.config.limits.edges;
+        if is_full && !self.asked_names.contains_key(&client_and_server) {
+            return self.count_over_limit("names of addresses");
+        }
+        let known = self.asked_names.entry(client_and_server).or_default();
+        let mut is_over_limit = false;
+        for name in names {
+            if !known.contains(name) {
+                is_over_limit |= known.len() >= MAX_SET_SIZE;
+                keep_smallest(known, name.clone(), MAX_SET_SIZE);
+            }
+        }
+        if is_over_limit {
+            self.count_over_limit("names of one address");
+        }
     }
 
     fn add_names(&mut self, id: u32, names: &[Arc<str>]) {

@@ -33,6 +33,8 @@ impl<D: ClusterLookup + Clone> Learner<D> {
             probes: self.probes.clone(),
             reporting_nodes: self.reporting_nodes.clone(),
             dns_names: self.dns_names.clone(),
+            asked_names: self.asked_names.clone(),
+            has_hubble_flows: self.has_hubble_flows,
             node_reports: self.node_reports.clone(),
             entries_over_limit: self.entries_over_limit.clone(),
             first_observed: self.first_observed,

@@ -20,6 +20,7 @@ use crate::totals::{AmbiguousKey, AmbiguousTotals, EdgeKey, ObservationTotals};
 mod ambient;
 mod dns_rule;
 mod draft_content;
+mod extended_rule;
 mod linkerd;
 mod observed_edge;
 mod outcome;
@@ -226,7 +227,7 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
         if let Err(reason) = self.groups.selector(side.subject) {
             return Assignment::Unassigned(reason, None);
         }
-        match (traffic.reason, self.rules_for_peer(side.peer, side.direction, traffic.port)) {
+        match (traffic.reason, self.rules_for_peer(side, traffic.port)) {
             // The rule for DNS does not depend on answers.
             (Some(Reason::Unanswered) | None, rules @ PeerRules::Dns(_)) | (None, rules) => {
                 Assignment::Draft(rules)

@@ -32,7 +32,11 @@ pub(super) fn merge<D: ClusterLookup>(
     let mut merged: Sorted<MergedKey, (u64, ObservationTotals)> = Sorted::new();
     for DenialTotals { key, observations, connections } in &learner.denials {
         let (source, destination, port, protocol) = key.edge;
-        let (source, destination) = (endpoint(source), endpoint(destination));
+        let ids = (groups.representative(source), groups.representative(destination));
+        let (source, mut destination) = (endpoint(source), endpoint(destination));
+        if let Some(names) = peer::names_for_client(learner, groups, ids) {
+            destination.peer.names = names;
+        }
         let key = (source, destination, key.direction, protocol, port, key.by.clone());
         let (count, totals) = merged.entry(key).or_insert((0, ObservationTotals::EMPTY));
         *count += connections;

@@ -22,7 +22,7 @@ mod suggestion;
 
 use suggestion::suggest_ranges;
 
-/// How many addresses of an uncovered DNS name are listed.
+/// How many addresses of a DNS name are listed.
 const MAX_ADDRESSES: usize = 64;
 
 /// Protocol and port of a rule.
@@ -209,9 +209,13 @@ fn build_evidence(
     (protocol, port): RulePort,
     details: &TrafficDetails,
 ) -> Evidence {
+    let mut peer = peer.clone();
+    if matches!(rule, RulePeer::Extended(_)) {
+        peer.addresses = details.addresses.iter().copied().take(MAX_ADDRESSES).collect();
+    }
     Evidence {
         rule: rule.clone(),
-        peer: peer.clone(),
+        peer,
         protocol,
         port,
         provenance: details.provenance.unwrap_or(Provenance::Observed),

@@ -25,6 +25,8 @@ pub(super) struct IdentityGroups {
     selectors: Vec<Result<WorkloadSelector, Reason>>,
     deleted: Vec<bool>,
     names: Vec<BTreeSet<Arc<str>>>,
+    /// By server: the names that each client asked for.
+    asked_names: BTreeMap<u32, BTreeMap<u32, BTreeSet<Arc<str>>>>,
     labels: Vec<Option<Labels>>,
 }
 
@@ -43,9 +45,19 @@ impl IdentityGroups {
                 group_names.extend(learner.dns_names.get(&address).into_iter().flatten().cloned());
             }
         }
+        let mut asked_names: BTreeMap<u32, BTreeMap<u32, BTreeSet<_>>> = BTreeMap::new();
+        for ((client, server), asked) in &learner.asked_names {
+            let [client, server] = [client, server].map(|id| representatives[*id as usize]);
+            asked_names
+                .entry(server)
+                .or_default()
+                .entry(client)
+                .or_default()
+                .extend(asked.iter().cloned());
+        }
         let ids = (0..).take(learner.identities.len());
         let deleted = ids.map(|id| learner.deleted_workload(id).is_some()).collect();
-        Self { representatives, selectors, deleted, names, labels }
+        Self { representatives, selectors, deleted, names, asked_names, labels }
     }
 
     /// The identity that represents the group of `id`.
@@ -77,9 +89,14 @@ impl IdentityGroups {
         self.labels[id as usize].as_ref()
     }
 
-    /// DNS names of `id`.
-    pub(super) fn names(&self, id: u32) -> &BTreeSet<Arc<str>> {
-        &self.names[id as usize]
+    /// DNS names of `id`. With a `client` they are those that it asked for, if the source reports
+    /// that of any client: many names share an address.
+    pub(super) fn names(&self, id: u32, client: Option<u32>) -> &BTreeSet<Arc<str>> {
+        static NONE: BTreeSet<Arc<str>> = BTreeSet::new();
+        match client.zip(self.asked_names.get(&id)) {
+            Some((client, by_client)) => by_client.get(&client).unwrap_or(&NONE),
+            None => &self.names[id as usize],
+        }
     }
 }
 

@@ -1,6 +1,8 @@
 //! Describes identities as [`Peer`]s, for output and for rules.
 
 use std::net::IpAddr;
+
+use netenf_policy::ExtendedTarget;
 use std::sync::Arc;
 
 use crate::cluster_lookup::ClusterLookup;
@@ -19,9 +21,20 @@ pub(super) fn describe<D: ClusterLookup>(
 ) -> Peer {
     let mut peer = from_identity(&learner.identities[id as usize].identity);
     if peer.kind.as_deref() == Some("External") {
-        peer.names = dns_names(learner, groups, id);
+        peer.names = dns_names(learner, groups, id, None);
     }
     peer
+}
+
+/// The names of an outside `server` for one `client`, if they are not those of its description.
+pub(super) fn names_for_client<D: ClusterLookup>(
+    learner: &Learner<D>,
+    groups: &IdentityGroups,
+    (client, server): (u32, u32),
+) -> Option<Vec<Arc<str>>> {
+    let is_outside = matches!(learner.identities[server as usize].identity, Identity::External(_));
+    let differs = is_outside && groups.names(server, Some(client)) != groups.names(server, None);
+    differs.then(|| dns_names(learner, groups, server, Some(client)))
 }
 
 /// The identity `id` as policies see it.
@@ -78,8 +91,9 @@ pub(super) fn dns_names<D: ClusterLookup>(
     learner: &Learner<D>,
     groups: &IdentityGroups,
     id: u32,
+    client: Option<u32>,
 ) -> Vec<Arc<str>> {
-    let original = groups.names(id);
+    let original = groups.names(id, client);
     let mut names: Vec<Arc<str>> = original
         .iter()
         .map(|name| without_search_domain(name, &learner.config.cluster_domain).into())
@@ -135,9 +149,19 @@ pub(super) fn from_identity(identity: &Identity) -> Peer {
     }
 }
 
-/// Adds the rule's address. The API server has a rule for each of its addresses.
+/// Adds the rule's address, since the API server has a rule for each of its addresses. For a rule by
+/// name, the name takes the place of the address.
 pub(super) fn with_rule_address(peer: &Peer, rule: &RulePeer) -> Peer {
     match rule {
+        RulePeer::Extended(ExtendedTarget::Name(pattern)) => {
+            let name: Arc<str> = pattern.to_string().into();
+            Peer {
+                kind: peer.kind.clone(),
+                name: Some(name.clone()),
+                names: vec![name],
+                ..Peer::default()
+            }
+        }
         RulePeer::Block(block) if peer.address.is_none() => {
             Peer { address: Some(block.addr()), ..peer.clone() }
         }

@@ -10,7 +10,7 @@ use netenf_learn::cluster_lookup::{
 use netenf_learn::label::{Keys, LabelRules};
 use netenf_learn::mesh::linkerd_namespace;
 use netenf_learn::{ClusterLookup, DeletedWorkload, PodName, Timestamp, Workload};
-use netenf_policy::{Labels, Protocol, Selector};
+use netenf_policy::{ExtendedSupport, Labels, Protocol, Selector};
 
 use super::{Index, MAX_OWNER_DEPTH, NodeAddress, ObjectKey, Origin, Pod, has_more_than_policies};
 
@@ -186,6 +186,10 @@ impl ClusterLookup for Index {
 
     fn address_matching(&self) -> Option<AddressMatching> {
         self.address_matching
+    }
+
+    fn extended_support(&self) -> Option<ExtendedSupport> {
+        self.enforcer(None, netenf_api::Backend::Kubernetes).extended_support()
     }
 
     fn is_ambient(&self, namespace: &str, pod_labels: &Labels) -> Option<bool> {

@@ -120,7 +120,10 @@ impl Index {
                 let addresses = known.unwrap_or(addresses).clone();
                 Endpoint::Node { name: name.clone(), labels: labels.clone(), addresses }
             }
-            Endpoint::Address(_) | Endpoint::DomainName(_) | Endpoint::Unknown => endpoint.clone(),
+            Endpoint::Address(_)
+            | Endpoint::DomainName(_)
+            | Endpoint::Foreign(_)
+            | Endpoint::Unknown => endpoint.clone(),
         }
     }
 

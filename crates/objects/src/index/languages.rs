@@ -21,6 +21,9 @@ use crate::translation::{
     UnsupportedPolicy,
 };
 
+/// The kind of the objects that hold the extended rules of our policies for Cilium.
+pub(super) const COMPANION_KIND: &str = "CiliumNetworkPolicy";
+
 /// What is kept for the policies of network plugins and meshes.
 #[derive(Debug, Default)]
 pub(super) struct Languages {
@@ -37,6 +40,19 @@ impl Index {
     /// plugin runs beside it.
     pub(super) fn for_enforcing() -> Self {
         Self { languages: Languages { is_off: true, ..Languages::default() }, ..Self::default() }
+    }
+
+    /// Whether it is the index of such a program.
+    pub(super) const fn is_for_enforcing(&self) -> bool {
+        self.languages.is_off
+    }
+
+    /// Whether a `CiliumNetworkPolicy` was written for the `WorkloadNetworkPolicy` of this name.
+    pub(super) fn has_companion(&self, (namespace, name): (&str, &str)) -> bool {
+        let document = PolicyKind::named(COMPANION_KIND).and_then(|kind| {
+            self.languages.documents.get(&(kind, (namespace.into(), name.into())))
+        });
+        document.is_some_and(|found| is_written_by_us(&found.document))
     }
 
     /// The policies of Cilium, Calico and Istio, including staged ones.

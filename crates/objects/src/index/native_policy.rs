@@ -15,6 +15,7 @@ use netenf_policy::{Layer, Namespaces, Policy, PolicyObject};
 use serde::Deserialize as _;
 use serde_json::Value;
 
+use super::languages::COMPANION_KIND;
 use super::policy::IndexedPolicy;
 use super::{Index, Revision, controller};
 use crate::object::{Diagnostic, Kind};
@@ -36,11 +37,17 @@ impl Index {
     ) -> Vec<Arc<Policy>> {
         let names = native_names(ours.clone());
         let others = self.policies.values().filter(|policy| !is_replaced(policy, &names));
-        let ours = ours.into_iter().map(|policy| self.with_mesh_scope(policy));
-        let translation = self.translation();
-        let all = others.map(|policy| policy.model.clone()).chain(ours);
-        all.filter_map(|policy| translation.adapt(&policy))
-            .chain(translation.policies.iter().cloned())
+        let ours = ours.into_iter().filter_map(|policy| self.adapt(&self.with_mesh_scope(policy)));
+        let of_plugins = self.translation().policies.iter().filter(|policy| {
+            let key = policy.object.key();
+            !(*policy.object.kind == *COMPANION_KIND
+                && names.contains(&key)
+                && self.has_companion(key))
+        });
+        others
+            .filter_map(|policy| self.adapt_indexed(policy))
+            .chain(ours)
+            .chain(of_plugins.cloned())
             .collect()
     }
 
@@ -55,18 +62,21 @@ impl Index {
         ours: impl IntoIterator<Item = &'a Arc<Policy>> + Clone,
     ) -> Option<BTreeMap<PolicyObject, Option<Arc<Policy>>>> {
         let (names_before, names) = (native_names(before.clone()), native_names(ours.clone()));
+        if names_before.symmetric_difference(&names).any(|key| self.has_companion(*key)) {
+            return None;
+        }
         // A native policy counts again when the one that it was written for is gone.
         let native = names_before.symmetric_difference(&names).map(|(namespace, name)| {
             PolicyObject::namespaced(Kind::NetworkPolicy.name(), namespace, name)
         });
         let removed = before.into_iter().map(|policy| policy.object.clone());
-        let (mut changes, translation) = (BTreeMap::new(), self.translation());
+        let mut changes = BTreeMap::new();
         for object in self.changed_policies.since(since)?.cloned().chain(native).chain(removed) {
             let policy = self.policies.get(&object).filter(|policy| !is_replaced(policy, &names));
-            changes.insert(object, policy.and_then(|policy| translation.adapt(&policy.model)));
+            changes.insert(object, policy.and_then(|policy| self.adapt_indexed(policy)));
         }
         for policy in ours {
-            changes.insert(policy.object.clone(), translation.adapt(&self.with_mesh_scope(policy)));
+            changes.insert(policy.object.clone(), self.adapt(&self.with_mesh_scope(policy)));
         }
         Some(changes)
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use netenf_policy::{Policy, PolicyObject};
 
+use super::extended_rules::add_annotated_rules;
 use super::{DEFAULT_NAMESPACE, Index, ObjectKey, Revision};
 use crate::object::{Diagnostic, Kind, PolicyDocument, PolicyKind};
 use crate::translation;
@@ -13,6 +14,8 @@ use crate::translation;
 #[derive(Debug, PartialEq)]
 pub(super) struct IndexedPolicy {
     pub(super) model: Arc<Policy>,
+    /// The model without the extended rules in its annotation, if it has any.
+    pub(super) without_annotation: Option<Arc<Policy>>,
     /// Whether it is a NetworkPolicy that was written for the `WorkloadNetworkPolicy` of its name.
     pub(super) is_written_by_us: bool,
     diagnostics: Vec<Diagnostic>,
@@ -41,10 +44,17 @@ impl Index {
         let (namespace, name) = self.register_object(Kind::NetworkPolicy, &policy.metadata);
         // The API server reads a missing spec as an empty one, which isolates every pod.
         let spec = policy.spec.unwrap_or_default();
-        let (model, diagnostics) =
+        let (mut model, mut diagnostics) =
             translation::network_policy(Kind::NetworkPolicy.name(), &namespace, &name, &spec);
+        let without_annotation =
+            add_annotated_rules(&policy.metadata, &mut model, &mut diagnostics);
         let is_written_by_us = super::native_policy::is_ours(&policy.metadata, &model);
-        self.insert_policy(IndexedPolicy { model: model.into(), is_written_by_us, diagnostics });
+        self.insert_policy(IndexedPolicy {
+            model: model.into(),
+            without_annotation,
+            is_written_by_us,
+            diagnostics,
+        });
     }
 
     pub(super) fn remove_network_policy(&mut self, key: &ObjectKey) {
@@ -56,6 +66,7 @@ impl Index {
         let Some((model, diagnostics)) = document.translate() else { return };
         self.insert_policy(IndexedPolicy {
             model: model.into(),
+            without_annotation: None,
             is_written_by_us: false,
             diagnostics,
         });

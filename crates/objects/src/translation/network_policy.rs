@@ -236,7 +236,7 @@ impl Translator {
 }
 
 /// The ports of `port` and `endPort`. An `endPort` needs a numeric `port` that is not greater.
-fn port_range(port: &NetworkPolicyPort) -> Option<PortRange> {
+pub(super) fn port_range(port: &NetworkPolicyPort) -> Option<PortRange> {
     let number = |value: i32| u16::try_from(value).ok().filter(|port| *port > 0);
     match (&port.port, port.end_port) {
         (None, None) => Some(PortRange::Any),

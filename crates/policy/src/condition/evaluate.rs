@@ -7,6 +7,7 @@ use ipnet::IpNet;
 use super::{Condition, Locality, Property, Truth, ValueTest};
 use crate::dns::{DnsClient, DomainCache, NameGlob};
 use crate::endpoint::{Endpoint, MeshMode, PodEndpoint};
+use crate::extended::ForeignEndpoint;
 use crate::peer::Principal;
 
 const UNKNOWN_ACCOUNT: &str = "the service account of a pod is not known";
@@ -59,6 +60,15 @@ impl<'e> Candidate<'e> {
             Condition::OwnNode => match (self.endpoint, self.locality) {
                 (Endpoint::Node { .. }, Locality::Own) => Truth::Yes,
                 (Endpoint::Node { .. }, Locality::Unknown) => Truth::Maybe(UNKNOWN_NODE),
+                _ => Truth::No,
+            },
+            Condition::IngressProxy => {
+                matches!(self.endpoint, Endpoint::Foreign(ForeignEndpoint::IngressProxy)).into()
+            }
+            Condition::RemotePods(pods) => match self.endpoint {
+                Endpoint::Foreign(ForeignEndpoint::RemotePod { cluster, namespace, labels }) => {
+                    pods.selects(cluster, namespace, labels).into()
+                }
                 _ => Truth::No,
             },
             Condition::World => self.is_outside().into(),

@@ -179,7 +179,7 @@ fn add_rules_by_address(
         }
         Endpoint::Address(_) => union.add(&table.world),
         Endpoint::DomainName(_) => union.extend([&table.world, &index.all_addresses]),
-        Endpoint::Pod(_) | Endpoint::Unknown => {}
+        Endpoint::Pod(_) | Endpoint::Foreign(_) | Endpoint::Unknown => {}
     }
 }
 

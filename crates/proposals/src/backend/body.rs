@@ -3,8 +3,8 @@
 use k8s_openapi::api::networking::v1::NetworkPolicySpec;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_api::{
-    Backend, Direction, IstioPolicySpec, RuleEvidence, WorkloadNetworkPolicyProposalSpec,
-    WorkloadNetworkPolicySpec,
+    Backend, Direction, ExtendedRule, IstioPolicySpec, RuleEvidence,
+    WorkloadNetworkPolicyProposalSpec, WorkloadNetworkPolicySpec,
 };
 use netenf_objects::{Diagnostic, translation};
 use netenf_policy::Policy;
@@ -12,13 +12,13 @@ use serde_json::{Value, json};
 
 use super::findings::Findings;
 use super::rule::{self, Addition, Rule};
-use super::{PeerAndPorts, authorization_policy, network_policy};
+use super::{AllowedPeer, PeerAndPorts, authorization_policy, extended, network_policy};
 
 /// The field of a spec that its backend names. A folder may hold a spec without it.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Body<'a> {
-    /// `spec.kubernetes`.
-    NetworkPolicy(&'a NetworkPolicySpec),
+    /// `spec.kubernetes` and `spec.extendedRules`.
+    NetworkPolicy(&'a NetworkPolicySpec, &'a [ExtendedRule]),
     /// `spec.istio`.
     AuthorizationPolicy(&'a IstioPolicySpec),
 }
@@ -26,8 +26,8 @@ pub enum Body<'a> {
 /// A [`Body`] that can be changed.
 #[derive(Debug)]
 pub enum BodyMut<'a> {
-    /// `spec.kubernetes`.
-    NetworkPolicy(&'a mut NetworkPolicySpec),
+    /// `spec.kubernetes` and `spec.extendedRules`.
+    NetworkPolicy(&'a mut NetworkPolicySpec, &'a mut Vec<ExtendedRule>),
     /// `spec.istio`.
     AuthorizationPolicy(&'a mut IstioPolicySpec),
 }
@@ -36,7 +36,10 @@ pub enum BodyMut<'a> {
 macro_rules! body_of {
     ($spec:ident, $borrow:ident) => {
         match $spec.backend {
-            Backend::Kubernetes => $spec.kubernetes.$borrow().map(Self::NetworkPolicy),
+            Backend::Kubernetes => {
+                let extended = $spec.extended_rules.$borrow();
+                $spec.kubernetes.$borrow().map(|spec| Self::NetworkPolicy(spec, extended))
+            }
             Backend::Istio => $spec.istio.$borrow().map(Self::AuthorizationPolicy),
         }
     };
@@ -59,7 +62,12 @@ impl<'a> Body<'a> {
         (kind, namespace, name): (&str, &str, &str),
     ) -> (Policy, Vec<Diagnostic>) {
         match self {
-            Self::NetworkPolicy(spec) => translation::network_policy(kind, namespace, name, spec),
+            Self::NetworkPolicy(spec, extended) => {
+                let (mut policy, mut diagnostics) =
+                    translation::network_policy(kind, namespace, name, spec);
+                diagnostics.extend(translation::add_extended_rules(&mut policy, extended));
+                (policy, diagnostics)
+            }
             Self::AuthorizationPolicy(spec) => {
                 (translation::authorization_policy(kind, namespace, name, spec), Vec::new())
             }
@@ -69,7 +77,7 @@ impl<'a> Body<'a> {
     /// The selector of the pods that it applies to.
     pub fn selector(self) -> Option<&'a LabelSelector> {
         match self {
-            Self::NetworkPolicy(spec) => spec.pod_selector.as_ref(),
+            Self::NetworkPolicy(spec, _) => spec.pod_selector.as_ref(),
             Self::AuthorizationPolicy(spec) => Some(&spec.selector),
         }
     }
@@ -77,17 +85,27 @@ impl<'a> Body<'a> {
     /// Whether it allows anything.
     pub fn has_rules(self) -> bool {
         match self {
-            Self::NetworkPolicy(spec) => {
-                spec.ingress.iter().flatten().count() + spec.egress.iter().flatten().count() > 0
+            Self::NetworkPolicy(spec, extended) => {
+                !extended.is_empty()
+                    || spec.ingress.iter().flatten().count() + spec.egress.iter().flatten().count()
+                        > 0
             }
             Self::AuthorizationPolicy(spec) => !spec.rules.is_empty(),
+        }
+    }
+
+    /// Its rules for peers that a `NetworkPolicy` cannot name.
+    pub const fn extended_rules(self) -> &'a [ExtendedRule] {
+        match self {
+            Self::NetworkPolicy(_, rules) => rules,
+            Self::AuthorizationPolicy(_) => &[],
         }
     }
 
     /// Its direction, if it has only one.
     pub(crate) fn direction(self) -> Option<Direction> {
         match self {
-            Self::NetworkPolicy(spec) => network_policy::only_type(spec),
+            Self::NetworkPolicy(spec, _) => network_policy::only_type(spec),
             Self::AuthorizationPolicy(_) => Some(Direction::Ingress),
         }
     }
@@ -95,8 +113,9 @@ impl<'a> Body<'a> {
     /// Checks it as the API server checks its native policy.
     pub(crate) fn validate(self, findings: &mut Findings) {
         match self {
-            Self::NetworkPolicy(spec) => {
+            Self::NetworkPolicy(spec, rules) => {
                 network_policy::validate(spec, "spec.kubernetes", findings);
+                extended::validate(rules, self.direction(), findings);
             }
             Self::AuthorizationPolicy(spec) => {
                 authorization_policy::validate(spec, "spec.istio", findings);
@@ -107,7 +126,7 @@ impl<'a> Body<'a> {
     /// The spec of its native policy; `None` if that cannot hold the expressions of its selector.
     pub(crate) fn native_spec(self) -> Option<Value> {
         Some(match self {
-            Self::NetworkPolicy(spec) => json!(spec),
+            Self::NetworkPolicy(spec, _) => json!(spec),
             Self::AuthorizationPolicy(spec) => json!(authorization_policy::native_spec(spec)?),
         })
     }
@@ -115,11 +134,17 @@ impl<'a> Body<'a> {
     /// The peers and ports that it allows in `direction`; `namespace` is its own.
     pub(crate) fn allowed_peers(self, namespace: &str, direction: Direction) -> Vec<PeerAndPorts> {
         match self {
-            Self::NetworkPolicy(_) => {
+            Self::NetworkPolicy(_, more) => {
                 let rules = self.network_rules(direction);
+                let more = extended::targets(more).filter(|_| self.direction() == Some(direction));
+                let more = more.map(|(target, ports)| {
+                    let ports = ports.iter().map(|port| Some(network_policy::normalize_port(port)));
+                    (AllowedPeer::Extended(target), ports.collect())
+                });
                 rules
                     .iter()
                     .flat_map(|rule| network_policy::allowed_peers(rule, namespace))
+                    .chain(more)
                     .collect()
             }
             Self::AuthorizationPolicy(spec) => {
@@ -132,7 +157,7 @@ impl<'a> Body<'a> {
     /// Every peer and port of its rules as an evidence entry without observations.
     pub(crate) fn rules_as_evidence(self, direction: Direction) -> Vec<RuleEvidence> {
         match self {
-            Self::NetworkPolicy(spec) => network_policy::rules_as_evidence(spec, direction),
+            Self::NetworkPolicy(spec, _) => network_policy::rules_as_evidence(spec, direction),
             Self::AuthorizationPolicy(spec) => authorization_policy::rules_as_evidence(spec),
         }
     }
@@ -140,7 +165,7 @@ impl<'a> Body<'a> {
     /// Its rules for pods and addresses.
     pub(crate) fn network_rules(self, direction: Direction) -> Vec<Rule> {
         match self {
-            Self::NetworkPolicy(spec) => rule::take_rules(&mut spec.clone(), direction),
+            Self::NetworkPolicy(spec, _) => rule::take_rules(&mut spec.clone(), direction),
             Self::AuthorizationPolicy(_) => Vec::new(),
         }
     }
@@ -148,7 +173,7 @@ impl<'a> Body<'a> {
     /// The mesh identities in its rules, each with the number of ports in its rule.
     pub(crate) fn identities(self) -> Vec<(&'a String, usize)> {
         match self {
-            Self::NetworkPolicy(_) => Vec::new(),
+            Self::NetworkPolicy(..) => Vec::new(),
             Self::AuthorizationPolicy(spec) => authorization_policy::port_counts(spec).collect(),
         }
     }
@@ -167,14 +192,16 @@ impl<'a> BodyMut<'a> {
     /// Removes all rules.
     pub fn clear_rules(self) {
         match self {
-            Self::NetworkPolicy(spec) => (spec.ingress, spec.egress) = (None, None),
+            Self::NetworkPolicy(spec, extended) => {
+                (spec.ingress, spec.egress, *extended) = (None, None, Vec::new());
+            }
             Self::AuthorizationPolicy(spec) => spec.rules.clear(),
         }
     }
 
     pub(crate) fn set_selector(self, selector: LabelSelector) {
         match self {
-            Self::NetworkPolicy(spec) => spec.pod_selector = Some(selector),
+            Self::NetworkPolicy(spec, _) => spec.pod_selector = Some(selector),
             Self::AuthorizationPolicy(spec) => spec.selector = selector,
         }
     }
@@ -186,7 +213,7 @@ impl<'a> BodyMut<'a> {
         edit: impl FnOnce(&mut Vec<Rule>) -> T,
     ) -> Option<T> {
         match self {
-            Self::NetworkPolicy(spec) => {
+            Self::NetworkPolicy(spec, _) => {
                 let mut rules = rule::take_rules(spec, direction);
                 let result = edit(&mut rules);
                 rule::put_rules(spec, direction, rules);
@@ -196,10 +223,18 @@ impl<'a> BodyMut<'a> {
         }
     }
 
+    /// Its extended rules, to change them; `None` if it cannot have any.
+    pub(crate) const fn extended_rules(self) -> Option<&'a mut Vec<ExtendedRule>> {
+        match self {
+            Self::NetworkPolicy(_, rules) => Some(rules),
+            Self::AuthorizationPolicy(_) => None,
+        }
+    }
+
     /// Allows `port` from a mesh identity; `None` if it cannot have such rules.
     pub(crate) fn add_identity(self, identity: &str, port: u16) -> Option<Addition> {
         match self {
-            Self::NetworkPolicy(_) => None,
+            Self::NetworkPolicy(..) => None,
             Self::AuthorizationPolicy(spec) => {
                 Some(authorization_policy::add_principal(spec, identity, port))
             }
@@ -210,7 +245,7 @@ impl<'a> BodyMut<'a> {
     /// rules.
     pub(crate) fn add_everyone(self, port: u16) -> Option<Addition> {
         match self {
-            Self::NetworkPolicy(_) => None,
+            Self::NetworkPolicy(..) => None,
             Self::AuthorizationPolicy(spec) => Some(authorization_policy::add_everyone(spec, port)),
         }
     }
@@ -218,7 +253,7 @@ impl<'a> BodyMut<'a> {
     /// Removes `port` from the rule for a mesh identity. Returns whether there was such a rule.
     pub(crate) fn remove_identity(self, identity: &str, port: u16) -> bool {
         match self {
-            Self::NetworkPolicy(_) => false,
+            Self::NetworkPolicy(..) => false,
             Self::AuthorizationPolicy(spec) => {
                 authorization_policy::remove_principal(spec, identity, port)
             }

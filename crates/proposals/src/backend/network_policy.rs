@@ -20,7 +20,7 @@ use crate::convert;
 
 mod validation;
 
-pub(super) use validation::validate;
+pub(super) use validation::{validate, validate_port};
 
 /// The spec with `rules`. One with too many ports is split.
 pub(super) fn spec(
@@ -62,18 +62,18 @@ pub fn target_peers(target: &Target) -> Option<Vec<NetworkPolicyPeer>> {
         Target::AllPods => vec![all_pods_peer()],
         Target::Block(block) => vec![block_peer(block)],
         Target::Anywhere => Vec::new(),
-        Target::Entity(_) | Target::DomainName(_) => return None,
+        Target::Entity(_) | Target::DomainName(_) | Target::Extended(_) => return None,
     })
 }
 
-/// Renders the peer of a rule; `None` for a mesh identity, which a `NetworkPolicy` cannot name.
+/// Renders the peer of a rule; `None` if a `NetworkPolicy` cannot name it.
 pub(crate) fn render_peer(rule: &RulePeer) -> Option<NetworkPolicyPeer> {
     match rule {
         RulePeer::Pods { namespace, selector } => {
             Some(pod_peer(namespace, convert::selector(selector)))
         }
         RulePeer::Block(block) => Some(block_peer(block)),
-        RulePeer::Account(_) => None,
+        RulePeer::Account(_) | RulePeer::Extended(_) => None,
     }
 }
 
@@ -101,7 +101,7 @@ pub(crate) fn block_peer(block: &IpNet) -> NetworkPolicyPeer {
 }
 
 /// The peers that a rule allows, each with its ports; `namespace` is that of its policy.
-pub(super) fn allowed_peers(rule: &Rule, namespace: &str) -> Vec<PeerAndPorts> {
+pub(crate) fn allowed_peers(rule: &Rule, namespace: &str) -> Vec<PeerAndPorts> {
     let ports: Vec<_> = match rule.ports.as_slice() {
         [] => vec![None],
         ports => ports.iter().map(|port| Some(normalize_port(port))).collect(),
@@ -148,7 +148,7 @@ fn normalize_selector(selector: &LabelSelector) -> LabelSelector {
     }
 }
 
-fn normalize_port(port: &NetworkPolicyPort) -> NetworkPolicyPort {
+pub(crate) fn normalize_port(port: &NetworkPolicyPort) -> NetworkPolicyPort {
     let protocol = port.protocol.clone().unwrap_or_else(|| "TCP".to_owned());
     NetworkPolicyPort { protocol: Some(protocol), ..port.clone() }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 use k8s_openapi::api::networking::v1::NetworkPolicyPort;
-use netenf_policy::Selector;
+use netenf_policy::{ExtendedTarget, Selector};
 
 /// The peer of a rule.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,6 +21,8 @@ pub enum Target {
     Entity(&'static str),
     /// A domain name, or a pattern with `*`.
     DomainName(String),
+    /// The peer of an extended rule.
+    Extended(ExtendedTarget),
 }
 
 /// What is allowed for one peer.

@@ -1,5 +1,7 @@
 //! Adds a rule for an uncovered item, a violation or a suggestion.
 
+use std::sync::Arc;
+
 use ipnet::IpNet;
 use k8s_openapi::api::networking::v1::NetworkPolicyPort;
 use netenf_api::{Direction, Protocol, Provenance, RuleEvidence};
@@ -17,6 +19,7 @@ use super::refusal::{Refusal, RefusalReason};
 use super::resource::Resource;
 use super::suggested_range;
 use crate::backend::rule::{self, Addition, Rule};
+use crate::backend::{Body, extended};
 
 /// Adds a rule to `resource` for the entry `id` of its uncovered items, violations or suggestions.
 /// The id may be shortened as long as it is unique.
@@ -37,10 +40,18 @@ fn add(
     scope: &AllowScope,
 ) -> Result<Allowed, RefusalReason> {
     match (scope, candidate.is_suggestion(), resource.capabilities().peers) {
+        (AllowScope::Range | AllowScope::Name, true, _)
+            if candidate.peer.name.as_ref().is_some_and(|name| name.starts_with("*.")) =>
+        {
+            add_extended(resource, candidate, &AllowScope::Name)
+        }
         (AllowScope::Range, true, _) => suggested_range::accept(resource, candidate),
         (_, true, _) => Err(RefusalReason::IsSuggestion { id: candidate.id.clone() }),
         (AllowScope::NodePort(servers), false, PeerKind::Network) => {
             add_node_port(resource, candidate, servers)
+        }
+        (AllowScope::Name | AllowScope::Entity { .. }, false, PeerKind::Network) => {
+            add_extended(resource, candidate, scope)
         }
         (_, false, PeerKind::Network) => add_peer(resource, candidate, scope),
         (_, false, PeerKind::Identity) => add_principal(resource, candidate, scope),
@@ -96,6 +107,34 @@ fn add_peer(
     Ok(allowed)
 }
 
+/// Adds extended rules. They replace those that they contain, as a pattern does its names.
+fn add_extended(
+    resource: &Resource,
+    candidate: &Candidate,
+    scope: &AllowScope,
+) -> Result<Allowed, RefusalReason> {
+    let port = rule::port(candidate.protocol, Some(candidate.port()?), None);
+    let direction = resource.body().and_then(Body::direction).ok_or(RefusalReason::NoDirection)?;
+    if *scope == AllowScope::Name && direction == Direction::Ingress {
+        return Err(RefusalReason::NameOfClient);
+    }
+    let peers = allow_scope::new_peers(scope, candidate)?;
+    let mut object = resource.clone();
+    let rules = object.extended_rules_mut().ok_or(RefusalReason::NamesIdentities)?;
+    let mut additions = Vec::new();
+    for target in peers.iter().filter_map(|peer| peer.extended.as_ref()) {
+        if !extended::allows(rules, target, &port) {
+            extended::remove_contained(rules, target, &port);
+            additions.push(extended::add(rules, target, port.clone()));
+        }
+    }
+    if let Resource::Proposal(proposal) = &mut object {
+        let status = Arc::make_mut(proposal).status.get_or_insert_default();
+        status.suggestions.retain(|suggestion| suggestion.id != candidate.id);
+    }
+    Ok(finish(object, candidate, &peers, &additions))
+}
+
 fn add_node_port(
     resource: &Resource,
     candidate: &Candidate,
@@ -128,7 +167,9 @@ fn add_principal(
         AllowScope::Any { except } if except.is_empty() => {
             return add_everyone(resource, candidate);
         }
-        AllowScope::Addresses
+        AllowScope::Name
+        | AllowScope::Entity { .. }
+        | AllowScope::Addresses
         | AllowScope::Networks(_)
         | AllowScope::Any { .. }
         | AllowScope::NodePort(_) => {

@@ -5,6 +5,7 @@ use k8s_openapi::api::networking::v1::{IPBlock, NetworkPolicyPeer};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_api::PeerRef;
 use netenf_learn::PeerKind;
+use netenf_policy::ExtendedTarget;
 
 use super::body;
 use super::candidate::{self, Candidate};
@@ -12,6 +13,7 @@ use super::node_port::ServerBehindPort;
 use super::peer::{address_blocks, has_pods, is_private_network, private_blocks};
 use super::refusal::RefusalReason;
 use super::resource::Resource;
+use crate::backend::extended;
 use crate::backend::network_policy::pod_peer;
 
 /// How a peer is to be allowed.
@@ -32,9 +34,17 @@ pub enum AllowScope {
         /// Labels of the pods, if the entry has none.
         selector: Option<LabelSelector>,
     },
+    /// By the domain names under which it was reached.
+    Name,
+    /// By an extended rule for what it is: the API server, a node, the ingress proxy, or pods of
+    /// another cluster.
+    Entity {
+        /// Labels of such pods, if the entry has none.
+        selector: Option<LabelSelector>,
+    },
     /// By the port alone, for a connection through a node port. Its client also needs the servers.
     NodePort(Vec<ServerBehindPort>),
-    /// By the port range of a suggestion, which replaces the listed ports.
+    /// By the port range or the pattern of a suggestion, which replaces the listed ports or names.
     Range,
 }
 
@@ -43,6 +53,8 @@ pub enum AllowScope {
 pub(super) struct NewPeer {
     /// The peer in the rule.
     pub(super) rule_peer: NetworkPolicyPeer,
+    /// The peer of an extended rule, which takes the place of `rule_peer`.
+    pub(super) extended: Option<ExtendedTarget>,
     /// Its addresses; `None` for pods.
     pub(super) block: Option<IpNet>,
     /// The peer in the evidence of the rule.
@@ -57,6 +69,14 @@ pub(super) fn new_peers(
     candidate: &Candidate,
 ) -> Result<Vec<NewPeer>, RefusalReason> {
     match scope {
+        AllowScope::Name => names(candidate),
+        AllowScope::Entity { selector } => {
+            entity(candidate.selector.as_ref().or(selector.as_ref()), candidate)
+        }
+        _ if candidate.peer.kind.as_deref() == Some("Entity") => Err(RefusalReason::IsEntity),
+        AllowScope::Peer { .. } if candidate.peer.kind.as_deref() == Some("Remote") => {
+            Err(RefusalReason::IsEntity)
+        }
         AllowScope::Addresses => addresses(candidate),
         AllowScope::Networks(networks) => in_networks(networks, candidate),
         AllowScope::Any { except } => any(except, candidate),
@@ -67,6 +87,24 @@ pub(super) fn new_peers(
         AllowScope::NodePort(_) => Ok(vec![NewPeer::everyone(&candidate.peer)]),
         AllowScope::Range => Err(RefusalReason::NoSuggestion { id: candidate.id.clone() }),
     }
+}
+
+fn names(candidate: &Candidate) -> Result<Vec<NewPeer>, RefusalReason> {
+    let mut targets = extended::for_peer(&candidate.peer, None);
+    targets.retain(|target| matches!(target, ExtendedTarget::Name(_)));
+    if targets.is_empty() {
+        return Err(RefusalReason::NoName { id: candidate.id.clone() });
+    }
+    Ok(targets.into_iter().map(|target| NewPeer::extended(target, &candidate.peer)).collect())
+}
+
+fn entity(
+    selector: Option<&LabelSelector>,
+    candidate: &Candidate,
+) -> Result<Vec<NewPeer>, RefusalReason> {
+    let target = extended::for_peer(&candidate.peer, selector).pop();
+    let target = target.ok_or_else(|| RefusalReason::NoSelector { id: candidate.id.clone() })?;
+    Ok(vec![NewPeer::extended(target, &candidate.peer)])
 }
 
 fn addresses(candidate: &Candidate) -> Result<Vec<NewPeer>, RefusalReason> {
@@ -153,7 +191,7 @@ fn block_peer(block: IpNet, except: Option<Vec<String>>, candidate: &PeerRef) ->
         namespace_selector: None,
         pod_selector: None,
     };
-    NewPeer { rule_peer, block: Some(block), evidence_peer, is_everyone: false }
+    NewPeer { rule_peer, extended: None, block: Some(block), evidence_peer, is_everyone: false }
 }
 
 // === impl AllowScope ===
@@ -170,6 +208,14 @@ impl AllowScope {
                 Self::Peer { selector: None }
             }
             Ok(entry) if entry.is_node_port() => Self::NodePort(Vec::new()),
+            Ok(entry)
+                if entry.needs_entity
+                    || matches!(entry.peer.kind.as_deref(), Some("Entity" | "Remote")) =>
+            {
+                Self::Entity { selector: None }
+            }
+            // The entry stands for a rule by name that was learned or declared late.
+            Ok(entry) if extended::of_rule(&entry.peer, None).is_some() => Self::Name,
             Ok(_) | Err(_) => Self::Addresses,
         }
     }
@@ -182,8 +228,21 @@ impl NewPeer {
     pub(super) fn identity(peer: &PeerRef) -> Self {
         Self {
             rule_peer: NetworkPolicyPeer::default(),
+            extended: None,
             block: None,
             evidence_peer: peer.clone(),
+            is_everyone: false,
+        }
+    }
+
+    /// The peer of an extended rule that is written for `seen`.
+    fn extended(target: ExtendedTarget, seen: &PeerRef) -> Self {
+        let pod_selector = extended::render_peer(&target).remote_pods.map(|pods| pods.pod_selector);
+        Self {
+            rule_peer: NetworkPolicyPeer { pod_selector, ..NetworkPolicyPeer::default() },
+            evidence_peer: extended::evidence_peer(&target, seen),
+            extended: Some(target),
+            block: None,
             is_everyone: false,
         }
     }

@@ -19,6 +19,8 @@ pub(super) struct Candidate {
     pub(super) id: String,
     pub(super) peer: PeerRef,
     pub(super) selector: Option<LabelSelector>,
+    /// Whether learning found that the enforcer does not match its addresses, and has a name for it.
+    pub(super) needs_entity: bool,
     pub(super) protocol: Protocol,
     pub(super) port: Option<u16>,
     pub(super) direction: Option<Direction>,
@@ -49,6 +51,7 @@ pub(super) fn list(resource: &Resource) -> Vec<Candidate> {
         id: suggestion.id.clone(),
         peer: suggestion.peer.clone(),
         selector: None,
+        needs_entity: false,
         protocol: suggestion.protocol,
         port: suggestion.port,
         direction: None,
@@ -76,6 +79,7 @@ impl Candidate {
             id: entry.id.clone(),
             peer: entry.peer.clone(),
             selector: entry.selector.clone(),
+            needs_entity: entry.extended_peer.as_ref().is_some_and(|peer| peer.entity.is_some()),
             protocol: entry.protocol,
             port: entry.port,
             direction: None,
@@ -92,6 +96,7 @@ impl Candidate {
             id: violation.id.clone(),
             peer: violation_peer(violation).clone(),
             selector: None,
+            needs_entity: false,
             protocol: violation.protocol,
             port: violation.dst_port,
             direction: Some(violation.direction),
@@ -128,9 +133,7 @@ impl Candidate {
     pub(super) fn port(&self) -> Result<u16, RefusalReason> {
         let protocol = self.protocol;
         port_protocol(protocol).ok_or(RefusalReason::ProtocolWithoutRule { protocol })?;
-        if self.peer.kind.as_deref() == Some("Entity") {
-            return Err(RefusalReason::IngressProxy);
-        }
+
         match &self.origin {
             Origin::Violation(ViolationReason::DeniedByPolicy, by) => {
                 return Err(RefusalReason::DeniedElsewhere { by: policy_name(by.as_ref()) });

@@ -10,6 +10,7 @@ use super::allow_scope::NewPeer;
 use super::candidate::{self, Candidate};
 use super::peer::{address_blocks, is_same_peer, seen_note};
 use super::resource::Resource;
+use crate::backend::extended;
 
 /// An entry that was removed from a list.
 #[derive(Debug, Clone, PartialEq)]
@@ -69,6 +70,16 @@ fn find_allowing(entry: &Candidate, chosen: &Candidate, peers: &[NewPeer]) -> Op
     if let Some(position) = peers.iter().position(|peer| peer.is_everyone) {
         return Some(position);
     }
+    if peers.iter().any(|peer| peer.extended.is_some()) {
+        let allows = |target: &_| {
+            peers
+                .iter()
+                .position(|peer| peer.extended.as_ref().is_some_and(|wide| wide.contains(target)))
+        };
+        // The entry stays in the list if one of its names stays denied.
+        let targets = extended::for_peer(&entry.peer, entry.selector.as_ref());
+        return targets.iter().map(allows).collect::<Option<Vec<_>>>()?.first().copied();
+    }
     let addresses = address_blocks(&entry.peer);
     let is_outside = entry.peer.namespace.is_none() && !addresses.is_empty();
     let allows = |block| peers.iter().position(|peer| peer.allows(block));
@@ -89,7 +100,9 @@ impl RemovedEntry {
         rule.count = rule.count.saturating_add(self.count);
         rule.first_seen = earlier(rule.first_seen.take(), self.first.clone());
         rule.last_seen = later(rule.last_seen.take(), self.last.clone());
-        if !is_same_peer(&rule.peer, &self.peer) {
+        let has_its_name =
+            rule.peer.name.as_ref().is_some_and(|name| self.peer.names.contains(name));
+        if !has_its_name && !is_same_peer(&rule.peer, &self.peer) {
             let note = seen_note(&self.peer);
             if !rule.notes.contains(&note) {
                 rule.notes.push(note);

@@ -120,6 +120,7 @@ fn add_uncovered(uncovered: &mut Vec<UncoveredPeer>, violation: &Violation) {
         peer: peer.clone(),
         port: violation.dst_port,
         selector: None,
+        extended_peer: None,
         protocol: violation.protocol,
         reason: reason(peer),
         count: violation.count,

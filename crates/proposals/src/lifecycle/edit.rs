@@ -4,7 +4,7 @@ use std::num::NonZeroU16;
 use std::str::FromStr;
 
 use ipnet::IpNet;
-use k8s_openapi::api::networking::v1::{IPBlock, NetworkPolicyPeer, NetworkPolicyPort};
+use k8s_openapi::api::networking::v1::{IPBlock, NetworkPolicyPeer};
 use netenf_api::{PeerRef, Provenance, RuleEvidence};
 use netenf_learn::PeerKind;
 use netenf_objects::time::{earlier, later};
@@ -15,7 +15,7 @@ use super::refusal::{Refusal, RefusalReason};
 use super::refuse::{RuleKey, remove_rule};
 use super::resource::Resource;
 use crate::backend::network_policy::{block_peer, pod_peer};
-use crate::backend::rule;
+use crate::backend::{extended, rule};
 use crate::lifecycle::port_of;
 use crate::render::MAX_SERVICES_AND_NOTES;
 
@@ -41,10 +41,15 @@ pub struct InvalidEdit(String);
 pub fn edit_rule(resource: &Resource, key: &RuleKey, edit: RuleEdit) -> Result<Resource, Refusal> {
     change(resource, "edit a rule of", key, |object, position| {
         let old = object.evidence()[position].clone();
-        let (peer, mut new) = edited(written_peer(object, &old)?, &old, edit)?;
+        let peer = match extended::of_evidence(&old) {
+            // A CIDR takes the place of an extended rule.
+            Some(_) => block_peer(&IpNet::default()),
+            None => written_peer(object, &old)?,
+        };
+        let (peer, mut new) = edited(peer, &old, edit)?;
         remove_rule(object, key)?;
         absorb_contained(object, &mut new)?;
-        add_rules(object, vec![peer], &port_of(&new))?;
+        add_rules(object, &new, Some(vec![peer]))?;
         let evidence = object.evidence_mut();
         evidence.insert(position.min(evidence.len()), new);
         Ok(())
@@ -58,7 +63,7 @@ pub fn restore(resource: &Resource, key: &RuleKey) -> Result<Resource, Refusal> 
         let entry = object.evidence()[position].clone();
         match object.capabilities().peers {
             PeerKind::Network => {
-                add_rules(object, learned_peers(&entry).ok_or_else(unknown)?, &port_of(&entry))?;
+                add_rules(object, &entry, learned_peers(&entry))?;
             }
             PeerKind::Identity => {
                 let (identity, port) = entry.peer.identity.zip(entry.port).ok_or_else(unknown)?;
@@ -139,6 +144,7 @@ fn edited(
             set_network(peer.ip_block.as_mut().ok_or_else(selects_pods)?, network);
             let (kind, address) = (Some("External".to_owned()), Some(network.to_string()));
             new.peer = PeerRef { kind, address, ..PeerRef::default() };
+            new.selector = None;
         }
     }
     Ok((peer, new))
@@ -175,7 +181,10 @@ fn absorb_contained(object: &mut Resource, wide: &mut RuleEvidence) -> Result<()
 /// Whether `wide` is the entry's peer, or a network with all addresses of the entry's rule.
 fn contains_peer(wide: &PeerRef, entry: &RuleEvidence) -> bool {
     let (networks, blocks) = (address_blocks(wide), address_blocks(&entry.peer));
-    let are_addresses = wide.name.is_none() && entry.selector.is_none() && !blocks.is_empty();
+    let are_addresses = wide.name.is_none()
+        && extended::of_evidence(entry).is_none()
+        && entry.selector.is_none()
+        && !blocks.is_empty();
     is_same_peer(wide, &entry.peer)
         || (are_addresses && blocks.iter().all(|it| networks.iter().any(|net| net.contains(it))))
 }
@@ -207,11 +216,19 @@ fn learned_peers(entry: &RuleEvidence) -> Option<Vec<NetworkPolicyPeer>> {
     is_known.then(|| blocks.iter().map(block_peer).collect())
 }
 
+/// Adds the extended rule of `entry`, or else rules for `peers` with its port.
 fn add_rules(
     object: &mut Resource,
-    peers: Vec<NetworkPolicyPeer>,
-    port: &NetworkPolicyPort,
+    entry: &RuleEvidence,
+    peers: Option<Vec<NetworkPolicyPeer>>,
 ) -> Result<(), RefusalReason> {
+    let port = port_of(entry);
+    if let Some((target, rules)) = extended::of_evidence(entry).zip(object.extended_rules_mut()) {
+        extended::add(rules, &target, port);
+        return Ok(());
+    }
+    let peers =
+        peers.ok_or_else(|| RefusalReason::UnknownPeer { rule: RuleKey::of(entry).to_string() })?;
     let direction = object.direction().ok_or(RefusalReason::NoDirection)?;
     let added = object.edit_network_rules(direction, |rules| {
         for peer in peers {

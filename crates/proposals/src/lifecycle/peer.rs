@@ -5,6 +5,8 @@ use std::net::IpAddr;
 use ipnet::IpNet;
 use netenf_api::{Direction, PeerRef, Provenance, RuleEvidence, Violation};
 
+use crate::backend::extended;
+
 /// The peer of the policy's workload in a violation.
 pub fn violation_peer(violation: &Violation) -> &PeerRef {
     match violation.direction {
@@ -30,13 +32,16 @@ pub(crate) fn is_same_peer(one: &PeerRef, other: &PeerRef) -> bool {
     one == other
 }
 
-/// Whether the peer of a rule is the same as `peer`, or a network that contains all of its
-/// addresses.
+/// Whether the peer of a rule is the same as `peer`, a network that contains all of its
+/// addresses, or a name, pattern or entity that stands for it.
 pub(crate) fn is_same_or_wider(rule: &PeerRef, peer: &PeerRef) -> bool {
     let (ranges, addresses) = (address_blocks(rule), address_blocks(peer));
     let contains = |address| ranges.iter().any(|range: &IpNet| range.contains(address));
     let has_same_name = (&rule.namespace, &rule.name) == (&peer.namespace, &peer.name);
-    is_same_peer(rule, peer)
+    let is_named = extended::of_rule(rule, None)
+        .is_some_and(|wide| extended::for_peer(peer, None).iter().any(|own| wide.contains(own)));
+    is_named
+        || is_same_peer(rule, peer)
         || (has_same_name && !addresses.is_empty() && addresses.iter().all(contains))
 }
 

@@ -93,9 +93,18 @@ pub enum RefusalReason {
     /// The client of a node port needs rules for the pods behind it.
     #[error("it goes to a node port, and needs a rule for the pods behind it")]
     NodePort,
-    /// Cilium's proxy has an identity of its own, which neither selectors nor addresses match.
-    #[error("no NetworkPolicy matches the proxy of Cilium's Ingress and Gateway API")]
-    IngressProxy,
+    /// The peer has an identity of its own, which neither selectors nor addresses match.
+    #[error("no selector or address of a NetworkPolicy matches this peer")]
+    IsEntity,
+    /// The entry has no domain name that a rule can have.
+    #[error("no valid domain name of {id} is known")]
+    NoName {
+        /// Id of the entry.
+        id: String,
+    },
+    /// Names are known of servers only.
+    #[error("only an egress rule can have a domain name")]
+    NameOfClient,
     /// The source did not report the port.
     #[error("the port of {id} is not known")]
     NoPort {
@@ -305,8 +314,9 @@ impl RefusalReason {
             Self::NodePort => {
                 "let the client call the Service by its name, or add a rule for the pods of the Service to the spec"
             }
-            Self::IngressProxy => {
-                "allow it with a CiliumNetworkPolicy and fromEntities: [ingress], then promote with --accept-uncovered"
+            Self::IsEntity => "allow it without a flag, which writes an extended rule",
+            Self::NoName { .. } => {
+                "allow it by its addresses, or turn on names as kubectl netenf learn says and let it connect again"
             }
             Self::NoPort { .. } => "write the rule into the spec by hand, with its port",
             Self::NoAddress { .. } => "find out its network, and allow that with --cidr",
@@ -321,7 +331,7 @@ impl RefusalReason {
             Self::OutsideBlocks { .. } => {
                 "give a wider CIDR or more of them, or allow the addresses themselves"
             }
-            Self::LeftOut { .. } => "allow it as addresses, or as a CIDR",
+            Self::NameOfClient | Self::LeftOut { .. } => "allow it as addresses, or as a CIDR",
             Self::NamesIdentities => "allow it as a peer, or its port for everyone with --any",
             Self::DeniedElsewhere { .. } => "change that policy; status.violations names it",
             Self::NoDirection => "set spec.direction",

@@ -4,13 +4,14 @@ use std::fmt;
 
 use netenf_api::{PeerRef, Protocol, RuleEvidence};
 use netenf_learn::PeerKind;
+use netenf_policy::ExtendedTarget;
 use serde::{Deserialize, Serialize};
 
 use super::locate;
 use super::peer::{display_name, is_same_peer};
 use super::refusal::{Refusal, RefusalReason};
 use super::resource::Resource;
-use crate::backend::rule;
+use crate::backend::{extended, rule};
 
 /// Identifies an evidence entry.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
@@ -81,9 +82,10 @@ pub(super) fn remove_rule(object: &mut Resource, key: &RuleKey) -> Result<(), Re
     if object.evidence()[position].refused {
         return Err(RefusalReason::AlreadyRefused { rule: key.to_string() });
     }
-    match object.capabilities().peers {
-        PeerKind::Network => remove_port(object, key)?,
-        PeerKind::Identity => remove_principal(object, key)?,
+    match (object.capabilities().peers, extended::of_evidence(&object.evidence()[position])) {
+        (PeerKind::Network, Some(target)) => remove_extended(object, key, &target)?,
+        (PeerKind::Network, None) => remove_port(object, key)?,
+        (PeerKind::Identity, _) => remove_principal(object, key)?,
     }
     object.evidence_mut()[position].refused = true;
     Ok(())
@@ -104,6 +106,21 @@ fn remove_port(object: &mut Resource, key: &RuleKey) -> Result<(), RefusalReason
         has_wider_rule
     });
     if has_wider_rule == Some(true) {
+        return Err(RefusalReason::WiderRule { rule: key.to_string() });
+    }
+    Ok(())
+}
+
+fn remove_extended(
+    object: &mut Resource,
+    key: &RuleKey,
+    target: &ExtendedTarget,
+) -> Result<(), RefusalReason> {
+    let port = rule::port(key.protocol, key.port, key.end_port);
+    let rules = object.extended_rules_mut().filter(|rules| extended::allows(rules, target, &port));
+    let rules = rules.ok_or_else(|| RefusalReason::UnknownRule { rule: key.to_string() })?;
+    extended::remove(rules, target, &port);
+    if extended::allows(rules, target, &port) {
         return Err(RefusalReason::WiderRule { rule: key.to_string() });
     }
     Ok(())

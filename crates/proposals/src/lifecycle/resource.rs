@@ -8,8 +8,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{
 };
 use netenf_api::metadata::IGNORED_ANNOTATION;
 use netenf_api::{
-    AcknowledgedViolation, Backend, Direction, Gap, Mode, RuleEvidence, Suggestion, TargetRef,
-    UncoveredPeer, Violation, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal,
+    AcknowledgedViolation, Backend, Direction, ExtendedRule, Gap, Mode, RuleEvidence, Suggestion,
+    TargetRef, UncoveredPeer, Violation, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal,
 };
 use netenf_learn::Capabilities;
 use netenf_objects::Diagnostic;
@@ -327,6 +327,16 @@ impl Resource {
         edit: impl FnOnce(&mut Vec<Rule>) -> T,
     ) -> Option<T> {
         self.body_mut()?.edit_network_rules(direction, edit)
+    }
+
+    /// The rules for peers that a `NetworkPolicy` cannot name.
+    pub fn extended_rules(&self) -> &[ExtendedRule] {
+        self.body().map(Body::extended_rules).unwrap_or_default()
+    }
+
+    /// The same rules, to change them; `None` if the backend has none.
+    pub(super) fn extended_rules_mut(&mut self) -> Option<&mut Vec<ExtendedRule>> {
+        self.body_mut()?.extended_rules()
     }
 
     /// The evidence, to change it.

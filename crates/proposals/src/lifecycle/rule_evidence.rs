@@ -14,7 +14,7 @@ use netenf_objects::translation;
 use super::peer::{address_blocks, is_same_peer};
 use super::resource::Resource;
 use crate::backend::network_policy::{named_namespace, normalize_peer, pod_peer};
-use crate::backend::{AllowedPeer, PeerAndPorts, rule};
+use crate::backend::{AllowedPeer, PeerAndPorts, extended, rule};
 use crate::policy_body::selects_all;
 
 /// One peer and port that a spec allows, with the evidence.
@@ -119,6 +119,21 @@ impl PeerEvidence<'_> {
     /// Positions of the peers in the spec that the evidence may be for.
     fn matching(&self, peers: &[PeerAndPorts]) -> Vec<usize> {
         let selector = self.entries.iter().find_map(|entry| entry.selector.as_ref());
+        if let Some(target) = extended::of_rule(self.peer, selector) {
+            let exact = self.fitting(
+                peers,
+                |peer| matches!(peer, AllowedPeer::Extended(own) if *own == target),
+            );
+            let is_wider = |peer: &AllowedPeer| {
+                matches!(peer, AllowedPeer::Extended(own) if own.contains(&target))
+                    || *peer == AllowedPeer::Any
+            };
+            return if exact.is_empty() {
+                self.fitting(peers, is_wider).into_iter().take(1).collect()
+            } else {
+                exact
+            };
+        }
         let Some((namespace, selector)) = self.peer.namespace.as_deref().zip(selector) else {
             return self.fitting(peers, |peer| peer.may_include(self.peer));
         };
@@ -224,7 +239,7 @@ impl AllowedPeer {
     fn selects(&self, pods: &LabelSelector) -> bool {
         match self {
             Self::Any => true,
-            Self::Principal(_) => false,
+            Self::Principal(_) | Self::Extended(_) => false,
             Self::Peer(peer) => {
                 peer.ip_block.is_none()
                     && peer.pod_selector.as_ref().is_none_or(|own| {
@@ -238,6 +253,10 @@ impl AllowedPeer {
     fn may_include(&self, other: &PeerRef) -> bool {
         match self {
             Self::Any => true,
+            Self::Extended(own) => {
+                other.address.is_none()
+                    && extended::for_peer(other, None).iter().any(|target| own.contains(target))
+            }
             Self::Principal(pattern) => other
                 .identity
                 .as_ref()

@@ -9,7 +9,7 @@ pub(crate) use crate::fixture::{istio_proposal, policy, proposal, time};
 /// The rules of an object, each as a line with its peers and ports.
 pub(crate) fn rules(object: &Resource) -> Vec<String> {
     match object.body().unwrap() {
-        Body::NetworkPolicy(spec) => kubernetes_rules(spec),
+        Body::NetworkPolicy(spec, _) => kubernetes_rules(spec),
         Body::AuthorizationPolicy(spec) => spec
             .rules
             .iter()

@@ -13,7 +13,7 @@ use super::locate;
 use super::peer::is_same_peer;
 use super::refusal::RefusalReason;
 use super::resource::Resource;
-use crate::backend::rule;
+use crate::backend::{extended, rule};
 use crate::convert::port_protocol;
 
 /// Replaces the ports of a peer with the range of the suggestion.
@@ -49,6 +49,14 @@ fn widen_spec(
     direction: Direction,
     suggestion: &Suggestion,
 ) -> Result<(), RefusalReason> {
+    let range = rule::port(suggestion.protocol, suggestion.port, suggestion.end_port);
+    if let Some((target, rules)) =
+        extended::of_rule(&suggestion.peer, None).zip(object.extended_rules_mut())
+    {
+        extended::remove_contained(rules, &target, &range);
+        extended::add(rules, &target, range);
+        return Ok(());
+    }
     let listed: Vec<_> = object
         .evidence()
         .iter()
@@ -59,7 +67,6 @@ fn widen_spec(
     let key = RuleKey { peer, protocol, port, end_port };
     let own = locate::find_rules(object, direction, &suggestion.peer, &listed);
     let positions = locate::only_rule(&own, || key.to_string())?.clone();
-    let range = rule::port(suggestion.protocol, suggestion.port, suggestion.end_port);
     object.edit_network_rules(direction, |rules| {
         for (number, position) in positions.iter().enumerate() {
             let ports = &mut rules[*position].ports;

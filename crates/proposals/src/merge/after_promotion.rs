@@ -159,6 +159,7 @@ pub(super) fn uncovered_rule(rule: &RuleEvidence) -> UncoveredPeer {
         peer: rule.peer.clone(),
         port: rule.port,
         selector: rule.selector.clone(),
+        extended_peer: None,
         protocol: rule.protocol,
         reason: UncoveredReason::Late,
         count: rule.count,

@@ -15,7 +15,7 @@ use netenf_learn::wording::pluralize;
 use netenf_learn::{Direction, Limits, name};
 use netenf_objects::time::{api_time, earlier, later};
 
-use crate::backend::{Body, network_policy};
+use crate::backend::{Body, extended, network_policy};
 use crate::render;
 
 /// What can still be added to a proposal, and what was left out.
@@ -173,6 +173,7 @@ pub(super) fn over_limit_item(identity: &str, peer: PeerRef, note: String) -> Un
         peer,
         port: None,
         selector: None,
+        extended_peer: None,
         protocol: Protocol::Other,
         reason: UncoveredReason::Truncated,
         count: 0,
@@ -196,6 +197,9 @@ fn count_ports(
             add(peer_text(peer), rule.ports.len());
         }
     }
+    for (target, ports) in extended::targets(body.extended_rules()) {
+        add(format!("{target:?}"), ports.len());
+    }
     for (identity, number) in body.identities() {
         add(identity.clone(), number);
     }
@@ -206,6 +210,7 @@ fn count_ports(
 fn peer_key(rule: &RulePeer) -> Option<String> {
     match rule {
         RulePeer::Account(account) => Some(account.to_string()),
+        RulePeer::Extended(target) => Some(format!("{target:?}")),
         RulePeer::Pods { .. } | RulePeer::Block(_) => {
             network_policy::render_peer(rule).as_ref().map(peer_text)
         }

@@ -7,8 +7,8 @@ use k8s_openapi::api::networking::v1::{NetworkPolicyPeer, NetworkPolicySpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use netenf_api::metadata::DERIVED_LABEL;
 use netenf_api::{
-    Direction, Provenance, RuleEvidence, TargetRef, UncoveredPeer, WorkloadNetworkPolicy,
-    WorkloadNetworkPolicyProposal, WorkloadNetworkPolicyProposalSpec,
+    Direction, ExtendedRule, Provenance, RuleEvidence, TargetRef, UncoveredPeer,
+    WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal, WorkloadNetworkPolicyProposalSpec,
 };
 use netenf_learn::name::short_hash;
 
@@ -18,7 +18,7 @@ use super::rule_match::RuleMatch;
 use super::status;
 use crate::backend::network_policy::{all_pods_peer, block_peer, pod_peer};
 use crate::backend::rule::{self, Rule};
-use crate::backend::{Body, BodyMut};
+use crate::backend::{Body, BodyMut, extended};
 use crate::condition::SELECTOR_INFERRED;
 use crate::lifecycle::peer::{address_blocks, is_same_peer, seen_note};
 use crate::lifecycle::port_of;
@@ -56,7 +56,7 @@ pub struct Declared {
 /// A declared rule.
 #[derive(Debug, Clone, PartialEq)]
 pub struct DeclaredRule {
-    /// The peer in the spec; `None` for a rule without peers.
+    /// The peer in the spec; `None` for a rule without peers, and for an extended one.
     pub peer: Option<NetworkPolicyPeer>,
     /// Its port, and where it is declared.
     pub evidence: RuleEvidence,
@@ -78,8 +78,8 @@ pub fn merge_proposal(
     declared: &Declared,
 ) -> WorkloadNetworkPolicyProposal {
     let mut proposal = stored.cloned().unwrap_or_else(|| empty_proposal(declared));
-    let spec = match BodyMut::of_proposal(&mut proposal.spec) {
-        Some(BodyMut::NetworkPolicy(spec)) => spec,
+    let (spec, more) = match BodyMut::of_proposal(&mut proposal.spec) {
+        Some(BodyMut::NetworkPolicy(spec, more)) => (spec, more),
         Some(BodyMut::AuthorizationPolicy(_)) | None => return proposal,
     };
     mark_derived(&mut proposal.metadata);
@@ -92,7 +92,7 @@ pub fn merge_proposal(
         status.selector = Some(declared.selector.clone());
         status.conditions.retain(|condition| condition.type_ != SELECTOR_INFERRED);
     }
-    mark_refused(&mut status.rules, &body(declared, spec));
+    mark_refused(&mut status.rules, &body(declared, spec, more));
     let mut rules = rule::take_rules(spec, declared.direction);
     for entry in status
         .rules
@@ -101,17 +101,21 @@ pub fn merge_proposal(
     {
         entry.refused = !is_written(&rules, written_peer(entry).as_ref(), entry);
     }
-    remove_undeclared(&mut rules, &mut status.rules, declared);
+    remove_undeclared((&mut rules, more), &mut status.rules, declared);
     rule::put_rules(spec, declared.direction, rules);
-    let before = body(declared, spec);
+    let before = body(declared, spec, more);
     let mut rules = rule::take_rules(spec, declared.direction);
     for new in &declared.rules {
         if !add_evidence(&mut status.rules, new).refused && !is_allowed(&before, &rules, new) {
-            add_rule(&mut rules, new);
+            match extended::of_evidence(&new.evidence) {
+                Some(target) => drop(extended::add(more, &target, port_of(&new.evidence))),
+                None => add_rule(&mut rules, new),
+            }
         }
     }
     rule::put_rules(spec, declared.direction, rules);
-    for item in status::remove_allowed(&body(declared, spec), &status.rules, &mut status.uncovered)
+    for item in
+        status::remove_allowed(&body(declared, spec, more), &status.rules, &mut status.uncovered)
     {
         status::add_evidence(&mut status.rules, item);
     }
@@ -119,7 +123,7 @@ pub fn merge_proposal(
     replace_items(
         &mut status.uncovered,
         declared.uncovered.clone(),
-        &body(declared, spec),
+        &body(declared, spec, more),
         &status.rules,
     );
     status.update_counts();
@@ -130,12 +134,12 @@ pub fn merge_proposal(
 /// them; what they lack is listed as uncovered.
 pub fn merge_policy(stored: &WorkloadNetworkPolicy, declared: &Declared) -> WorkloadNetworkPolicy {
     let mut policy = stored.clone();
-    let spec = match Body::of_policy(&stored.spec) {
-        Some(Body::NetworkPolicy(spec)) => spec,
+    let (spec, more) = match Body::of_policy(&stored.spec) {
+        Some(Body::NetworkPolicy(spec, more)) => (spec, more),
         Some(Body::AuthorizationPolicy(_)) | None => return policy,
     };
     let (body, rules) =
-        (body(declared, spec), rule::take_rules(&mut spec.clone(), declared.direction));
+        (body(declared, spec, more), rule::take_rules(&mut spec.clone(), declared.direction));
     mark_derived(&mut policy.metadata);
     let status = policy.status.get_or_insert_default();
     status.rules.iter_mut().for_each(|entry| entry.declared_by.clear());
@@ -177,9 +181,9 @@ fn empty_proposal(declared: &Declared) -> WorkloadNetworkPolicyProposal {
     }
 }
 
-fn body(declared: &Declared, spec: &NetworkPolicySpec) -> PolicyBody {
+fn body(declared: &Declared, spec: &NetworkPolicySpec, more: &[ExtendedRule]) -> PolicyBody {
     let direction = learned_direction(declared.direction);
-    PolicyBody::new(&declared.namespace, direction, Some(Body::NetworkPolicy(spec)))
+    PolicyBody::new(&declared.namespace, direction, Some(Body::NetworkPolicy(spec, more)))
 }
 
 /// Whether an entry exists only because of manifests. The rules for DNS and the API server stay
@@ -196,7 +200,11 @@ fn is_only_declared(entry: &RuleEvidence, declared: &Declared) -> bool {
 }
 
 /// Removes the entries that only earlier manifests declared, and their rules.
-fn remove_undeclared(rules: &mut Vec<Rule>, entries: &mut Vec<RuleEvidence>, declared: &Declared) {
+fn remove_undeclared(
+    (rules, more): (&mut Vec<Rule>, &mut Vec<ExtendedRule>),
+    entries: &mut Vec<RuleEvidence>,
+    declared: &Declared,
+) {
     let is_stale = |entry: &mut RuleEvidence| {
         let was_declared = !std::mem::take(&mut entry.declared_by).is_empty();
         was_declared
@@ -210,13 +218,18 @@ fn remove_undeclared(rules: &mut Vec<Rule>, entries: &mut Vec<RuleEvidence>, dec
     };
     let stale: Vec<RuleEvidence> = entries.extract_if(.., is_stale).collect();
     for old in stale {
+        if let Some(target) = extended::of_evidence(&old) {
+            extended::remove(more, &target, &port_of(&old));
+            continue;
+        }
         let written = (written_peer(&old), port_of(&old));
         let blocks = address_blocks(&old.peer);
         let is_within = |entry: &RuleEvidence| {
             address_blocks(&entry.peer).iter().any(|own| blocks.iter().any(|it| it.contains(own)))
         };
         let needs_rule = |entry: &RuleEvidence| {
-            written_peer(entry) == written.0 || (entry.count > 0 && is_within(entry))
+            extended::of_evidence(entry).is_none()
+                && (written_peer(entry) == written.0 || (entry.count > 0 && is_within(entry)))
         };
         if entries
             .iter()
@@ -275,6 +288,9 @@ fn add_rule(rules: &mut Vec<Rule>, new: &DeclaredRule) {
 
 /// The peer that was written for an entry; `None` for a rule without peers.
 fn written_peer(entry: &RuleEvidence) -> Option<NetworkPolicyPeer> {
+    if extended::of_evidence(entry).is_some() {
+        return None;
+    }
     if let (Some(namespace), Some(selector)) = (&entry.peer.namespace, &entry.selector) {
         return Some(pod_peer(namespace, selector.clone()));
     }

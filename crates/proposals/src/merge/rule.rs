@@ -9,7 +9,7 @@ use netenf_learn::proposal::{Evidence, Proposal, Provenance, RulePeer};
 use super::capacity::Capacity;
 use super::rule_match::RuleMatch;
 use crate::backend::rule::{self, Rule};
-use crate::backend::{Body, BodyMut, network_policy};
+use crate::backend::{Body, BodyMut, extended, network_policy};
 use crate::policy_body::{self, PolicyBody};
 use crate::render::{self, has_same_peer_key};
 
@@ -149,6 +149,12 @@ pub(super) fn write_rules(
             (&learned.rule, BodyMut::of_proposal(spec))
         {
             body.add_identity(account, learned.port);
+        }
+    }
+    for (learned, _) in decided() {
+        if let RulePeer::Extended(target) = &learned.rule {
+            let port = rule::port(render::protocol(learned.protocol), Some(learned.port), None);
+            extended::add(&mut spec.extended_rules, target, port);
         }
     }
     // If nothing is written, the rules keep their exact form.

@@ -9,6 +9,7 @@ use ipnet::IpNet;
 use netenf_api::RuleEvidence;
 use netenf_learn::proposal::{self as learned, RulePeer};
 
+use crate::backend::extended;
 use crate::convert::port_protocol;
 use crate::lifecycle::peer::address_blocks;
 use crate::policy_body::{self, PolicyBody};
@@ -81,11 +82,22 @@ fn peers_overlap(decided: &RulePeer, learned: &RulePeer) -> bool {
             one == other || (one.prefix_len() > 0 && one.contains(other))
         }
         (RulePeer::Account(one), RulePeer::Account(other)) => one == other,
-        (RulePeer::Pods { .. } | RulePeer::Block(_) | RulePeer::Account(_), _) => false,
+        // A person who removes a pattern wants narrower rules too.
+        (RulePeer::Extended(one), RulePeer::Extended(other)) => one == other,
+        (
+            RulePeer::Pods { .. }
+            | RulePeer::Block(_)
+            | RulePeer::Account(_)
+            | RulePeer::Extended(_),
+            _,
+        ) => false,
     }
 }
 
 fn peers(rule: &RuleEvidence) -> Vec<RulePeer> {
+    if let Some(target) = extended::of_evidence(rule) {
+        return vec![RulePeer::Extended(target)];
+    }
     let peer = &rule.peer;
     if let (Some(namespace), Some(selector)) = (&peer.namespace, &rule.selector) {
         let namespace = Arc::from(namespace.as_str());

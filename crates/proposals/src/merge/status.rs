@@ -16,6 +16,7 @@ use super::capacity::{self, Capacity};
 use super::declared::{UNKNOWN_CLIENTS, is_declared};
 use super::rule::{RuleDecision, contains_port};
 use super::rule_match::RuleMatch;
+use crate::backend::extended;
 use crate::convert::port_protocol;
 use crate::lifecycle::peer::{is_added_for_network, is_same_or_wider, is_same_peer};
 use crate::policy_body::{self, PolicyBody};
@@ -84,7 +85,12 @@ fn add(known: &mut RuleEvidence, fresh: RuleEvidence) {
     }
     union(&mut known.services, fresh.services, MAX_SERVICES_AND_NOTES);
     add_notes(&mut known.notes, fresh.notes);
-    add_names(&mut known.peer.names, fresh.peer.names);
+    if known.peer.name.as_ref().is_some_and(|name| known.peer.names.contains(name)) {
+        let addresses = fresh.peer.address.into_iter().chain(fresh.peer.addresses);
+        union(&mut known.peer.addresses, addresses.collect(), MAX_LISTED);
+    } else if extended::of_evidence(known).is_none() {
+        add_names(&mut known.peer.names, fresh.peer.names);
+    }
     known.example = match (known.example.take(), fresh.example) {
         (Some(one), Some(other)) => {
             let order = |example: &netenf_api::ExampleConnection| {
@@ -167,6 +173,7 @@ fn add_item(known: &mut UncoveredPeer, fresh: UncoveredPeer) {
     // An attempt that was answered later counts as answered.
     known.reason = known.reason.min(fresh.reason);
     known.selector = known.selector.take().or(fresh.selector);
+    known.extended_peer = fresh.extended_peer;
     add_notes(&mut known.notes, fresh.notes);
     add_names(&mut known.peer.names, fresh.peer.names);
     if union(&mut known.peer.addresses, fresh.peer.addresses, MAX_LISTED) {
@@ -239,12 +246,21 @@ fn is_allowed(body: &PolicyBody, item: &UncoveredPeer) -> bool {
             return body.allows(&account, (protocol, port));
         }
     }
+    let targets = extended::for_peer(&item.peer, item.selector.as_ref());
+    let is_named = !targets.is_empty()
+        && targets
+            .into_iter()
+            .all(|target| body.allows(&RulePeer::Extended(target), (protocol, port)));
     let endpoints = endpoints(item);
-    !endpoints.is_empty()
-        && endpoints.iter().all(|endpoint| body.allows_endpoint(endpoint, (protocol, port)))
+    is_named
+        || !endpoints.is_empty()
+            && endpoints.iter().all(|endpoint| body.allows_endpoint(endpoint, (protocol, port)))
 }
 
 fn endpoints(item: &UncoveredPeer) -> Vec<Endpoint> {
+    if item.peer.kind.as_deref() == Some("Remote") {
+        return Vec::new();
+    }
     if let (Some(namespace), Some(selector)) = (&item.peer.namespace, &item.selector) {
         let selector = translation::selector(selector).0;
         let namespace = Arc::from(namespace.as_str());
@@ -297,7 +313,10 @@ pub(super) fn merge_suggestions(
             None => merged.push(one),
         }
     }
-    merged.retain(|one| ports(one, rules) > 0 && !is_accepted(one, rules, body));
+    // Patterns of names are suggested anew each time.
+    merged.retain(|one| {
+        one.end_port.is_some() && ports(one, rules) > 0 && !is_accepted(one, rules, body)
+    });
     merged.sort_by(|a, b| (&a.peer, a.protocol, &a.id).cmp(&(&b.peer, b.protocol, &b.id)));
     merged
 }

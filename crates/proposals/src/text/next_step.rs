@@ -5,6 +5,7 @@ use std::fmt;
 use netenf_api::{Direction, PeerRef, UncoveredPeer, UncoveredReason};
 use netenf_learn::PeerKind;
 
+use crate::backend::extended;
 use crate::convert::port_protocol;
 use crate::lifecycle::Resource;
 use crate::lifecycle::peer::{address_blocks, has_pods};
@@ -62,6 +63,18 @@ impl NextStep {
                 }
             };
         }
+        if let Some(offered) = &item.extended_peer {
+            return match &offered.domain_name {
+                Some(_) => Self {
+                    can_allow: true,
+                    ..allow("if it is needed, allow it by its name", " --name")
+                },
+                None => allow("if it is needed, allow it by an extended rule", ""),
+            };
+        }
+        if extended::of_rule(peer, item.selector.as_ref()).is_some() {
+            return allow("if it is needed, allow it by an extended rule", "");
+        }
         if has_pods(peer) {
             return Self {
                 can_allow: item.selector.is_some(),
@@ -80,6 +93,11 @@ impl NextStep {
                 " --cidr NETWORK",
             ),
         }
+    }
+
+    /// Whether it allows the item by its domain name.
+    pub fn is_by_name(&self) -> bool {
+        self.command.ends_with(" --name")
     }
 }
 
@@ -112,8 +130,18 @@ fn required_change(object: &Resource, item: &UncoveredPeer) -> Option<String> {
     if item.port.is_none() {
         return Some(format!("its port is not known: add a rule with the port to {rules}"));
     }
-    if item.notes.iter().any(|note| note.contains("CiliumNetworkPolicy")) {
-        return Some("write the CiliumNetworkPolicy that the note names".to_owned());
+    if item.extended_peer.is_none()
+        && item.notes.iter().any(|note| note.contains("Cilium") && note.contains("by address"))
+    {
+        return Some(
+            "no address matches it: if it is needed, allow it in a policy of the network plugin"
+                .to_owned(),
+        );
+    }
+    if item.peer.kind.as_deref() == Some("Remote") && item.selector.is_none() {
+        return Some(
+            "its labels are not known: add a rule with remotePods to spec.extendedRules".to_owned(),
+        );
     }
     let names_pods = object.capabilities().peers == PeerKind::Network && has_pods(&item.peer);
     let lacks_labels =

@@ -4,8 +4,11 @@ use ipnet::IpNet;
 use k8s_openapi::api::networking::v1::{IPBlock, NetworkPolicyPeer, NetworkPolicyPort};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
-use netenf_api::RuleEvidence;
+use netenf_api::{PeerRef, RuleEvidence};
+use netenf_policy::ExtendedTarget;
 
+use crate::backend::extended;
+use crate::convert;
 use crate::lifecycle::{AllowedPeer, MatchedEvidence, RuleWithEvidence};
 
 /// A unique name for each peer of a spec.
@@ -47,6 +50,14 @@ impl PeerNames {
 
 /// The workloads that were seen as the rule's peer; `None` if the rule also allows others.
 fn workload_names(rule: &RuleWithEvidence<'_>) -> Option<String> {
+    if let (
+        MatchedEvidence::Certain(all),
+        AllowedPeer::Extended(target @ ExtendedTarget::RemotePods(_)),
+    ) = (&rule.evidence, &rule.peer)
+    {
+        let own = all.iter().find(|entry| extended::of_evidence(entry).as_ref() == Some(target))?;
+        return Some(super::peer(&own.peer));
+    }
     let (MatchedEvidence::Certain(all), AllowedPeer::Peer(peer)) = (&rule.evidence, &rule.peer)
     else {
         return None;
@@ -77,6 +88,13 @@ fn peer_text(namespace: &str, peer: &AllowedPeer) -> String {
         AllowedPeer::Any => "everyone".to_owned(),
         AllowedPeer::Peer(peer) => network_policy_peer_text(namespace, peer),
         AllowedPeer::Principal(principal) => principal.clone(),
+        AllowedPeer::Extended(ExtendedTarget::RemotePods(remote)) => {
+            let pods = selector_text(&convert::selector(&remote.pods));
+            format!("{}/remote/{}{{{pods}}}", remote.namespace, remote.cluster)
+        }
+        AllowedPeer::Extended(target) => {
+            super::peer(&extended::evidence_peer(target, &PeerRef::default()))
+        }
     }
 }
 

@@ -1392,6 +1392,9 @@ pub struct ReportEdgesRequest {
     /// message without a window whose `sequence` is 0. The version 0 says that enforcing has a fault.
     #[prost(uint64, optional, tag = "10")]
     pub policy_version: ::core::option::Option<u64>,
+    /// Whether the agent enforces the extended rules of a NetworkPolicy. It is sent with `policy_version`.
+    #[prost(bool, tag = "11")]
+    pub enforces_extended_rules: bool,
 }
 /// The connections of an edge within a window that were decided alike.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

@@ -61,6 +61,7 @@ fn plan(own: &WorkloadNetworkPolicy) -> Vec<Step> {
         enforcer: Enforcer::Present { name: "Cilium" },
         dry_run: DryRunSupport::Unknown,
         reach: None,
+        extended: crate::ExtendedState::default(),
         missed_pods: &[],
         nodes: None,
         refusal: None,

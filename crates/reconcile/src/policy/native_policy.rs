@@ -74,6 +74,7 @@ fn metadata(stored: &NativePolicy, desired: &ObjectMeta) -> ObjectMeta {
     metadata.labels = (!labels.is_empty()).then_some(labels);
     let mut annotations = metadata.annotations.take().unwrap_or_default();
     annotations.remove(metadata::ISTIO_DRY_RUN_ANNOTATION);
+    annotations.remove(metadata::EXTENDED_RULES_ANNOTATION);
     annotations.extend(desired.annotations.clone().unwrap_or_default());
     metadata.annotations = (!annotations.is_empty()).then_some(annotations);
     let owners = desired.owner_references.iter().flatten();

@@ -23,7 +23,7 @@ impl NodeVersions {
         policy: &WorkloadNetworkPolicy,
         index: &Index,
     ) -> Self {
-        if let Some(Body::NetworkPolicy(spec)) = Body::of_policy(&policy.spec) {
+        if let Some(Body::NetworkPolicy(spec, _)) = Body::of_policy(&policy.spec) {
             let selector = translation::selector(&spec.pod_selector.clone().unwrap_or_default()).0;
             let namespace = policy.metadata.namespace.as_deref().unwrap_or_default().into();
             for node in index.nodes_of_pods(&namespace, &selector) {

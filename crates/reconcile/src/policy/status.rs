@@ -32,7 +32,10 @@ fn ready(
         (DesiredObject::OtherBackend, _) => {
             (ConditionStatus::False, ConditionReason::OtherBackend, other_backend(state))
         }
-        (DesiredObject::KeepStored { problem } | DesiredObject::Eased { problem, .. }, _) => {
+        (DesiredObject::KeepStored { problem, reason }, _) => {
+            (ConditionStatus::False, *reason, problem.clone())
+        }
+        (DesiredObject::Eased { problem, .. }, _) => {
             (ConditionStatus::False, ConditionReason::InvalidSpec, problem.clone())
         }
         (DesiredObject::Object(_), StoredObject::Foreign) => {
@@ -73,8 +76,8 @@ fn enforced(
         (_, Mode::Protect) if stored == StoredObject::Foreign => {
             (ConditionStatus::False, ConditionReason::ForeignObject, foreign(state))
         }
-        (DesiredObject::KeepStored { .. }, Mode::Protect) => {
-            (ConditionStatus::False, ConditionReason::InvalidSpec, last(kind, stored))
+        (DesiredObject::KeepStored { reason, .. }, Mode::Protect) => {
+            (ConditionStatus::False, *reason, last(kind, stored, *reason))
         }
         (
             DesiredObject::Absent | DesiredObject::Object(_) | DesiredObject::Eased { .. },
@@ -174,13 +177,15 @@ fn conflict(
     ConditionUpdate { type_: ConditionType::Conflict, status, reason, message }
 }
 
-fn last(kind: &str, stored: StoredObject<'_>) -> String {
+fn last(kind: &str, stored: StoredObject<'_>, reason: ConditionReason) -> String {
+    let problem =
+        if reason == ConditionReason::Unenforceable { "cannot be enforced" } else { "is invalid" };
     match stored {
         StoredObject::Own(own) if !own.is_dry_run() => {
-            format!("the spec is invalid; the {kind} of the last valid spec stays in force")
+            format!("the spec {problem}; the {kind} of the last valid spec stays in force")
         }
         StoredObject::Own(_) | StoredObject::Absent | StoredObject::Foreign => {
-            "the spec is invalid and nothing is enforced".to_owned()
+            format!("the spec {problem} and nothing is enforced")
         }
     }
 }

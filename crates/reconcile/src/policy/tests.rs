@@ -39,6 +39,7 @@ fn state<'a>(policy: &'a WorkloadNetworkPolicy, now: &'a Time) -> PolicyState<'a
         enforcer: PRESENT,
         dry_run: DryRunSupport::Unknown,
         reach: None,
+        extended: crate::ExtendedState::default(),
         missed_pods: &[],
         nodes: None,
         refusal: None,

@@ -167,7 +167,8 @@ fn uncovered_row(object: &Resource, item: &UncoveredPeer) -> Row {
 fn suggestion_row(suggestion: &Suggestion) -> Row {
     let Suggestion { id, peer, protocol, port, end_port, port_count, reason } = suggestion;
     let ports = port_name(*port, *end_port, *protocol);
-    let cells = [Cell::text(ports), Cell::Count(*port_count), Cell::Age(None), Cell::text("range")];
+    let form = if end_port.is_some() { "range" } else { "pattern" };
+    let cells = [Cell::text(ports), Cell::Count(*port_count), Cell::Age(None), Cell::text(form)];
     let mut row =
         row(Item::Suggestion(id.clone()), "suggested", Tone::Faint, peer_name(peer), cells);
     row.fields.ports.extend(port_range(*port, *end_port));

@@ -52,6 +52,9 @@ pub(super) fn resolve(model: &mut Model) {
     };
     let step = |row: &&Row| rule::next_step(model.objects.stored(key)?, row);
     let mut choices = Vec::new();
+    if rows.iter().all(|row| step(row).is_some_and(|step| step.is_by_name())) {
+        choices.push(('n', "Name", for_all(Decision::AllowName)));
+    }
     if rows.iter().filter_map(step).all(|step| step.can_allow) {
         choices.push(('a', "Allow", for_all(Decision::Allow)));
     }

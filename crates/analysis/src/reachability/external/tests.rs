@@ -17,7 +17,9 @@ fn word(endpoint: &Endpoint) -> String {
         Endpoint::Pod(pod) => format!("{} {:?}", pod.name.as_deref().unwrap_or("?"), pod.addresses),
         Endpoint::Node { name, addresses, .. } => format!("{name} {addresses:?}"),
         Endpoint::Address(address) => address.to_string(),
-        Endpoint::DomainName(_) | Endpoint::Unknown => unreachable!("addresses are meant"),
+        Endpoint::DomainName(_) | Endpoint::Foreign(_) | Endpoint::Unknown => {
+            unreachable!("addresses are meant")
+        }
     }
 }
 

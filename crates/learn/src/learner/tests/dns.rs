@@ -19,6 +19,7 @@ fn dns_rules(packets: &[Observation]) -> Vec<String> {
             }
             RulePeer::Block(block) => block.to_string(),
             RulePeer::Account(account) => account.to_string(),
+            RulePeer::Extended(target) => target.to_string(),
         };
         format!("{peer} {}/{:?} x{}", one.port, one.protocol, one.count)
     });

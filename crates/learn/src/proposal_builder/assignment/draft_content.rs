@@ -84,7 +84,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
     ) {
         let side = traffic.side(direction);
         let Assignment::Draft(rules) = self.assign(traffic, side) else { return };
-        let peer = peer::describe(self.learner, &self.groups, side.peer);
+        let peer = self.describe_peer(side);
         let mut details = self.details(entry);
         let notes = &self.learner.identities[side.peer as usize].notes;
         details.notes.extend(notes.iter().map(|note| Arc::from(*note)));
@@ -101,6 +101,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
                 details.is_ephemeral = self.is_ephemeral(traffic.destination, port);
                 let additional_ports = self.additional_ports(entry, side, port);
                 let is_dns = self.is_dns(side, port);
+                details.addresses.extend(peer.address);
                 for rule in rules {
                     let peer = peer::with_rule_address(&peer, &rule);
                     dns_rules.extend(is_dns.then(|| DnsRule::new(&rule, &peer, port)));
@@ -125,8 +126,8 @@ impl<D: ClusterLookup> Assigner<'_, D> {
                 details.notes.extend(note.map(Arc::from));
                 let tunnel = traffic.port.and_then(|port| self.tunnel(side, port));
                 details.notes.extend(tunnel.map(|tunnel| Arc::from(tunnel.note())));
-                details.rule = self.pods_rule(side.peer);
-                let (key, details) = self.uncovered_entry(entry, side.peer, peer, details);
+                details.rule = self.pods_rule(side.peer).or_else(|| self.offered_rule(side));
+                let (key, details) = self.uncovered_entry(entry, side, peer, details);
                 draft.add_uncovered(key, details);
             }
             (PeerRules::Rules(..) | PeerRules::Dns(_), None) => {}
@@ -191,15 +192,15 @@ impl<D: ClusterLookup> Assigner<'_, D> {
     pub(super) fn uncovered_entry(
         &self,
         entry: u32,
-        identity: u32,
+        side: Side,
         mut peer: Peer,
         mut details: TrafficDetails,
     ) -> (UncoveredKey, TrafficDetails) {
+        let identity = side.peer;
         if peer.kind.as_deref() == Some("External") {
             details.addresses.extend(peer.address);
-            let names = peer::dns_names(self.learner, &self.groups, identity);
-            if let Some(first) = names.first().or(peer.names.first()).cloned() {
-                details.names.extend(names);
+            if let Some(first) = peer.names.first().cloned() {
+                details.names.extend(peer.names);
                 peer.address = None;
                 peer.names = vec![first];
             }

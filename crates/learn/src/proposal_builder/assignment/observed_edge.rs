@@ -53,10 +53,15 @@ impl<D: ClusterLookup> Assigner<'_, D> {
                 || Arc::new(peer::observed_endpoint(self.learner, &self.groups, identity));
             Arc::clone(endpoints.entry(identity).or_insert_with(observed))
         };
+        let (source, mut destination) = (endpoint(key.source), endpoint(key.destination));
+        let ids = (key.source, key.destination);
+        if let Some(names) = peer::names_for_client(self.learner, &self.groups, ids) {
+            Arc::make_mut(&mut destination).peer.names = names;
+        }
         let outcome = sides.better();
         Some(ObservedEdge {
-            source: endpoint(key.source),
-            destination: endpoint(key.destination),
+            source,
+            destination,
             protocol: key.protocol,
             port: key.port,
             port_names: self.port_names(key),

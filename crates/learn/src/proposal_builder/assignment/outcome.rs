@@ -136,8 +136,8 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         let mut details = self.details(entry);
         details.reason = traffic.reason.or(Some(reason));
         details.notes.extend(note.map(Arc::from));
-        let peer = peer::describe(self.learner, &self.groups, side.peer);
-        let (key, details) = self.uncovered_entry(entry, side.peer, peer, details);
+        let peer = self.describe_peer(side);
+        let (key, details) = self.uncovered_entry(entry, side, peer, details);
         let subject = peer::describe(self.learner, &self.groups, side.subject);
         unassigned.add(subject, direction, key, details);
     }
@@ -167,7 +167,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
     }
 
     fn first_rule(&self, traffic: &TrafficSummary, direction: Direction) -> Option<RulePeer> {
-        match self.rules_for_peer(traffic.side(direction).peer, direction, traffic.port) {
+        match self.rules_for_peer(traffic.side(direction), traffic.port) {
             PeerRules::Rules(rules, _) | PeerRules::Dns(rules) => rules.into_iter().next(),
             PeerRules::Uncovered(..) => None,
         }

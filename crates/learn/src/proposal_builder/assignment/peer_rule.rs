@@ -5,8 +5,8 @@ use std::net::IpAddr;
 use ipnet::IpNet;
 use netenf_policy::{Protocol, Selector};
 
-use super::Assigner;
 use super::dns_rule::dns_rule;
+use super::{Assigner, Side};
 use crate::cluster_dns;
 use crate::cluster_lookup::{ApiServerTarget, ClusterLookup};
 use crate::config::{ExternalPeers, PeerKind, PeerScope};
@@ -18,14 +18,11 @@ use crate::resolve::is_link_local;
 
 const METADATA_NOTE: &str = "cloud metadata: hands out credentials";
 
-/// What to write for peers that Cilium does not match by address.
-const TO_API_SERVER_NOTE: &str = "Cilium matches no node by address: allow the API server with a CiliumNetworkPolicy and toEntities: [kube-apiserver]";
-const FROM_API_SERVER_NOTE: &str = "Cilium matches no node by address: allow the API server with a CiliumNetworkPolicy and fromEntities: [kube-apiserver]";
-const TO_NODE_NOTE: &str = "Cilium matches no node by address: allow nodes with a CiliumNetworkPolicy and toEntities: [host, remote-node]";
-const FROM_NODE_NOTE: &str = "Cilium matches no node by address: allow nodes with a CiliumNetworkPolicy and fromEntities: [host, remote-node]";
-const TO_HOST_NOTE: &str = "the address belongs to the pod's own node, which Cilium does not match by address: allow it with a CiliumNetworkPolicy and toEntities: [host]";
-const FROM_INGRESS_NOTE: &str = "no NetworkPolicy selects the proxy of Cilium's Ingress and Gateway API: allow it with a CiliumNetworkPolicy and fromEntities: [ingress]";
-const TO_INGRESS_NOTE: &str = "no NetworkPolicy selects the proxy of Cilium's Ingress and Gateway API: allow it with a CiliumNetworkPolicy and toEntities: [ingress]";
+/// Why addresses do not help on Cilium.
+const NODE_NOTE: &str = "Cilium matches no node by address";
+const HOST_NOTE: &str =
+    "the address belongs to the pod's own node, which Cilium does not match by address";
+const INGRESS_NOTE: &str = "no NetworkPolicy selects the proxy of Cilium's Ingress and Gateway API";
 
 /// The rules that can allow a peer.
 pub(super) enum PeerRules {
@@ -38,12 +35,8 @@ pub(super) enum PeerRules {
 
 impl<D: ClusterLookup> Assigner<'_, D> {
     /// The rules that can allow the peer.
-    pub(super) fn rules_for_peer(
-        &self,
-        peer: u32,
-        direction: Direction,
-        port: Option<RulePort>,
-    ) -> PeerRules {
+    pub(super) fn rules_for_peer(&self, side: Side, port: Option<RulePort>) -> PeerRules {
+        let Side { peer, direction, .. } = side;
         let identity = &self.learner.identities[peer as usize].identity;
         let backend = self.learner.config.backend;
         if backend.peers == PeerKind::Identity && !matches!(identity, Identity::Account(_)) {
@@ -59,27 +52,19 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             }
             Identity::Account(account) => observed(RulePeer::Account(account.clone())),
             Identity::Node { workload: Some(_), .. } => {
-                PeerRules::Uncovered(Reason::HostNetwork, self.node_note(direction))
+                PeerRules::Uncovered(Reason::HostNetwork, self.node_note())
             }
             Identity::Node { name, workload: None } => match self.dns_address(name) {
                 Some(address) if is_dns_query(direction, port, cluster_dns::PORT) => {
                     PeerRules::Dns(vec![RulePeer::Block(IpNet::from(address))])
                 }
                 _ if direction == Direction::Egress && name.parse().is_ok_and(is_link_local) => {
-                    PeerRules::Uncovered(Reason::Node, Some(TO_HOST_NOTE))
+                    PeerRules::Uncovered(Reason::Node, Some(HOST_NOTE))
                 }
-                Some(_) | None => PeerRules::Uncovered(Reason::Node, self.node_note(direction)),
+                Some(_) | None => PeerRules::Uncovered(Reason::Node, self.node_note()),
             },
-            Identity::Router { .. } => {
-                PeerRules::Uncovered(Reason::Node, self.node_note(direction))
-            }
-            Identity::IngressProxy => {
-                let note = match direction {
-                    Direction::Egress => TO_INGRESS_NOTE,
-                    Direction::Ingress => FROM_INGRESS_NOTE,
-                };
-                PeerRules::Uncovered(Reason::NoSelector, Some(note))
-            }
+            Identity::Router { .. } => PeerRules::Uncovered(Reason::Node, self.node_note()),
+            Identity::IngressProxy => PeerRules::Uncovered(Reason::NoSelector, Some(INGRESS_NOTE)),
             Identity::NodePort { .. } => PeerRules::Uncovered(Reason::NodePort, None),
             Identity::ApiServer => self.rules_for_api_server(peer, direction, port),
             Identity::External(address) if is_link_local(*address) || is_metadata(*address) => {
@@ -87,9 +72,9 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             }
             Identity::External(address) => match self.learner.config.external {
                 ExternalPeers::Addresses => observed(RulePeer::Block(IpNet::from(*address))),
-                ExternalPeers::Uncovered => PeerRules::Uncovered(Reason::External, None),
+                ExternalPeers::Names | ExternalPeers::Uncovered => self.rules_by_name(side),
             },
-            Identity::DnsName(_) => PeerRules::Uncovered(Reason::External, None),
+            Identity::DnsName(_) => self.rules_by_name(side),
             Identity::Network(network) => {
                 PeerRules::Uncovered(Reason::NoAddress, Some(network_note(network)))
             }
@@ -141,15 +126,11 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         let is_own_port =
             |target: &ApiServerTarget| port.is_none_or(|(_, port)| port == target.port);
         if direction == Direction::Egress && known.is_some_and(|target| !is_own_port(target)) {
-            return PeerRules::Uncovered(Reason::Node, self.node_note(direction));
+            return PeerRules::Uncovered(Reason::Node, self.node_note());
         }
         let addresses = known.map(|target| &*target.addresses).unwrap_or_default();
         if self.is_unmatched_node(peer, addresses) {
-            let note = match direction {
-                Direction::Egress => TO_API_SERVER_NOTE,
-                Direction::Ingress => FROM_API_SERVER_NOTE,
-            };
-            return PeerRules::Uncovered(Reason::ApiServer, Some(note));
+            return PeerRules::Uncovered(Reason::ApiServer, Some(NODE_NOTE));
         }
         if direction == Direction::Ingress || addresses.is_empty() {
             return PeerRules::Uncovered(Reason::ApiServer, None);
@@ -161,7 +142,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
     /// Whether one of the API server's addresses belongs to a node and the network plugin does not
     /// match nodes by address. If no plugin is known, one that reports the address as a node's is
     /// Cilium.
-    fn is_unmatched_node(&self, peer: u32, addresses: &[IpAddr]) -> bool {
+    pub(super) fn is_unmatched_node(&self, peer: u32, addresses: &[IpAddr]) -> bool {
         let is_reported = self.learner.identities[peer as usize].is_node_address;
         let cluster = &self.learner.cluster;
         cluster.address_matching().map_or(is_reported, |matching| {
@@ -170,14 +151,10 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         })
     }
 
-    /// What to write instead of an address for a node, if the network plugin does not match nodes
-    /// by address.
-    fn node_note(&self, direction: Direction) -> Option<&'static str> {
+    /// A note if the network plugin does not match nodes by address.
+    fn node_note(&self) -> Option<&'static str> {
         let matching = self.learner.cluster.address_matching()?;
-        (!matching.nodes).then_some(match direction {
-            Direction::Egress => TO_NODE_NOTE,
-            Direction::Ingress => FROM_NODE_NOTE,
-        })
+        (!matching.nodes).then_some(NODE_NOTE)
     }
 
     /// The address of the node that `name` is, if the DNS cache on each node answers there.

@@ -21,7 +21,7 @@ fn describe(endpoint: &Endpoint) -> String {
         }
         Endpoint::Address(address) => address.to_string(),
         Endpoint::DomainName(name) => name.to_string(),
-        Endpoint::Unknown => "unknown".to_owned(),
+        Endpoint::Foreign(_) | Endpoint::Unknown => "unknown".to_owned(),
     }
 }
 

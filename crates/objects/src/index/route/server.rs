@@ -199,6 +199,6 @@ fn with_addresses(endpoint: Endpoint, is_wanted: impl Fn(&IpAddr) -> bool) -> Op
             Some(Endpoint::Node { name, labels, addresses: wanted(addresses)? })
         }
         Endpoint::Address(address) => is_wanted(&address).then_some(Endpoint::Address(address)),
-        Endpoint::DomainName(_) | Endpoint::Unknown => Some(endpoint),
+        Endpoint::DomainName(_) | Endpoint::Foreign(_) | Endpoint::Unknown => Some(endpoint),
     }
 }

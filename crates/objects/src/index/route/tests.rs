@@ -53,7 +53,9 @@ fn describe(route: Option<Result<Route, NoRoute>>) -> String {
         Endpoint::Pod(pod) => format!("{}:{}", pod.name.as_deref().unwrap_or("any"), server.port),
         Endpoint::Node { name, .. } => format!("{name}:{}", server.port),
         Endpoint::Address(address) => format!("{address}:{}", server.port),
-        Endpoint::DomainName(_) | Endpoint::Unknown => panic!("not a server"),
+        Endpoint::DomainName(_) | Endpoint::Foreign(_) | Endpoint::Unknown => {
+            panic!("not a server")
+        }
     };
     match route {
         None => "not forwarded".to_owned(),

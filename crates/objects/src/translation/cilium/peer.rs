@@ -235,9 +235,12 @@ fn entities(items: &[Field<'_>], lookup: &dyn Lookup) -> Result<Condition, Probl
         conditions.push(match name {
             "host" | "remote-node" if has_all_nodes => continue,
             "all" => Condition::ALWAYS,
-            "cluster" | "cluster-mesh" => {
-                Condition::any([any_pod(), any_node(), api_server_outside(lookup)])
-            }
+            "cluster" | "cluster-mesh" => Condition::any([
+                any_pod(),
+                any_node(),
+                api_server_outside(lookup),
+                Condition::IngressProxy,
+            ]),
             _ => reserved(name, lookup)
                 .ok_or_else(|| item.problem(format!("{name:?} is not an entity")))?,
         });
@@ -260,8 +263,9 @@ fn reserved(name: &str, lookup: &dyn Lookup) -> Option<Condition> {
         "world-ipv4" => family("0.0.0.0/0"),
         "world-ipv6" => family("::/0"),
         "kube-apiserver" => Condition::any([api_server_nodes(lookup), api_server_outside(lookup)]),
+        "ingress" => Condition::IngressProxy,
         // These are Cilium's own endpoints, and pods that it does not manage yet.
-        "init" | "ingress" | "health" | "unmanaged" | "none" => Condition::NEVER,
+        "init" | "health" | "unmanaged" | "none" => Condition::NEVER,
         _ => return None,
     })
 }

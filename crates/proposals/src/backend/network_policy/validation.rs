@@ -47,7 +47,7 @@ fn validate_rule(
     }
 }
 
-fn validate_port(path: &str, port: &NetworkPolicyPort, findings: &mut Findings) {
+pub(crate) fn validate_port(path: &str, port: &NetworkPolicyPort, findings: &mut Findings) {
     if let Some(protocol) = &port.protocol
         && !matches!(protocol.as_str(), "TCP" | "UDP" | "SCTP")
     {

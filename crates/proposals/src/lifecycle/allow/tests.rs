@@ -310,7 +310,7 @@ fn takes_the_direction_from_the_violation() {
     own.status.as_mut().unwrap().violations[1].source.name = None;
     let allowed = allow(&own.into(), "k7m2side", &AllowScope::Addresses).unwrap();
     assert_eq!(rules(&allowed.object), [DB, "192.0.2.7/32 443/TCP"]);
-    let Some(crate::backend::Body::NetworkPolicy(spec)) = allowed.object.body() else {
+    let Some(crate::backend::Body::NetworkPolicy(spec, _)) = allowed.object.body() else {
         unreachable!("the backend is kubernetes")
     };
     assert_eq!(spec.ingress.as_ref().unwrap().len(), 1);

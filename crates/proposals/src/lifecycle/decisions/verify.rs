@@ -6,7 +6,7 @@ use netenf_api::{PeerRef, Provenance, RuleEvidence};
 
 use super::{Decisions, find_rule};
 use crate::lifecycle::candidate;
-use crate::lifecycle::peer::{address_blocks, is_same_peer};
+use crate::lifecycle::peer::{address_blocks, is_same_or_wider, is_same_peer};
 use crate::lifecycle::resource::Resource;
 
 /// The count, and the first and last time, of an entry of the status.
@@ -94,6 +94,6 @@ fn has_port(rule: &RuleEvidence, port: Option<u16>) -> bool {
 /// Whether a rule for `rule` allows `peer`, or may because it names addresses and `peer` has none.
 fn may_include(rule: &PeerRef, peer: &PeerRef) -> bool {
     let (blocks, seen) = (address_blocks(rule), address_blocks(peer));
-    is_same_peer(rule, peer)
+    is_same_or_wider(rule, peer)
         || blocks.iter().any(|block| seen.is_empty() || seen.iter().any(|own| block.contains(own)))
 }

@@ -169,6 +169,7 @@ fn evidence() -> impl Strategy<Value = RuleEvidence> {
 fn uncovered() -> impl Strategy<Value = UncoveredPeer> {
     (tricky(), peer_ref(), option::of(selector()), any::<bool>()).prop_map(
         |(id, peer, selector, accepted)| UncoveredPeer {
+            extended_peer: None,
             id,
             peer,
             port: Some(443),

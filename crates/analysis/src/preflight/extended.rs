@@ -1,0 +1,63 @@
+//! Checks that the cluster's enforcer can enforce the extended rules. This cannot be accepted: the
+//! connections of a rule that is not enforced would be denied.
+
+use netenf_api::{ConditionReason, ConditionType};
+use netenf_learn::wording::list_some;
+use netenf_objects::Enforcer;
+use netenf_policy::ExtendedTarget;
+use netenf_proposals::backend::extended;
+use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::native_policy::unenforceable_targets;
+
+use super::cluster::warning;
+use super::{Check, CheckName, CheckResult, PreflightInput, failure, item};
+
+const NAME: CheckName = CheckName::ExtendedRules;
+
+/// How many addresses of one rule are listed.
+const MAX_ADDRESSES: usize = 4;
+
+pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
+    let rules = Some(input.object.extended_rules()).filter(|rules| !rules.is_empty())?;
+    let unenforceable =
+        input.enforcer.extended_support().map(|support| unenforceable_targets(rules, support));
+    let details = unenforceable.iter().flatten().map(|target| describe(input.object, target));
+    let enforcer =
+        if let Enforcer::Present { name } = input.enforcer { name } else { "the cluster" };
+    if let Some(check) =
+        warning(NAME, &format!("rules that {enforcer} cannot enforce"), details.collect())
+    {
+        let hint = "change each to a CIDR in kubectl netenf review, or roll back and allow the peer with --addresses or --cidr";
+        return Some(Check { result: CheckResult::Fail, hint: Some(hint.to_owned()), ..check });
+    }
+    // The agent also knows the versions of the node agents.
+    let condition = input.object.condition(ConditionType::WouldDeny.as_str());
+    if let Some(condition) = condition
+        .filter(|own| input.is_live && own.reason == ConditionReason::Unenforceable.as_str())
+    {
+        let hint = "do what the agent says, and promote again";
+        return Some(failure(NAME, format!("the agent reports: {}", condition.message), hint));
+    }
+    Some(match unenforceable {
+        Some(_) => item(NAME, CheckResult::Pass, format!("{enforcer} enforces the extended rules")),
+        None => {
+            let message = "only Cilium and netenf's node agents enforce extended rules, and the enforcer is unknown";
+            item(NAME, CheckResult::Warn, message.to_owned())
+        }
+    })
+}
+
+/// The peer of a rule, with the addresses that could take its place.
+fn describe(object: &Resource, target: &ExtendedTarget) -> String {
+    let own = object.evidence().iter().filter(|entry| {
+        extended::of_rule(&entry.peer, entry.selector.as_ref())
+            .is_some_and(|own| target.contains(&own))
+    });
+    let mut addresses: Vec<&String> = own.flat_map(|entry| &entry.peer.addresses).collect();
+    addresses.sort();
+    addresses.dedup();
+    if addresses.is_empty() {
+        return target.to_string();
+    }
+    format!("{target}, seen at {}", list_some(addresses, MAX_ADDRESSES))
+}

@@ -1,0 +1,93 @@
+//! The extended rules of a policy: whether they can be enforced, and the companion that holds them
+//! for Cilium.
+
+use std::sync::Arc;
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use netenf_learn::wording::list_some;
+use netenf_policy::ExtendedSupport;
+use netenf_proposals::native_policy::{ExtendedEnforcer, NativePolicy};
+
+use super::{DesiredObject, PolicyState, StoredObject, native_policy, policy_key};
+use crate::Step;
+
+/// What the cluster shows about the enforcement of a policy's extended rules.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct ExtendedState<'a> {
+    /// What enforces them.
+    pub enforcer: ExtendedEnforcer<'a>,
+    /// The `CiliumNetworkPolicy` with the policy's namespace and name, whoever created it.
+    pub companion: Option<&'a NativePolicy>,
+    /// The nodes whose agents enforce policies, and do not know extended rules.
+    pub outdated_nodes: &'a [Arc<str>],
+}
+
+impl PolicyState<'_> {
+    /// Why the extended rules cannot be enforced, with the next step. Without them, the
+    /// `NetworkPolicy` would deny too much.
+    pub(super) fn obstacle(&self) -> Option<String> {
+        let rules = Some(&self.policy.spec.extended_rules).filter(|rules| !rules.is_empty())?;
+        let ExtendedState { enforcer, companion, outdated_nodes } = self.extended;
+        let of_enforcer = match enforcer.support {
+            None => Some(
+                "no enforcer of extended rules was found; they need Cilium, or kubectl netenf install --enforce".to_owned(),
+            ),
+            Some(ExtendedSupport::NodeAgent) if !outdated_nodes.is_empty() => Some(format!(
+                "the node agents on {} are too old for extended rules; upgrade them with kubectl netenf install",
+                list_some(outdated_nodes, 3)
+            )),
+            Some(ExtendedSupport::Cilium) if self.find(companion) == StoredObject::Foreign => {
+                let key = policy_key(self.policy);
+                Some(format!(
+                    "CiliumNetworkPolicy {}/{} does not belong to this policy; rename or delete it",
+                    key.namespace, key.name
+                ))
+            }
+            Some(_) => None,
+        };
+        of_enforcer.or_else(|| enforcer.obstacle(rules))
+    }
+
+    /// The write that the companion needs, if any. `companion` is the one for `desired`.
+    pub(super) fn companion_step(
+        &self,
+        desired: &DesiredObject,
+        companion: Option<NativePolicy>,
+    ) -> Option<Step> {
+        let desired = match (desired, companion) {
+            (DesiredObject::Object(_), _) if self.stored() == StoredObject::Foreign => {
+                DesiredObject::Absent
+            }
+            (DesiredObject::Object(_), Some(companion)) => {
+                DesiredObject::Object(Box::new(self.with_second_owner(companion)))
+            }
+            (DesiredObject::Object(_) | DesiredObject::Eased { .. }, _) => DesiredObject::Absent,
+            (kept, _) => kept.clone(),
+        };
+        native_policy::write_step(
+            &desired,
+            self.find(self.extended.companion),
+            self.policy.spec.mode,
+        )
+    }
+
+    /// Makes the `NetworkPolicy` an owner too, so that the garbage collector deletes the companion
+    /// after it.
+    fn with_second_owner(&self, mut companion: NativePolicy) -> NativePolicy {
+        if let StoredObject::Own(native) = self.stored()
+            && let Some(uid) = native.metadata.uid.clone()
+        {
+            companion.metadata.owner_references.get_or_insert_default().push(OwnerReference {
+                api_version: native.kind.api_version().to_owned(),
+                kind: native.kind.as_str().to_owned(),
+                name: native.metadata.name.clone().unwrap_or_default(),
+                uid,
+                ..OwnerReference::default()
+            });
+        }
+        companion
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,126 @@
+use netenf_api::metadata::EXTENDED_RULES_ANNOTATION;
+use netenf_api::{Backend, Mode, WorkloadNetworkPolicy};
+use netenf_objects::Enforcer;
+use netenf_objects::istio::DryRunSupport;
+use netenf_proposals::native_policy::NativePolicyKind;
+use rstest::rstest;
+use serde_json::json;
+
+use super::*;
+use crate::sample::{self, described, foreign, now};
+use crate::{ManagedObject, reconcile_policy};
+
+fn policy(mode: Mode, entities: &[&str]) -> WorkloadNetworkPolicy {
+    let mut policy = sample::policy(Backend::Kubernetes, mode);
+    let rules = entities
+        .iter()
+        .map(|entity| json!({"peer": {"entity": entity}, "ports": [{"port": 8080}]}));
+    policy.spec.extended_rules = serde_json::from_value(rules.collect()).unwrap();
+    policy
+}
+
+fn enforced_by(support: ExtendedSupport) -> ExtendedState<'static> {
+    ExtendedState {
+        enforcer: ExtendedEnforcer { support: Some(support), api_server: &[] },
+        ..ExtendedState::default()
+    }
+}
+
+fn plan(
+    policy: &WorkloadNetworkPolicy,
+    native: Option<&NativePolicy>,
+    extended: ExtendedState<'_>,
+) -> Vec<Step> {
+    reconcile_policy(&PolicyState {
+        policy,
+        native,
+        backend: Backend::Kubernetes,
+        enforcer: Enforcer::Present { name: "a plugin" },
+        extended,
+        dry_run: DryRunSupport::Unknown,
+        reach: None,
+        missed_pods: &[],
+        nodes: None,
+        refusal: None,
+        now: &now(),
+    })
+}
+
+fn written(steps: &[Step]) -> Vec<NativePolicy> {
+    let objects = steps.iter().filter_map(|step| match step {
+        Step::Create(ManagedObject::Native(native))
+        | Step::Replace(ManagedObject::Native(native)) => Some((**native).clone()),
+        _ => None,
+    });
+    objects.collect()
+}
+
+#[test]
+fn the_companion_is_created_first_and_removed_last() {
+    let cilium = enforced_by(ExtendedSupport::Cilium);
+    let steps = plan(&policy(Mode::Protect, &["Nodes"]), None, cilium);
+    assert_eq!(described(&steps[..2]), ["create CiliumNetworkPolicy", "create NetworkPolicy"]);
+
+    let [companion, native] = <[NativePolicy; 2]>::try_from(written(&steps)).unwrap();
+    let cilium = ExtendedState { companion: Some(&companion), ..cilium };
+    let steps = plan(&policy(Mode::Monitor, &["Nodes"]), Some(&native), cilium);
+    assert_eq!(described(&steps[..2]), ["delete NetworkPolicy", "delete CiliumNetworkPolicy"]);
+    let steps = plan(&policy(Mode::Protect, &[]), Some(&native), cilium);
+    assert_eq!(described(&steps[..1]), ["delete CiliumNetworkPolicy"]);
+}
+
+#[test]
+fn node_agents_get_an_annotation_and_the_addresses_of_the_api_server() {
+    let api_server = ["10.0.0.1".parse().unwrap()];
+    let enforcer =
+        ExtendedEnforcer { support: Some(ExtendedSupport::NodeAgent), api_server: &api_server };
+    let nodes = ExtendedState { enforcer, ..ExtendedState::default() };
+    let steps = plan(&policy(Mode::Protect, &["ApiServer", "Nodes"]), None, nodes);
+    let [native] = <[NativePolicy; 1]>::try_from(written(&steps)).unwrap();
+    assert_eq!(native.spec["ingress"][1]["from"], json!([{"ipBlock": {"cidr": "10.0.0.1/32"}}]));
+    let annotation = &native.metadata.annotations.as_ref().unwrap()[EXTENDED_RULES_ANNOTATION];
+    assert!(annotation.contains("Nodes") && !annotation.contains("ApiServer"), "{annotation}");
+
+    let steps = plan(&policy(Mode::Protect, &[]), Some(&native), nodes);
+    assert_eq!(written(&steps)[0].metadata.annotations, None);
+}
+
+#[rstest]
+#[case::unknown(ExtendedState::default(), "Nodes")]
+#[case::other_plugin(enforced_by(ExtendedSupport::Unsupported), "Nodes")]
+#[case::proxy(enforced_by(ExtendedSupport::NodeAgent), "IngressProxy")]
+#[case::no_addresses(enforced_by(ExtendedSupport::NodeAgent), "ApiServer")]
+fn nothing_is_written_for_a_rule_that_is_not_enforced(
+    #[case] state: ExtendedState<'_>,
+    #[case] entity: &str,
+) {
+    assert_refused(state, entity);
+}
+
+#[test]
+fn nothing_is_written_beside_an_old_node_agent_or_a_foreign_companion() {
+    let outdated_nodes = &["n1".into()];
+    assert_refused(
+        ExtendedState { outdated_nodes, ..enforced_by(ExtendedSupport::NodeAgent) },
+        "Nodes",
+    );
+    let other = NativePolicy {
+        kind: NativePolicyKind::CiliumNetworkPolicy,
+        ..foreign(Backend::Kubernetes)
+    };
+    assert_refused(
+        ExtendedState { companion: Some(&other), ..enforced_by(ExtendedSupport::Cilium) },
+        "Nodes",
+    );
+}
+
+fn assert_refused(state: ExtendedState<'_>, entity: &str) {
+    for (mode, condition) in [
+        (Mode::Protect, "Enforced=False/Unenforceable"),
+        (Mode::Monitor, "WouldDeny=True/Unenforceable"),
+    ] {
+        let steps = plan(&policy(mode, &[entity]), None, state);
+        assert_eq!(written(&steps), []);
+        assert!(described(&steps)[0].contains(condition), "{:?}", described(&steps));
+    }
+}

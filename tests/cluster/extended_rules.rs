@@ -1,0 +1,103 @@
+//! Extended rules with a real API server: the companion for Cilium, and parts of an installation that
+//! are too old for them.
+
+use netenf_testkit::background::Background;
+use netenf_testkit::compatibility::recorded;
+use netenf_testkit::control_plane::{ControlPlane, Options};
+use netenf_testkit::foreign_crds;
+use serde_json::{Value, json};
+
+use crate::agent::{Agent, account};
+use crate::enforcer::plugin;
+use crate::kubectl::Kubectl;
+use crate::new_plane;
+use crate::objects::{policy, proposal};
+
+const NAME: &str = "deployment-web-egress";
+const POLICY: &str = "wnp/deployment-web-egress";
+const NATIVE: &str = "networkpolicy/deployment-web-egress";
+const COMPANION: &str = "ciliumnetworkpolicy/deployment-web-egress";
+
+fn with_rules(mut object: Value) -> Value {
+    let remote = json!({"cluster": "east", "namespace": "data", "podSelector": {"matchLabels": {"app": "db"}}});
+    let peers = [
+        json!({"entity": "ApiServer"}),
+        json!({"remotePods": remote}),
+        json!({"domainName": "*.example.com"}),
+    ];
+    object["spec"]["extendedRules"] =
+        json!(peers.map(|peer| json!({"peer": peer, "ports": [{"port": 443}]})));
+    object
+}
+
+#[test]
+fn the_companion_is_there_whenever_the_network_policy_is() {
+    let Some(definition) = foreign_crds::published("CiliumNetworkPolicy") else { return };
+    let plane = new_plane(Options::default());
+    let _agent = Agent::start(&account(&plane), "one");
+    let kubectl = Kubectl::in_new_namespace(plane.admin(), "shop");
+    kubectl.apply(&with_rules(policy(NAME, "protect")));
+    kubectl.wait_for_condition(POLICY, "Enforced", "False", "Unenforceable");
+    Kubectl::new(plane.admin(), "kube-system").apply(&plugin("cilium"));
+    kubectl.wait_for_condition(POLICY, "Enforced", "False", "Refused");
+    assert_eq!(kubectl.get(NATIVE), None);
+
+    kubectl.run(&format!("create -f {}", definition.display()));
+    kubectl.wait_for_condition(POLICY, "Enforced", "True", "Protecting");
+    kubectl.wait("both objects own the companion", |kubectl| {
+        kubectl.get(COMPANION).is_some_and(|companion| {
+            companion["metadata"]["ownerReferences"][1]["kind"] == "NetworkPolicy"
+        })
+    });
+    let spec = kubectl.get(COMPANION).unwrap()["spec"].take();
+    assert_eq!(spec["egress"][3]["toFQDNs"], json!([{"matchPattern": "**.example.com"}]));
+
+    kubectl.patch(
+        COMPANION,
+        &json!({"specs": [{"endpointSelector": {}, "egress": [{"toEntities": ["all"]}]}]}),
+    );
+    kubectl.wait("the change is reverted", |kubectl| {
+        kubectl
+            .get(COMPANION)
+            .is_some_and(|companion| companion["specs"].is_null() && companion["spec"] == spec)
+    });
+    kubectl.patch(POLICY, &json!({"spec": {"mode": "monitor"}}));
+    kubectl.wait("the companion is deleted", |kubectl| kubectl.get(COMPANION).is_none());
+    assert_eq!(kubectl.get(NATIVE), None);
+}
+
+#[test]
+fn the_plugin_refuses_an_older_definition() {
+    let definitions = vec![recorded("42a0bf9a").join("cluster/crds")];
+    let plane = ControlPlane::start(&Options { definitions, ..Options::default() }).unwrap();
+    let kubectl = Kubectl::in_new_namespace(plane.admin(), "shop");
+    kubectl.apply(&proposal(NAME));
+    let peer = json!({"kind": "External", "address": "203.0.113.7", "names": ["api.example.com"]});
+    let item = json!({"id": "u123456", "peer": peer, "port": 443, "protocol": "TCP", "reason": "External"});
+    let object = format!("wnpp/{NAME}");
+    kubectl.patch_status(&object, &json!({"status": {"uncovered": [item]}}));
+    let before = kubectl.get(&object);
+
+    Background::start(plane.admin().plugin("allow u123456 --name -n shop"))
+        .ends(3, &["custom resource definition is too old"]);
+    assert_eq!(kubectl.get(&object), before);
+}
+
+#[test]
+fn the_plugin_refuses_an_older_agent() {
+    let plane = new_plane(Options::default());
+    let kubectl = Kubectl::in_new_namespace(plane.admin(), "shop");
+    kubectl.apply(&with_rules(policy(NAME, "monitor")));
+    // The Lease as the release 42a0bf9a writes it.
+    let details =
+        json!({"pod": "old", "version": env!("CARGO_PKG_VERSION"), "grpcPort": null}).to_string();
+    kubectl.apply(&json!({
+        "apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
+        "metadata": {"name": "netenf-controller", "annotations": {"networkenforcer.kubewarden.io/leader": details}},
+        "spec": {"holderIdentity": "old", "leaseDurationSeconds": 600, "renewTime": format!("{:.6}", k8s_openapi::jiff::Timestamp::now())},
+    }));
+
+    let protect = format!("promote {NAME} -n shop --protect --accept window,quiet,traffic,dns");
+    Background::start(plane.admin().plugin(&protect)).ends(3, &["agent is too old"]);
+    assert_eq!(kubectl.get(POLICY).unwrap()["spec"]["mode"], "monitor");
+}

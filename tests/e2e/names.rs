@@ -1,0 +1,85 @@
+//! A rule by domain name is learned, allowed and enforced by the node agents, with a real DNS server.
+
+use netenf_testkit::background::Background;
+use netenf_testkit::cluster::{Cluster, Enforcer, Name, Options, host};
+use netenf_testkit::command::run;
+use serde_json::{Value, json};
+
+use crate::enforcing::User;
+use crate::{items, text, wait};
+
+const POLICY: &str = "deployment-guest-egress";
+
+/// Addresses that the test gives to the gateway: of the API at first, after its move, and of another
+/// name.
+const ADDRESSES: [&str; 3] = ["198.51.100.1", "198.51.100.2", "198.51.100.3"];
+const API: &str = "api.example.test.:8099";
+const OTHER: &str = "other.example.test.:8099";
+
+#[test]
+fn a_name_stays_allowed_when_it_moves_and_another_one_is_denied() {
+    if !host::is_supported() {
+        return;
+    }
+    let options = Options { nodes: 1, enforcer: Enforcer::None, ..Options::default() };
+    let user = User(Cluster::start(&Name::unique(), options).unwrap());
+    for address in ADDRESSES {
+        run(user.0.gateway_command("ip").args(["address", "add", address, "dev", "lo"])).unwrap();
+    }
+    let mut server = user.0.gateway_command("busybox");
+    server.args(["httpd", "-f", "-p", "8099", "-h", "/proc/self/fd"]);
+    let _server = Background::start(server);
+    user.install();
+    user.start_workloads();
+    serve_names(&user, ADDRESSES[0]);
+
+    let get = |object: &str| user.0.admin().get(&format!("-n=default {object}/{POLICY}")).unwrap();
+    let mut id = None;
+    wait("the name is learned", || {
+        let _ = user.connect("guest", API, "3s");
+        let proposal = get("wnpp");
+        let mut uncovered = items(&proposal["status"]["uncovered"]);
+        let item = uncovered.find(|item| item["extendedPeer"]["domainName"] == "api.example.test");
+        id = item.map(|item| text(&item["id"]).to_owned());
+        id.is_some()
+    });
+    run(&mut user.plugin(&format!("allow {} --name", id.unwrap()))).unwrap();
+    run(&mut user.plugin(&format!("promote {POLICY}"))).unwrap();
+    run(&mut user.plugin(&format!("promote {POLICY} --protect --accept=window,quiet"))).unwrap();
+    let spec = get("wnp")["spec"].to_string();
+    assert!(spec.contains("api.example.test") && !spec.contains("ipBlock"), "{spec}");
+    user.connect("guest", API, "20s").unwrap();
+
+    serve_names(&user, ADDRESSES[1]);
+    run(user.0.gateway_command("ip").args(["address", "delete", ADDRESSES[0], "dev", "lo"]))
+        .unwrap();
+    wait("the name works at its new address", || user.connect("guest", API, "3s").is_ok());
+
+    assert!(user.is_blocked(OTHER));
+    let violations = || {
+        items(&get("wnp")["status"]["violations"])
+            .map(|violation| violation["dest"]["names"].clone())
+            .collect::<Vec<Value>>()
+    };
+    wait("the violation is shown", || !violations().is_empty());
+    assert_eq!(violations(), [json!(["other.example.test"])]);
+    assert!(run(&mut user.plugin("violations")).unwrap().contains("other.example.test"));
+}
+
+/// Restarts the cluster's DNS with `api` as the address of `api.example.test`.
+fn serve_names(user: &User, api: &str) {
+    let hosts = format!("{api} api.example.test\n{} other.example.test", ADDRESSES[2]);
+    let config = user.0.admin().get("-n=kube-system configmap/coredns").unwrap();
+    let lines =
+        text(&config["data"]["Corefile"]).lines().filter(|line| !line.ends_with("example.test"));
+    let lines = lines.map(|line| {
+        if line.contains("hosts ") { format!("{line}\n{hosts}\n") } else { format!("{line}\n") }
+    });
+    let patch = json!({"data": {"Corefile": lines.collect::<String>()}}).to_string();
+    user.0
+        .admin()
+        .kubectl(&["-n=kube-system", "patch", "configmap/coredns", "--patch", &patch])
+        .unwrap();
+    user.kubectl("-n=kube-system delete pod --selector=k8s-app=kube-dns").unwrap();
+    user.0.await_workloads("kube-system").unwrap();
+}
