@@ -1,12 +1,11 @@
 //! The peers that a NetworkPolicy cannot name, and which enforcers can.
 
 use std::fmt;
-use std::sync::Arc;
 
 use crate::condition::Condition;
 use crate::dns::DomainPattern;
 use crate::endpoint::API_SERVER_NODE;
-use crate::label::Labels;
+use crate::foreign::RemotePods;
 use crate::peer::Peer;
 use crate::selector::Selector;
 
@@ -25,33 +24,6 @@ pub enum ExtendedTarget {
     RemotePods(RemotePods),
     /// The addresses that DNS returned for a name.
     Name(DomainPattern),
-}
-
-/// Selects pods of another cluster.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct RemotePods {
-    /// The name of the cluster.
-    pub cluster: Arc<str>,
-    /// The namespace there.
-    pub namespace: Arc<str>,
-    /// Selects the pods.
-    pub pods: Selector,
-}
-
-/// An endpoint that only the network plugin can name: no selector or address matches it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ForeignEndpoint {
-    /// The plugin's own proxy for Ingress and Gateway API.
-    IngressProxy,
-    /// A pod of another cluster of the mesh.
-    RemotePod {
-        /// The name of the cluster.
-        cluster: Arc<str>,
-        /// The namespace there.
-        namespace: Arc<str>,
-        /// The labels of the pod.
-        labels: Labels,
-    },
 }
 
 /// Which extended rules an enforcer can enforce.
@@ -109,13 +81,6 @@ impl fmt::Display for ExtendedTarget {
             }
             Self::Name(pattern) => pattern.fmt(formatter),
         }
-    }
-}
-
-impl RemotePods {
-    /// Whether it selects a pod with these labels.
-    pub fn selects(&self, cluster: &str, namespace: &str, labels: &Labels) -> bool {
-        *self.cluster == *cluster && *self.namespace == *namespace && self.pods.matches(labels)
     }
 }
 
