@@ -751,8 +751,6 @@ spec:
               rule: "!has(self.direction) || !has(self.kubernetes) || (has(self.kubernetes.policyTypes) && self.kubernetes.policyTypes == [self.direction])"
             - message: "the istio backend has no Egress: ztunnel enforces inbound traffic"
               rule: self.backend != 'istio' || !has(self.direction) || self.direction != 'Egress'
-            - message: extendedRules need kubernetes.policyTypes with exactly one direction
-              rule: "!has(self.extendedRules) || size(self.extendedRules) == 0 || (has(self.kubernetes) && has(self.kubernetes.policyTypes) && size(self.kubernetes.policyTypes) == 1)"
           status:
             description: The violations of the policy, its evidence, and whether it is enforced.
             nullable: true

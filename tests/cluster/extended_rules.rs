@@ -2,9 +2,9 @@
 //! are too old for them.
 
 use netenf_testkit::background::Background;
+use netenf_testkit::binary::peer_program;
 use netenf_testkit::compatibility::recorded;
 use netenf_testkit::control_plane::{ControlPlane, Options};
-use netenf_testkit::foreign_crds;
 use serde_json::{Value, json};
 
 use crate::agent::{Agent, account};
@@ -32,7 +32,7 @@ fn with_rules(mut object: Value) -> Value {
 
 #[test]
 fn the_companion_is_there_whenever_the_network_policy_is() {
-    let Some(definition) = foreign_crds::published("CiliumNetworkPolicy") else { return };
+    let definition = peer_program("hubble").with_file_name("data/ciliumnetworkpolicies.yaml");
     let plane = new_plane(Options::default());
     let _agent = Agent::start(&account(&plane), "one");
     let kubectl = Kubectl::in_new_namespace(plane.admin(), "shop");

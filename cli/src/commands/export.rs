@@ -56,8 +56,8 @@ const DNS_PROXY: &str = "netenf-dns-proxy";
   # Add a workload's rules to a policy that you keep by hand
   kubectl netenf export deployment/web -n shop --dir policies --into web.yaml
 
-  # Let Hubble report the domain names that pods connect to
-  kubectl netenf export --dns-proxy -n shop | kubectl apply -f -
+  # Print the policy that lets Hubble report domain names
+  kubectl netenf export --dns-proxy -n shop
 
   # Print WorkloadNetworkPolicies, which the agent enforces
   kubectl netenf export --form wnp --dir policies")]

@@ -77,7 +77,6 @@ fn allowed(exported: &str, flows: &[(&str, &str, u16)]) -> Vec<bool> {
 
 #[test]
 fn cilium_allows_exactly_what_was_learned() {
-    let Some(_) = netenf_testkit::shared() else { return };
     let folder = folder_with_all_rules();
     validation::create(&folder.proposals()).all_accepted();
     let exported = folder.run(&["export", "-A", "--assume-protect"]);
@@ -101,7 +100,6 @@ fn cilium_allows_exactly_what_was_learned() {
 
 #[test]
 fn the_policies_that_come_first_isolate_nothing() {
-    let Some(_) = netenf_testkit::shared() else { return };
     let folder = folder_with_all_rules();
     let exported = folder.run(&["export", "-A", "--assume-protect"]);
     let companions: Vec<&str> =

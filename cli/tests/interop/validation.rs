@@ -45,11 +45,8 @@ fn validate(documents: &str, old: Option<&Path>) -> Validation {
     if documents.contains("AuthorizationPolicy") {
         command.arg("-crds").arg(istio_definition().expect("the test checks this first"));
     }
-    for kind in ["CiliumNetworkPolicy", "CiliumClusterwideNetworkPolicy"] {
-        if documents.contains(&format!("kind: {kind}")) {
-            let definition = netenf_testkit::foreign_crds::published(kind);
-            command.arg("-crds").arg(definition.expect("the test checks this first"));
-        }
+    if documents.contains("apiVersion: cilium.io/") {
+        command.arg("-crds").arg(peer_program("cilium-oracle").with_file_name("data"));
     }
     if let Some(old) = old {
         command.arg("-old").arg(old);

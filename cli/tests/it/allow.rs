@@ -94,7 +94,7 @@ fn allows_a_workload_by_its_pod_labels() {
     + allow     -> shop/deployment/api                     8080/TCP  40x  last 3h ago
     + allow     -> shop/statefulset/db                     9999/TCP  1x  last 15h ago  manual
     ? uncovered -> external/api.example.com (3 addresses)  443/TCP   8x  last 5h ago  External  [ujr958z]
-        if it is needed, allow its addresses: kubectl netenf allow ujr958z
+        if it is needed, allow it by its name: kubectl netenf allow ujr958z --name
     ");
     insta::assert_snapshot!(environment.run(&format!("allow {id} --dir policies")), @r#"
     exit 1

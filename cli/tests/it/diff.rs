@@ -11,12 +11,12 @@ fn shows_what_a_proposal_allows() {
     + allow     -> kube-system/dns                         53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api                     8080/TCP  40x  last 3h ago
     ? uncovered -> external/api.example.com (3 addresses)  443/TCP   8x  last 5h ago  External  [ujr958z]
-        if it is needed, allow its addresses: kubectl netenf allow ujr958z
+        if it is needed, allow it by its name: kubectl netenf allow ujr958z --name
     ? uncovered -> shop/statefulset/db                     9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
         the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5
     proposal shop/deployment-web-ingress
     ? uncovered <- node/n2  8080/TCP  4x  last 8h ago  Unanswered  [u986z0k]
-        the server never answered; if it should, allow its addresses: kubectl netenf allow u986z0k
+        the server never answered; if it should, allow it by an extended rule: kubectl netenf allow u986z0k
     ");
     insta::assert_snapshot!(environment.run("diff deployment/web --direction egress -o markdown --dir policies"), @"
     exit 1
@@ -48,7 +48,7 @@ fn json_has_times_and_ids() {
               "direction": "Ingress",
               "id": "u986z0k",
               "lastSeen": "2026-09-02T03:30:07Z",
-              "nextStep": "the server never answered; if it should, allow its addresses: kubectl netenf allow u986z0k",
+              "nextStep": "the server never answered; if it should, allow it by an extended rule: kubectl netenf allow u986z0k",
               "notes": [],
               "peer": "node/n2",
               "port": "8080/TCP",

@@ -3,6 +3,7 @@
 use std::io::Write as _;
 
 use crate::environment::{Environment, Run};
+use crate::export_into::NETWORK_POLICY;
 use crate::{help, recording};
 
 /// A NetworkPolicy for the demo's database.
@@ -33,6 +34,7 @@ fn prepare(command: &str) -> Environment {
             environment.run_ok("promote --all -n shop --dir policies");
             environment.run_ok(&format!("{learn} later.jsonl --dir policies"));
         }
+        "export" => environment.write("web.yaml", NETWORK_POLICY),
         "rollback" => {
             let id = environment.uncovered_id("deployment-web-egress", "External");
             environment.run_ok(&format!("allow {id} --dir policies"));

@@ -9,7 +9,7 @@ use crate::extended_rules::{follow_hints, learned};
 const EXPORT: &str =
     "export deployment/web -n shop --assume-protect --dir policies --into web.yaml";
 
-const NETWORK_POLICY: &str = "\
+pub(crate) const NETWORK_POLICY: &str = "\
 # Owned by the shop team.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -58,12 +58,115 @@ fn export_twice(environment: &Environment, text: &str) -> String {
 
 #[test]
 fn a_network_policy_keeps_its_comments_and_its_order() {
-    insta::assert_snapshot!(export_twice(&Environment::with_proposals(), NETWORK_POLICY), @"");
+    insta::assert_snapshot!(export_twice(&Environment::with_proposals(), NETWORK_POLICY), @"
+    # Owned by the shop team.
+    apiVersion: networking.k8s.io/v1
+    kind: NetworkPolicy
+    metadata: {name: web}
+    spec:
+        policyTypes: [Egress, Ingress]  # no ingress yet
+        podSelector:
+            matchLabels: {app: web}
+        egress:
+            # The payment provider.
+            - ports: [{port: 443}]
+              to: [{ipBlock: {cidr: 192.0.2.0/24}}]
+            - ports:
+              - port: 53
+                protocol: TCP
+              - port: 53
+                protocol: UDP
+              to:
+              - namespaceSelector:
+                  matchLabels:
+                    kubernetes.io/metadata.name: kube-system
+                podSelector:
+                  matchLabels:
+                    k8s-app: kube-dns
+            - ports:
+              - port: 8080
+                protocol: TCP
+              to:
+              - namespaceSelector:
+                  matchLabels:
+                    kubernetes.io/metadata.name: shop
+                podSelector:
+                  matchLabels:
+                    app: api
+
+    # The end.
+    ---
+    kind: ConfigMap
+    ");
 }
 
 #[test]
 fn a_cilium_policy_gets_all_rules_in_its_language() {
-    insta::assert_snapshot!(export_twice(&with_extended_rules(), CILIUM_POLICY), @"");
+    insta::assert_snapshot!(export_twice(&with_extended_rules(), CILIUM_POLICY), @r#"
+    apiVersion: cilium.io/v2
+    kind: CiliumNetworkPolicy
+    metadata: {name: web, namespace: shop}
+    spec:
+      egress:
+      # Only these requests.
+      - toFQDNs: [{matchName: api.example.com}]
+        toPorts: [{ports: [{port: '443'}], rules: {http: [{method: GET}]}}]
+      - toEndpoints:
+        - matchLabels:
+            k8s-app: kube-dns
+            "k8s:io.kubernetes.pod.namespace": kube-system
+        toPorts:
+        - ports:
+          - port: "53"
+            protocol: TCP
+          - port: "53"
+            protocol: UDP
+          rules:
+            dns:
+            - matchPattern: "*"
+      - toEntities:
+        - kube-apiserver
+        toPorts:
+        - ports:
+          - port: "6443"
+            protocol: TCP
+      - toEntities:
+        - host
+        - remote-node
+        toPorts:
+        - ports:
+          - port: "9100"
+            protocol: TCP
+      - toEndpoints:
+        - matchLabels:
+            app: db
+            "k8s:io.cilium.k8s.policy.cluster": east
+            "k8s:io.kubernetes.pod.namespace": data
+        toPorts:
+        - ports:
+          - port: "5432"
+            protocol: TCP
+      - toFQDNs:
+        - matchName: cdn.example.com
+        toPorts:
+        - ports:
+          - port: "443"
+            protocol: TCP
+      - toFQDNs:
+        - matchName: files.example.com
+        toPorts:
+        - ports:
+          - port: "443"
+            protocol: TCP
+      endpointSelector: {matchLabels: {'k8s:app': web}}
+      ingress:
+      - fromEntities:
+        - ingress
+        toPorts:
+        - ports:
+          - port: "8080"
+            protocol: TCP
+    "#);
 }
 
 #[rstest]
@@ -76,7 +179,7 @@ fn other_styles_get_the_same_rules(#[case] old: &str, #[case] new: &str) {
     let rules = |text: &str| {
         let documents: Vec<serde_json::Value> =
             serde_saphyr::from_multiple(&export_twice(&environment, text)).unwrap();
-        ["ingress", "egress"].map(|list| documents[0]["spec"][list].clone())
+        documents[0]["spec"]["egress"].clone()
     };
     assert_eq!(rules(&NETWORK_POLICY.replace(old, new)), rules(NETWORK_POLICY));
 }

@@ -68,14 +68,20 @@ fn the_pod_identity_agent_is_on_the_node() {
     let Some(environment) = learn("pod-identity", "--cluster-state pod-identity.yaml") else {
         return;
     };
-    let parts = ["node/169.254.170.23", "toEntities: [host]"];
+    let parts = ["node/169.254.170.23", "allow it by an extended rule"];
     let diff = assert_output(&environment, "diff -A", &parts);
     assert!(!diff.contains("LinkLocal"), "{diff}");
     let id = environment.uncovered_id("deployment-web-egress", "Node");
-    assert_output(&environment, &format!("allow {id} -A"), &["does not match nodes by address"]);
+    let by_address = format!("allow {id} --addresses -A");
+    assert_output(&environment, &by_address, &["does not match nodes by address"]);
     let protect = "promote --all -A --protect --dry-run --cluster-state pod-identity.yaml \
                    --min-window 0s --quiet-period 0s";
     assert_output(&environment, protect, &["exit 1", "recorded connections that would be denied"]);
+
+    assert_output(&environment, "rollback deployment-web-egress -n shop", &["exit 0"]);
+    assert_output(&environment, &format!("allow {id} -A"), &["exit 0"]);
+    let preflight = assert_output(&environment, protect, &["PREFLIGHT"]);
+    assert!(!preflight.contains("would be denied"), "{preflight}");
 }
 
 #[test]
@@ -106,13 +112,13 @@ fn the_deployments_of_an_operator_are_workloads() {
 fn the_gateway_of_cilium_is_no_node() {
     let Some(environment) = learn("gateway", "--cluster-state gateway.yaml") else { return };
     let diff =
-        assert_output(&environment, "diff -A", &["entity/ingress", "fromEntities: [ingress]"]);
+        assert_output(&environment, "diff -A", &["entity/ingress", "allow it by an extended rule"]);
     assert!(!diff.contains("remote-node"), "{diff}");
     let id = environment.uncovered_id("deployment-web-ingress", "NoSelector");
     assert_output(
         &environment,
         &format!("allow {id} --any -A"),
-        &["exit 1", "fromEntities: [ingress]"],
+        &["exit 1", "writes an extended rule"],
     );
 }
 

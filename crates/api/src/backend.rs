@@ -31,15 +31,8 @@ words! {
 // === validation rules of both kinds ===
 
 /// The validation rules for a spec, checked on creation and on update.
-pub(crate) fn body_rules() -> [Rule; 6] {
-    [
-        one_body(),
-        kubernetes_selector(),
-        istio_selector(),
-        policy_types(),
-        istio_direction(),
-        extended_rules(),
-    ]
+pub(crate) fn body_rules() -> [Rule; 5] {
+    [one_body(), kubernetes_selector(), istio_selector(), policy_types(), istio_direction()]
 }
 
 /// Rejects a change of the backend.
@@ -92,13 +85,4 @@ fn policy_types() -> Rule {
 fn istio_direction() -> Rule {
     Rule::new("self.backend != 'istio' || !has(self.direction) || self.direction != 'Egress'")
         .message("the istio backend has no Egress: ztunnel enforces inbound traffic")
-}
-
-/// Requires one direction for extended rules, which have none of their own.
-fn extended_rules() -> Rule {
-    Rule::new(
-        "!has(self.extendedRules) || size(self.extendedRules) == 0 || (has(self.kubernetes) && \
-         has(self.kubernetes.policyTypes) && size(self.kubernetes.policyTypes) == 1)",
-    )
-    .message("extendedRules need kubernetes.policyTypes with exactly one direction")
 }

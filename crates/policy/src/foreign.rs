@@ -38,4 +38,3 @@ impl RemotePods {
         *self.cluster == *cluster && *self.namespace == *namespace && self.pods.matches(labels)
     }
 }
-

@@ -29,7 +29,6 @@ use super::{DeniedTraffic, Monitor};
 pub(super) struct TrafficEvaluator<'a> {
     monitor: &'a Monitor,
     resolver: EndpointResolver<'a>,
-
     /// Cache: each recorded endpoint is compiled once.
     candidates: HashMap<Arc<ObservedEndpoint>, Rc<Candidates>>,
 }
@@ -65,7 +64,6 @@ impl<'a> TrafficEvaluator<'a> {
         Self {
             monitor,
             resolver: EndpointResolver::new(index, &monitor.compiled),
-
             candidates: HashMap::new(),
         }
     }

@@ -152,6 +152,8 @@ fn our_fields_do_not_allow_null(#[case] definition: Value) {
     let ours: Vec<String> = paths_with(&definition, "nullable")
         .into_iter()
         .filter(|path| !path.starts_with(".spec.kubernetes.") && path != ".status")
+        // This one has Kubernetes' own type too.
+        .filter(|path| path != ".spec.extendedRules[].ports[].port")
         .collect();
     assert_eq!(ours, [""; 0]);
 }
@@ -159,10 +161,10 @@ fn our_fields_do_not_allow_null(#[case] definition: Value) {
 #[rstest]
 #[case::proposal(proposal())]
 #[case::policy(policy())]
-fn only_the_spec_and_the_backend_have_validation_rules(#[case] definition: Value) {
+fn only_the_spec_the_backend_and_extended_peers_have_validation_rules(#[case] definition: Value) {
     assert_eq!(
         paths_with(&definition, "x-kubernetes-validations"),
-        [".spec", ".spec.backend"].map(str::to_owned).into()
+        [".spec", ".spec.backend", ".spec.extendedRules[].peer"].map(str::to_owned).into()
     );
     let rules = |path| at(&definition, path)["x-kubernetes-validations"].as_array().unwrap();
     assert_eq!(
@@ -244,7 +246,7 @@ fn conditions_are_merged_by_type_and_selectors_are_atomic(#[case] definition: Va
         .into_iter()
         .filter(|(path, _)| path.ends_with("elector"))
         .collect::<Vec<_>>();
-    assert_eq!(selectors.len(), 9);
+    assert_eq!(selectors.len(), 11);
     for (path, selector) in selectors {
         assert_eq!(selector["x-kubernetes-map-type"], "atomic", "{path}");
     }

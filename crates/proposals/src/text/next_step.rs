@@ -63,17 +63,17 @@ impl NextStep {
                 }
             };
         }
-        if let Some(offered) = &item.extended_peer {
-            return match &offered.domain_name {
-                Some(_) => Self {
-                    can_allow: true,
-                    ..allow("if it is needed, allow it by its name", " --name")
-                },
-                None => allow("if it is needed, allow it by an extended rule", ""),
-            };
+        let condition = match item.reason {
+            UncoveredReason::Unanswered => "the server never answered; if it should",
+            _ => "if it is needed",
+        };
+        if item.extended_peer.as_ref().is_some_and(|offered| offered.domain_name.is_some()) {
+            let by_name = allow(&format!("{condition}, allow it by its name"), " --name");
+            return Self { can_allow: true, ..by_name };
         }
-        if extended::of_rule(peer, item.selector.as_ref()).is_some() {
-            return allow("if it is needed, allow it by an extended rule", "");
+        if item.extended_peer.is_some() || extended::of_rule(peer, item.selector.as_ref()).is_some()
+        {
+            return allow(&format!("{condition}, allow it by an extended rule"), "");
         }
         if has_pods(peer) {
             return Self {

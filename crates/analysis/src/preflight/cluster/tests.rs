@@ -35,7 +35,8 @@ fn warnings(more: &str, subject: &str, direction: &str, rules: &str) -> Vec<Stri
             (direction.to_lowercase()): rules,
         }},
         "status": {"uncovered": [
-            {"id": "u1", "peer": {"kind": "ApiServer"}, "port": 6443, "protocol": "TCP", "reason": "ApiServer"},
+            {"id": "u1", "peer": {"kind": "ApiServer"}, "port": 6443, "protocol": "TCP", "reason": "ApiServer",
+             "extendedPeer": {"entity": "ApiServer"}},
         ]},
     }))
     .unwrap();
@@ -66,7 +67,7 @@ const TO_ALL: &str = "[{to: [{podSelector: {}}]}]";
 #[rstest]
 #[case::nothing("", "web", TO_NODE, &[])]
 #[case::cilium(CILIUM, "web", TO_NODE, &["addresses: the egress rule for 192.168.7.0/24 does not match the nodes in it (1); \
-    allow the API server [u1] with a CiliumNetworkPolicy and toEntities: [kube-apiserver]"])]
+    the API server [u1]: if it is needed, allow it by an extended rule: kubectl netenf allow u1"])]
 #[case::peer_on_the_hosts_network("", "web", TO_AGENT, &["host-network: the egress rule for shop/deployment/agent does not match it: allow its nodes"])]
 #[case::subject_on_the_hosts_network("", "agent", TO_DB, &["host-network: the policy does not apply to shop/deployment/agent"])]
 #[case::some_on_the_hosts_network("", "web", TO_ALL, &[])]
