@@ -8,6 +8,7 @@ use netenf_testkit::foreign_crds::{POLICY_KINDS, plugin_kinds};
 use serde_json::{Value, json};
 
 use crate::agent::{Agent, RULES, account};
+use crate::enforcer::plugin;
 use crate::feed::Feed;
 use crate::kubectl::Kubectl;
 use crate::metrics::get_metrics;
@@ -24,6 +25,7 @@ const FINALIZERS: &str = "update networkenforcer.kubewarden.io/workloadnetworkpo
 const PROPOSAL: &str = "wnpp/deployment-web-egress";
 const POLICY: &str = "wnp/deployment-web-egress";
 const NATIVE: &str = "networkpolicy/deployment-web-egress";
+const COMPANION: &str = "ciliumnetworkpolicy/deployment-web-egress";
 
 /// The permissions in `agent/rbac.yaml`, each as `VERB GROUP/RESOURCE`.
 fn granted() -> BTreeSet<String> {
@@ -125,7 +127,20 @@ fn use_all_features(plane: &ControlPlane, feed: &Feed, agent: Agent, start: impl
     check_drift(shop, Some(3));
     shop.patch(POLICY, &json!({"spec": {"mode": "monitor"}}));
     shop.wait("nothing is enforced", |it| it.get(NATIVE).is_none());
+    use_companion(plane, shop);
     agent.stop();
+}
+
+/// Lets the agent create a companion for Cilium, give it its second owner, and delete it.
+fn use_companion(plane: &ControlPlane, shop: Kubectl<'_>) {
+    Kubectl::new(plane.admin(), "kube-system").apply(&plugin("cilium"));
+    let rules = json!([{"peer": {"entity": "Nodes"}, "ports": [{"port": 9100}]}]);
+    shop.patch(POLICY, &json!({"spec": {"mode": "protect", "extendedRules": rules}}));
+    shop.wait("both objects own the companion", |shop| {
+        shop.get(COMPANION).is_some_and(|own| own["metadata"]["ownerReferences"][1].is_object())
+    });
+    shop.patch(POLICY, &json!({"spec": {"mode": "monitor"}}));
+    shop.wait("the companion is deleted", |shop| shop.get(COMPANION).is_none());
 }
 
 /// Uses the Istio backend, which has no native policy in monitor mode. Also requests metrics, which the
