@@ -63,6 +63,8 @@ status:
       names:
       - api.example.com
     port: 443
+    extendedPeer:
+      domainName: api.example.com
     protocol: TCP
     reason: External
     count: 1
@@ -74,6 +76,8 @@ status:
       names:
       - evil.example.net
     port: 443
+    extendedPeer:
+      domainName: evil.example.net
     protocol: TCP
     reason: External
     count: 1

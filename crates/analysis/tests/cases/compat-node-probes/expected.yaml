@@ -32,6 +32,8 @@ status:
       - "10.0.0.4"
       - fd00:10::4
     port: 8080
+    extendedPeer:
+      entity: Nodes
     protocol: TCP
     reason: Node
     count: 2

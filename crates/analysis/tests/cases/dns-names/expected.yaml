@@ -70,6 +70,8 @@ status:
       - API.example.com
       - api.example.com.cluster.local
     port: 443
+    extendedPeer:
+      domainName: api.example.com
     protocol: TCP
     reason: External
     count: 3

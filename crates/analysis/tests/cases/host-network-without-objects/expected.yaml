@@ -93,6 +93,8 @@ status:
       name: "10.0.0.5"
       address: "10.0.0.5"
     port: 8080
+    extendedPeer:
+      entity: Nodes
     protocol: TCP
     reason: Node
     count: 1

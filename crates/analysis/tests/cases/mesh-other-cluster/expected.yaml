@@ -97,6 +97,16 @@ status:
       namespace: shop
       name: other/db
     port: 5432
+    selector:
+      matchLabels:
+        app: db
+    extendedPeer:
+      remotePods:
+        cluster: other
+        namespace: shop
+        podSelector:
+          matchLabels:
+            app: db
     protocol: TCP
     reason: External
     count: 1

@@ -29,6 +29,8 @@ status:
       name: n3
       address: "10.244.7.3"
     port: 8080
+    extendedPeer:
+      entity: Nodes
     protocol: TCP
     reason: Node
     count: 1

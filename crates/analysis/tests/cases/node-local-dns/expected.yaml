@@ -89,11 +89,15 @@ status:
       name: "169.254.20.10"
       address: "169.254.20.10"
     port: 53
+    extendedPeer:
+      entity: OwnNode
     protocol: UDP
     reason: Node
     count: 1
     notes:
-    - "the address belongs to the pod's own node, which Cilium does not match by address: allow it with a CiliumNetworkPolicy and toEntities: [host]"
+    - >-
+      the address belongs to the pod's own node, which Cilium does not match by
+      address
 ---
 apiVersion: networkenforcer.kubewarden.io/v1alpha1
 kind: WorkloadNetworkPolicyProposal

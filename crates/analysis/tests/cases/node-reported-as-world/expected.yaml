@@ -29,6 +29,8 @@ status:
       name: n2
       address: "10.0.0.5"
     port: 8080
+    extendedPeer:
+      entity: Nodes
     protocol: TCP
     reason: Node
     count: 2

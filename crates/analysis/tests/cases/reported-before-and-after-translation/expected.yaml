@@ -98,13 +98,15 @@ status:
       address: "10.0.0.2"
       service: svc/kubernetes
     port: 6443
+    extendedPeer:
+      entity: ApiServer
     protocol: TCP
     reason: ApiServer
     count: 1
     firstSeen: "2026-09-01T10:00:03Z"
     lastSeen: "2026-09-01T10:00:03Z"
     notes:
-    - "Cilium matches no node by address: allow the API server with a CiliumNetworkPolicy and toEntities: [kube-apiserver]"
+    - Cilium matches no node by address
   learnedSince: "2026-09-01T10:00:00Z"
   lastNewRule: "2026-09-01T10:00:00Z"
 ---

@@ -65,6 +65,8 @@ status:
       - huggingface.co
       - huggingface.co.ai.svc.cluster.local
     port: 443
+    extendedPeer:
+      domainName: huggingface.co
     protocol: TCP
     reason: External
     count: 1

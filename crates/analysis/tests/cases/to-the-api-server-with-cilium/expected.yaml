@@ -66,11 +66,13 @@ status:
       - "10.0.0.3"
       service: svc/kubernetes
     port: 6443
+    extendedPeer:
+      entity: ApiServer
     protocol: TCP
     reason: ApiServer
     count: 1
     notes:
-    - "Cilium matches no node by address: allow the API server with a CiliumNetworkPolicy and toEntities: [kube-apiserver]"
+    - Cilium matches no node by address
 ---
 # not in any proposal
 funnel: {received: 1, learned: 0, skipped: {}, uncovered: 1, violations: 0, errors: 0, lost: 0}

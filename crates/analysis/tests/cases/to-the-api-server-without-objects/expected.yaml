@@ -33,6 +33,8 @@ status:
     peer:
       kind: ApiServer
     port: 6443
+    extendedPeer:
+      entity: ApiServer
     protocol: TCP
     reason: ApiServer
     count: 1

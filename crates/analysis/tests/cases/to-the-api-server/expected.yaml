@@ -61,6 +61,8 @@ status:
     peer:
       kind: ApiServer
     port: 10250
+    extendedPeer:
+      entity: ApiServer
     protocol: TCP
     reason: Node
     count: 1
@@ -73,11 +75,13 @@ status:
       - "10.0.0.3"
       service: svc/kubernetes
     port: 6443
+    extendedPeer:
+      entity: ApiServer
     protocol: TCP
     reason: ApiServer
     count: 1
     notes:
-    - "Cilium matches no node by address: allow the API server with a CiliumNetworkPolicy and toEntities: [kube-apiserver]"
+    - Cilium matches no node by address
 ---
 # not in any proposal
 funnel: {received: 3, learned: 0, skipped: {}, uncovered: 3, violations: 0, errors: 0, lost: 0}

@@ -28,11 +28,13 @@ status:
       kind: ApiServer
       address: "10.0.0.2"
     port: 10250
+    extendedPeer:
+      entity: ApiServer
     protocol: TCP
     reason: ApiServer
     count: 1
     notes:
-    - "Cilium matches no node by address: allow the API server with a CiliumNetworkPolicy and fromEntities: [kube-apiserver]"
+    - Cilium matches no node by address
 ---
 # not in any proposal
 funnel: {received: 1, learned: 0, skipped: {}, uncovered: 1, violations: 0, errors: 0, lost: 0}
