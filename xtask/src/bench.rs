@@ -27,6 +27,7 @@ mod engine;
 mod folder;
 mod languages;
 mod measure;
+mod names;
 mod objects;
 mod overview;
 mod page;
@@ -46,6 +47,7 @@ const DEFAULT_SECTIONS: [Section; 13] = [
     ("derive", Function(derive::run)),
     ("verdicts", Function(verdicts::run)),
     ("languages", Function(languages::run)),
+    ("names", Function(names::run)),
     ("monitor", Test("cluster", "scale::monitor_benchmark::figures")),
     ("agent", Test("cluster", "scale::benchmark::figures")),
     ("sources", Test("cluster", "live::benchmark::figures")),

@@ -6,7 +6,7 @@
 use std::net::IpAddr;
 use std::sync::{Arc, PoisonError, RwLock};
 
-use netenf_policy::{Labels, Protocol, Selector};
+use netenf_policy::{ExtendedSupport, Labels, Protocol, Selector};
 
 use crate::identity::{DeletedWorkload, Workload};
 use crate::label::{Keys, LabelRules};
@@ -140,6 +140,11 @@ pub trait ClusterLookup {
         None
     }
 
+    /// Which extended rules the network plugin enforces; `None` if no plugin is known.
+    fn extended_support(&self) -> Option<ExtendedSupport> {
+        None
+    }
+
     /// Whether Istio's ambient mode tunnels connections to pods with these labels. `None` if that
     /// depends on the namespace, and its object is missing.
     fn is_ambient(&self, _namespace: &str, _pod_labels: &Labels) -> Option<bool> {
@@ -268,6 +273,7 @@ forward_queries! {
     nodes_of(workload: &Workload) -> Vec<Arc<str>>;
     labels(workload: &Workload) -> Option<Labels>;
     address_matching() -> Option<AddressMatching>;
+    extended_support() -> Option<ExtendedSupport>;
     is_ambient(namespace: &str, pod_labels: &Labels) -> Option<bool>;
     probe_ports(workload: &Workload) -> Vec<u16>;
     is_probe_port(workload: &Workload, port: u16) -> Option<bool>;

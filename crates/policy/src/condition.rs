@@ -12,6 +12,7 @@ use std::sync::Arc;
 use ipnet::IpNet;
 
 use crate::dns::NameGlob;
+use crate::foreign::RemotePods;
 use crate::mesh::{MeshMode, Principal};
 use crate::pod_set::PodSet;
 use crate::selector::Selector;
@@ -35,6 +36,10 @@ pub enum Condition {
     NodeNamed(Arc<str>),
     /// It is the node of the pod whose policies are evaluated.
     OwnNode,
+    /// It is the network plugin's own proxy for Ingress and Gateway API.
+    IngressProxy,
+    /// It is one of these pods of another cluster.
+    RemotePods(RemotePods),
     /// It is neither a pod nor a node.
     World,
     /// It has an address in one of these blocks.

@@ -49,6 +49,8 @@ pub mod dns;
 pub mod endpoint;
 pub mod engine;
 pub mod explanation;
+mod extended;
+mod foreign;
 pub mod interpreter;
 pub mod label;
 mod mesh;
@@ -73,6 +75,8 @@ pub use engine::{CompiledEndpoint, Decision, Engine, MatchingRules, PairRules, S
 pub use explanation::{
     DecisionReason, Doubt, ExplainedDecision, Explanation, Mismatch, NearestRule, RuleId,
 };
+pub use extended::{ExtendedSupport, ExtendedTarget};
+pub use foreign::{ForeignEndpoint, RemotePods};
 pub use interpreter::Policies;
 pub use label::Labels;
 pub use mesh::MeshMode;

@@ -54,7 +54,7 @@ impl Monitor {
         if index.plugin_policies().is_empty() {
             return comparison;
         }
-        let mut evaluator = TrafficEvaluator::new(self, index, learned.edges.iter());
+        let mut evaluator = TrafficEvaluator::new(self, index);
         let is_of_others = |reason: &DecisionReason| match reason {
             DecisionReason::Isolated(policies) => policies
                 .iter()
@@ -91,7 +91,7 @@ impl Monitor {
         edge: &ObservedEdge,
         reported: Option<Direction>,
     ) -> Option<DenyingPolicy> {
-        let mut evaluator = TrafficEvaluator::new(self, index, std::iter::once(edge));
+        let mut evaluator = TrafficEvaluator::new(self, index);
         let (direction, reason) = evaluator.denial_in_force(edge, &sides(reported))?;
         DenyingPolicy::new(direction, reason).filter(|_| !evaluator.is_doubtful(edge))
     }

@@ -5,6 +5,7 @@ use std::fmt;
 use netenf_api::{Direction, PeerRef, UncoveredPeer, UncoveredReason};
 use netenf_learn::PeerKind;
 
+use crate::backend::extended;
 use crate::convert::port_protocol;
 use crate::lifecycle::Resource;
 use crate::lifecycle::peer::{address_blocks, has_pods};
@@ -21,15 +22,24 @@ pub struct NextStep {
     pub command: String,
     /// Whether the object alone has all that a rule for the item needs.
     pub can_allow: bool,
+    /// Whether a rule for a network can allow the item.
+    pub takes_networks: bool,
 }
 
 impl NextStep {
     /// The step for an item of `object`.
     pub fn of(object: &Resource, item: &UncoveredPeer) -> Self {
+        let is_client_of_node_port =
+            item.reason == UncoveredReason::NodePort && object.direction() == Some(Direction::Egress);
+        let takes_networks = object.capabilities().peers == PeerKind::Network
+            && item.port.is_some()
+            && port_protocol(item.protocol).is_some()
+            && !is_client_of_node_port;
         let allow = |advice: &str, flags: &str| Self {
             advice: advice.to_owned(),
             command: format!("allow {}{flags}", item.id),
             can_allow: flags.is_empty(),
+            takes_networks,
         };
         if let Some(change) = required_change(object, item) {
             let key = object.key();
@@ -40,6 +50,7 @@ impl NextStep {
                     key.name, key.namespace, item.id
                 ),
                 can_allow: false,
+                takes_networks,
             };
         }
         let peer = &item.peer;
@@ -62,6 +73,18 @@ impl NextStep {
                 }
             };
         }
+        let condition = match item.reason {
+            UncoveredReason::Unanswered => "the server never answered; if it should",
+            _ => "if it is needed",
+        };
+        if item.extended_peer.as_ref().is_some_and(|offered| offered.domain_name.is_some()) {
+            let by_name = allow(&format!("{condition}, allow it by its name"), " --name");
+            return Self { can_allow: true, ..by_name };
+        }
+        if item.extended_peer.is_some() || extended::of_rule(peer, item.selector.as_ref()).is_some()
+        {
+            return allow(&format!("{condition}, allow it by an extended rule"), "");
+        }
         if has_pods(peer) {
             return Self {
                 can_allow: item.selector.is_some(),
@@ -80,6 +103,11 @@ impl NextStep {
                 " --cidr NETWORK",
             ),
         }
+    }
+
+    /// Whether it allows the item by its domain name.
+    pub fn is_by_name(&self) -> bool {
+        self.command.ends_with(" --name")
     }
 }
 
@@ -112,8 +140,18 @@ fn required_change(object: &Resource, item: &UncoveredPeer) -> Option<String> {
     if item.port.is_none() {
         return Some(format!("its port is not known: add a rule with the port to {rules}"));
     }
-    if item.notes.iter().any(|note| note.contains("CiliumNetworkPolicy")) {
-        return Some("write the CiliumNetworkPolicy that the note names".to_owned());
+    if item.extended_peer.is_none()
+        && item.notes.iter().any(|note| note.contains("Cilium") && note.contains("by address"))
+    {
+        return Some(
+            "no address matches it: if it is needed, allow it in a policy of the network plugin"
+                .to_owned(),
+        );
+    }
+    if item.peer.kind.as_deref() == Some("Remote") && item.selector.is_none() {
+        return Some(
+            "its labels are not known: add a rule with remotePods to spec.extendedRules".to_owned(),
+        );
     }
     let names_pods = object.capabilities().peers == PeerKind::Network && has_pods(&item.peer);
     let lacks_labels =

@@ -37,7 +37,7 @@ pub struct SideVerdict {
 impl Monitor {
     /// The verdict on each of `edges`.
     pub fn verdicts<'a>(&'a self, index: &Index, edges: &[&ObservedEdge]) -> Vec<EdgeVerdict<'a>> {
-        let mut evaluator = TrafficEvaluator::new(self, index, edges.iter().copied());
+        let mut evaluator = TrafficEvaluator::new(self, index);
         let policies = &self.engine().cluster().policies;
         let has_conditions = policies.values().any(|policy| policy.conditions().next().is_some());
         let verdict = |edge: &&ObservedEdge| {
@@ -114,7 +114,8 @@ impl TrafficEvaluator<'_> {
         let source = self.first_endpoint(&edge.source)?;
         let policies = Policies::new(egress.chain(ingress).map(|policy| &**policy));
         let (protocol, port) = (edge.protocol, edge.port);
-        policies.with_domains(&self.domains, std::time::Duration::ZERO).doubt(&Connection {
+        let domains = super::domain_cache(Some(&edge.destination.peer));
+        policies.with_domains(&domains, std::time::Duration::ZERO).doubt(&Connection {
             source,
             destination,
             protocol,
