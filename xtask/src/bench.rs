@@ -38,7 +38,7 @@ mod verdicts;
 type Section = (&'static str, Benchmark);
 
 /// The sections of a run that names none.
-const DEFAULT_SECTIONS: [Section; 13] = [
+const DEFAULT_SECTIONS: [Section; 14] = [
     ("recording", Function(recording::compare)),
     ("memory", Function(recording::measure_memory)),
     ("folder", Function(folder::run)),

@@ -172,7 +172,9 @@ impl<'a> Derivation<'a> {
             let peer = &NODES;
             match self.extended_target(policy, peer, form).map(Target::Extended) {
                 Some(target) => policy.allowed.push(Allowed { edge, peer, target }),
-                None => policy.uncovered.push(Uncovered { edge, peer, reason: UncoveredReason::Node }),
+                None => {
+                    policy.uncovered.push(Uncovered { edge, peer, reason: UncoveredReason::Node });
+                }
             }
         }
     }

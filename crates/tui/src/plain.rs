@@ -49,7 +49,11 @@ impl Questions {
             Item::Rule(_) if row.is_refused() => "accept, note TEXT",
             Item::Rule(_) => "refuse, edit PORTS or CIDR, note TEXT",
             Item::Uncovered(_) if step.as_ref().is_some_and(|step| !step.takes_networks) => {
-                if step.as_ref().is_some_and(|step| step.can_allow) { "allow, deny" } else { "deny" }
+                if step.as_ref().is_some_and(|step| step.can_allow) {
+                    "allow, deny"
+                } else {
+                    "deny"
+                }
             }
             Item::Uncovered(_) if step.as_ref().is_some_and(|step| !step.can_allow) => {
                 "allow CIDR, deny"

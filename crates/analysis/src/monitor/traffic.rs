@@ -4,7 +4,7 @@
 //! policy in monitor mode allows nothing yet, so each is evaluated as if it alone were protected
 //! next: together with those in force, and without the others in monitor mode.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::net::IpAddr;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -16,9 +16,8 @@ use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_objects::index::Index;
 use netenf_policy::dns::{Answer, CacheSettings, DnsClient, Record, RecordData};
 use netenf_policy::{
-    CompiledEndpoint, Connection, Decision, DecisionReason, Direction, DomainCache, Endpoint,
-    ExplainedDecision, Layer, Locality, NamedPort, PairRules, Policies, Policy, PolicyObject,
-    RuleId, Transport,
+    CompiledEndpoint, Decision, DecisionReason, Direction, DomainCache, Endpoint,
+    ExplainedDecision, Layer, Locality, NamedPort, PairRules, RuleId, Transport,
 };
 use netenf_proposals::render;
 
@@ -135,24 +134,7 @@ impl<'a> TrafficEvaluator<'a> {
     /// Whether a denial of `edge` depends on something that is not known.
     pub(super) fn is_doubtful(&mut self, edge: &ObservedEdge) -> bool {
         let compiled = self.compile(edge);
-        let engine = &self.monitor.compiled.engine;
-        let ends =
-            [(Direction::Egress, &compiled.source), (Direction::Ingress, &compiled.destination)];
-        let selecting: BTreeMap<&PolicyObject, &Policy> = ends
-            .into_iter()
-            .flat_map(|(direction, end)| engine.selecting(direction, &end.endpoints[0]))
-            .map(|policy| (&policy.object, &**policy))
-            .collect();
-        let [source, mut destination] =
-            [&edge.source, &edge.destination].map(|end| self.resolver.resolve(end).0.remove(0));
-        if let Endpoint::Pod(pod) = &mut destination {
-            pod.ports = compiled.named_ports;
-        }
-        let connection =
-            Connection { source, destination, protocol: edge.protocol, port: edge.port };
-        let policies = Policies::new(selecting.into_values());
-        let domains = domain_cache(Some(&edge.destination.peer));
-        policies.with_domains(&domains, Duration::ZERO).doubt(&connection).is_some()
+        self.doubt(edge, &compiled).is_some()
     }
 
     /// The monitored policies that explain a reported denial: the one that the flow source names,

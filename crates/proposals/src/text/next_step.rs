@@ -29,8 +29,8 @@ pub struct NextStep {
 impl NextStep {
     /// The step for an item of `object`.
     pub fn of(object: &Resource, item: &UncoveredPeer) -> Self {
-        let is_client_of_node_port =
-            item.reason == UncoveredReason::NodePort && object.direction() == Some(Direction::Egress);
+        let is_client_of_node_port = item.reason == UncoveredReason::NodePort
+            && object.direction() == Some(Direction::Egress);
         let takes_networks = object.capabilities().peers == PeerKind::Network
             && item.port.is_some()
             && port_protocol(item.protocol).is_some()

@@ -103,7 +103,7 @@ impl CompiledEdge<'_> {
 }
 
 impl TrafficEvaluator<'_> {
-    fn doubt(&self, edge: &ObservedEdge, compiled: &CompiledEdge<'_>) -> Option<Doubt> {
+    pub(super) fn doubt(&self, edge: &ObservedEdge, compiled: &CompiledEdge<'_>) -> Option<Doubt> {
         let engine = self.monitor.engine();
         let egress = engine.selecting(Direction::Egress, &compiled.source.endpoints[0]);
         let ingress = engine.selecting(Direction::Ingress, &compiled.destination.endpoints[0]);
@@ -124,10 +124,6 @@ impl TrafficEvaluator<'_> {
     }
 
     fn first_endpoint(&self, recorded: &ObservedEndpoint) -> Option<Endpoint> {
-        let endpoints = match self.resolver.pod(recorded) {
-            Some(pod) => self.resolver.pods(&recorded.peer, pod),
-            None => self.resolver.outside(&recorded.peer),
-        };
-        endpoints.into_iter().next()
+        self.resolver.resolve(recorded).0.into_iter().next()
     }
 }

@@ -92,6 +92,9 @@ fn the_command_for_every_reason_decides_its_item(#[values("Ingress", "Egress")] 
             assert!(decided.uncovered().iter().all(|item| item.accepted), "{item}: {step}");
             let alone = allow(&object, "u1234", &AllowScope::narrowest(&object, "u1234"));
             assert_eq!(step.can_allow, alone.is_ok(), "{item}: {step}");
+            let everything = ["0.0.0.0/0", "::/0"].map(|network| network.parse().unwrap());
+            let by_network = allow(&object, "u1234", &AllowScope::Networks(everything.into()));
+            assert_eq!(step.takes_networks, by_network.is_ok(), "{item}: {step}");
         }
     }
 }
