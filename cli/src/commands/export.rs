@@ -244,8 +244,8 @@ fn add_extended_rules(
     }
     if enforcer.support.is_none() {
         report(&escaped(&format!(
-            "warning: {}: only Cilium and netenf's node agents enforce its extended rules; \
-                 --cluster-state shows whether the cluster has one of them",
+            "warning: {}: only Cilium and netenf's node agents enforce its extended rules, and the node agents \
+             need the addresses of the API server; --cluster-state shows what the cluster has",
             object.key()
         )));
     }

@@ -200,3 +200,24 @@ fn a_file_that_does_not_fit_stays_as_it_is(#[case] text: &str, #[case] expected:
     assert!(run.code == 1 && run.stderr.contains(expected), "{run}");
     assert_eq!(environment.read("web.yaml"), text);
 }
+
+#[rstest]
+#[case::limited_lookups(
+    CILIUM_POLICY.replace("http: [{method: GET}]", "dns: [{matchName: api.example.com}]"),
+    "limits lookups"
+)]
+#[case::dormant_rules(NETWORK_POLICY.replace("[Egress]", "[Ingress]"), "policyTypes turns off")]
+fn nothing_is_added_that_would_widen_the_rules_of_the_file(
+    #[case] text: String,
+    #[case] cause: &str,
+) {
+    let environment = if text.contains("Cilium") {
+        with_extended_rules()
+    } else {
+        learned("calico-node", &cilium_recording::flows(), "")
+    };
+    environment.write("web.yaml", &text);
+    let run = environment.run(&format!("{EXPORT} --direction egress"));
+    assert!(run.code != 0 && run.stderr.contains(cause), "{run}");
+    assert_eq!(environment.read("web.yaml"), text);
+}

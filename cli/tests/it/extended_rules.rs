@@ -212,6 +212,27 @@ fn another_enforcer_fails_the_preflight_and_the_export() {
 }
 
 #[test]
+fn a_second_enforcer_would_deny_what_only_the_first_allows() {
+    let environment = learned("cilium", &cilium_recording::flows(), "--external names");
+    let both = [cilium_recording::state("cilium"), cilium_recording::state("calico-node")];
+    environment.write("state.yaml", both.join("\n---\n"));
+    let run = environment.run(&format!("{PROTECT} --accept-uncovered all"));
+    assert!(run.code == 1 && run.stdout.contains("cannot enforce: 3"), "{run}");
+}
+
+#[test]
+fn a_protecting_policy_gets_no_name_that_its_enforcer_ignores() {
+    let flows = lines([to_name("web", &["api.example.com"], "203.0.113.7")]);
+    let environment = learned("calico-node", &flows, "--external addresses");
+    environment.run_ok(PROTECT);
+    learn_more(&environment, [to_name("web", &["new.example.com"], "203.0.113.99")], "");
+    let id = violations(&environment)[0]["id"].as_str().unwrap().to_owned();
+    let run = environment.run(&format!("allow {id} --name --dir policies"));
+    assert!(run.code != 0 && run.stderr.contains("--addresses or --cidr"), "{run}");
+    assert_eq!(violations(&environment).len(), 1);
+}
+
+#[test]
 fn addresses_stay_the_default_where_they_match() {
     let environment = learned("calico-node", &cilium_recording::flows(), "");
     for reason in ["External", "Node"] {

@@ -11,10 +11,6 @@ use netenf_policy::dns::DomainName;
 /// How many names under one domain lead to a suggested pattern.
 const MIN_NAMES_OF_PATTERN: usize = 3;
 
-/// Labels under which clouds have public suffixes, such as `s3.amazonaws.com`. The list of public
-/// suffixes cannot be searched for the entries below a domain.
-const SHARED_SUBDOMAINS: [&str; 4] = ["s3", "blob.core", "cloudapp", "storage"];
-
 /// The names among `observed` that a rule can have: valid ones, without those that a resolver made
 /// of another by adding a search domain. They are sorted.
 pub fn rule_names<'a>(observed: impl IntoIterator<Item = &'a str>) -> Vec<DomainPattern> {
@@ -23,6 +19,8 @@ pub fn rule_names<'a>(observed: impl IntoIterator<Item = &'a str>) -> Vec<Domain
     let is_expansion = |name: &DomainName| {
         let extends = |asked: &DomainName| {
             name.as_str().strip_prefix(asked.as_str()).is_some_and(|rest| rest.starts_with('.'))
+                // The name of a pod, such as `db-0.db`, resolves only with its search domain.
+                && public_domain(asked.as_str()).is_some()
         };
         valid.iter().any(extends) && public_domain(name.as_str()).is_none()
     };
@@ -63,9 +61,14 @@ fn public_domain(name: &str) -> Option<&str> {
 
 /// Whether no public suffix is known at or below `domain`.
 fn has_one_owner(domain: &DomainName) -> bool {
-    let owner = public_domain(domain.as_str());
-    let mut below = SHARED_SUBDOMAINS.iter().chain(&["any"]);
-    owner.is_some() && below.all(|labels| public_domain(&format!("any.{labels}.{domain}")) == owner)
+    // The list is a tree. A search asks for a label beyond the domain only if entries are below it.
+    let mut has_entries_below = false;
+    let end = std::iter::from_fn(|| {
+        has_entries_below = true;
+        None
+    });
+    psl::Psl::find(&psl::List, domain.as_str().rsplit('.').map(str::as_bytes).chain(end));
+    public_domain(domain.as_str()).is_some() && !has_entries_below
 }
 
 #[cfg(test)]

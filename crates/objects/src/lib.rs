@@ -21,5 +21,6 @@ pub mod translation;
 
 pub use enforcer::Enforcer;
 pub use index::{EngineFeed, Index, ObjectNames};
+pub use netenf_policy::ExtendedSupport;
 pub use object::{Diagnostic, NAMESPACE_NAME, Object};
 pub use plugin::{Language, Plugin};

@@ -19,7 +19,11 @@ use netenf_proposals::render::{learned_direction, port_protocol};
 ///
 /// Violations stay if their peer is unknown to the index, or if another policy denies them.
 pub fn clear_allowed_violations(policy: &WorkloadNetworkPolicy, index: &Index) -> Vec<Step> {
-    if policy.metadata.deletion_timestamp.is_some() || !has_violations(policy) {
+    // The enforcer then still has the rules of an earlier spec.
+    let mut conditions = policy.status.iter().flat_map(|status| &status.conditions);
+    let is_held_back = policy.spec.mode == netenf_api::Mode::Protect
+        && conditions.any(|condition| condition.reason == ConditionReason::Unenforceable.as_str());
+    if policy.metadata.deletion_timestamp.is_some() || !has_violations(policy) || is_held_back {
         return Vec::new();
     }
     let mut cleared = policy.clone();

@@ -90,10 +90,34 @@ pub fn allow<S: StoreView>(
         *object = allowed.object;
     }
     for (stored, object, ids) in changed {
+        require_enforceable(store, &stored.object, &object)?;
         record_cleared_entries(store, &stored.object, &object, &mut plan)?;
         plan.replace(store, stored, object, Verb::Allow, format!("allowed {}", ids.join(", ")));
     }
     Ok(plan)
+}
+
+/// Refuses new extended rules for a policy in protect mode that its enforcer would not enforce: no
+/// preflight follows, and the traffic would stay denied.
+fn require_enforceable<S: StoreView>(
+    store: &S,
+    before: &Resource,
+    after: &Resource,
+) -> Result<(), S::Error> {
+    let protects =
+        after.as_policy().is_some_and(|policy| policy.spec.mode == netenf_api::Mode::Protect);
+    if !protects || before.extended_rules() == after.extended_rules() {
+        return Ok(());
+    }
+    let Some(support) = store.extended_support()? else { return Ok(()) };
+    let targets =
+        netenf_proposals::native_policy::unenforceable_targets(after.extended_rules(), support);
+    let Some(target) = targets.first() else { return Ok(()) };
+    let message = format!(
+        "{} protects, and the cluster's enforcer cannot enforce a rule for {target}",
+        after.key()
+    );
+    Err(RequestError::new(message, "allow it with --addresses or --cidr").into())
 }
 
 /// The error for an uncovered item has its next step as the hint, unless that is what was tried.

@@ -44,6 +44,11 @@ pub trait StoreView {
     /// The connections that policies of others denied. Only a folder keeps them.
     fn denied_by_others(&self) -> Result<Vec<Violation>, Self::Error>;
 
+    /// Which extended rules the enforcer enforces; `None` if it is unknown.
+    fn extended_support(&self) -> Result<Option<netenf_objects::ExtendedSupport>, Self::Error> {
+        Ok(None)
+    }
+
     /// Whether the enforcer is known to match nodes and the API server as entities, and not by their
     /// addresses.
     fn needs_entities(&self) -> Result<bool, Self::Error> {

@@ -66,6 +66,10 @@ const fn next_step(error: ManualError) -> &'static str {
         ManualError::ExtendedRules => {
             "add a CiliumNetworkPolicy for these pods to the file, or export without --into"
         }
+        ManualError::LimitedLookups => {
+            "give its rule for DNS the servers, ports and names that export prints without --into"
+        }
+        ManualError::DormantRules => "remove these rules, or add the direction to policyTypes",
         ManualError::Unsupported => "export without --into",
     }
 }

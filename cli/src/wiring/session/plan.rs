@@ -74,6 +74,20 @@ impl Session {
     }
 }
 
+impl Session {
+    /// The cluster's objects, or what a folder remembers of its enforcer.
+    fn enforcement(&self) -> Result<Index, CommandError> {
+        Ok(match self.cluster() {
+            Some(store) => {
+                let listed =
+                    self.listing.objects.first().map(|stored| stored.object.key().namespace);
+                fetch_cluster_state(store.connection(), listed.as_deref(), &self.reporter)?
+            }
+            None => self.state()?.with_enforcement(Index::default()),
+        })
+    }
+}
+
 impl StoreView for Session {
     type Error = CommandError;
 
@@ -118,15 +132,12 @@ impl StoreView for Session {
         }
     }
 
+    fn extended_support(&self) -> Result<Option<ExtendedSupport>, CommandError> {
+        Ok(self.enforcement()?.extended_support())
+    }
+
     fn needs_entities(&self) -> Result<bool, CommandError> {
-        let index = match self.cluster() {
-            Some(store) => {
-                let listed =
-                    self.listing.objects.first().map(|stored| stored.object.key().namespace);
-                fetch_cluster_state(store.connection(), listed.as_deref(), &self.reporter)?
-            }
-            None => self.state()?.with_enforcement(Index::default()),
-        };
+        let index = self.enforcement()?;
         Ok(match index.extended_support() {
             Some(support) => {
                 support == ExtendedSupport::Cilium

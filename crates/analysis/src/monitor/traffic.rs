@@ -4,7 +4,7 @@
 //! policy in monitor mode allows nothing yet, so each is evaluated as if it alone were protected
 //! next: together with those in force, and without the others in monitor mode.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -17,7 +17,8 @@ use netenf_objects::index::Index;
 use netenf_policy::dns::{Answer, CacheSettings, DnsClient, Record, RecordData};
 use netenf_policy::{
     CompiledEndpoint, Decision, DecisionReason, Direction, DomainCache, Endpoint,
-    ExplainedDecision, Layer, Locality, NamedPort, PairRules, RuleId, Transport,
+    ExplainedDecision, Layer, Locality, NamedPort, PairRules, Policy, PolicyObject, RuleId,
+    Transport,
 };
 use netenf_proposals::render;
 

@@ -2,6 +2,7 @@
 //! connections of a rule that is not enforced would be denied.
 
 use netenf_api::{ConditionReason, ConditionType};
+use netenf_learn::ClusterLookup as _;
 use netenf_learn::wording::list_some;
 use netenf_objects::Enforcer;
 use netenf_policy::ExtendedTarget;
@@ -19,11 +20,14 @@ const MAX_ADDRESSES: usize = 4;
 
 pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
     let rules = Some(input.object.extended_rules()).filter(|rules| !rules.is_empty())?;
-    let unenforceable =
-        input.enforcer.extended_support().map(|support| unenforceable_targets(rules, support));
+    let support = input.index.extended_support().or(input.enforcer.extended_support());
+    let unenforceable = support.map(|support| unenforceable_targets(rules, support));
     let details = unenforceable.iter().flatten().map(|target| describe(input.object, target));
-    let enforcer =
-        if let Enforcer::Present { name } = input.enforcer { name } else { "the cluster" };
+    let enforcer = match input.enforcer {
+        Enforcer::Present { name } if support == input.enforcer.extended_support() => name,
+        Enforcer::Present { .. } => "one of the cluster's several enforcers",
+        Enforcer::Absent { .. } | Enforcer::Unknown => "the cluster",
+    };
     if let Some(check) =
         warning(NAME, &format!("rules that {enforcer} cannot enforce"), details.collect())
     {

@@ -11,30 +11,36 @@ const DEFAULT_TRUST_DOMAIN: &str = "cluster.local";
 
 /// The trust domain of the mesh; `None` if none of the policies is for a mesh.
 ///
-/// Objects do not show it, so this is the domain that the principals of the policies name most
-/// often.
+/// It is the domain that our own policies name most often, since they have learned it. Those of
+/// others may name foreign meshes, so they count only if none of them names the default.
 pub fn trust_domain<'a>(policies: impl IntoIterator<Item = &'a Arc<Policy>>) -> Option<&'a str> {
     let mut of_mesh =
         policies.into_iter().filter(|policy| policy.tier.layer == Layer::Mesh).peekable();
     of_mesh.peek()?;
-    let mut counts = BTreeMap::from([(DEFAULT_TRUST_DOMAIN, 0_usize)]);
-    for principal in of_mesh.flat_map(|policy| policy.all_peers()).flat_map(principals) {
-        if let Some((domain, _)) = principal.0.split_once("/ns/")
-            && !domain.contains('*')
-        {
-            *counts.entry(domain).or_default() += 1;
-        }
-    }
+    let peers: Vec<&Peer> = of_mesh.flat_map(|policy| policy.all_peers()).collect();
+    let own = count_domains(peers.iter().filter_map(|peer| {
+        if let Peer::Principal(principal) = peer { Some(principal) } else { None }
+    }));
+    let of_others =
+        count_domains(peers.iter().flat_map(|peer| peer.conditions()).filter_map(|leaf| {
+            if let Condition::Identity(principal) = leaf { Some(principal) } else { None }
+        }));
+    let counts = if own.is_empty() && !of_others.contains_key(DEFAULT_TRUST_DOMAIN) {
+        of_others
+    } else {
+        own
+    };
     let rank = |(domain, count): &(&str, usize)| (Reverse(*count), *domain != DEFAULT_TRUST_DOMAIN);
-    counts.into_iter().min_by_key(rank).map(|(domain, _)| domain)
+    Some(counts.into_iter().min_by_key(rank).map_or(DEFAULT_TRUST_DOMAIN, |(domain, _)| domain))
 }
 
-fn principals(peer: &Peer) -> impl Iterator<Item = &Principal> {
-    let own = if let Peer::Principal(principal) = peer { Some(principal) } else { None };
-    let in_condition = peer.conditions().filter_map(|leaf| {
-        if let Condition::Identity(principal) = leaf { Some(principal) } else { None }
-    });
-    own.into_iter().chain(in_condition)
+fn count_domains<'a>(principals: impl Iterator<Item = &'a Principal>) -> BTreeMap<&'a str, usize> {
+    let mut counts = BTreeMap::new();
+    let domains = principals.filter_map(|principal| Some(principal.0.split_once("/ns/")?.0));
+    for domain in domains.filter(|domain| !domain.contains('*')) {
+        *counts.entry(domain).or_default() += 1;
+    }
+    counts
 }
 
 #[cfg(test)]

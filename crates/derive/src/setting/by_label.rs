@@ -34,7 +34,9 @@ pub(super) fn files<'a>(
     };
     let resource = text("RESOURCE").unwrap_or("ConfigMap");
     let kinds = ["ConfigMap", "Secret"].into_iter();
-    let kinds = kinds.filter(|kind| resource.eq_ignore_ascii_case(kind) || resource == "both");
+    let is_named = |kind: &str| resource.eq_ignore_ascii_case(kind);
+    let is_one = kinds.clone().any(is_named);
+    let kinds = kinds.filter(|kind| !is_one || is_named(kind));
     let objects = kinds.flat_map(|kind| inventory.of_kind(kind));
     let files = objects.filter(is_loaded).flat_map(values);
     // Dashboards are full of links that only a browser follows.

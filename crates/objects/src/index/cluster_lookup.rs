@@ -200,7 +200,10 @@ impl ClusterLookup for Index {
     }
 
     fn extended_support(&self) -> Option<ExtendedSupport> {
-        self.enforcer(None, netenf_api::Backend::Kubernetes).extended_support()
+        let first = self.enforcer(None, netenf_api::Backend::Kubernetes).extended_support()?;
+        // Each enforcer gets one form, and another would enforce the NetworkPolicy alone.
+        let is_alone = self.network_plugins().all(|plugin| plugin.extended_support() == first);
+        Some(if is_alone { first } else { ExtendedSupport::Unsupported })
     }
 
     fn is_ambient(&self, namespace: &str, pod_labels: &Labels) -> Option<bool> {

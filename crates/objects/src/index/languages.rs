@@ -140,7 +140,10 @@ impl Index {
             });
         }
         let key = (kind, object_key(object));
-        if self.languages.documents.get(&key) != Some(&document) {
+        let known = self.languages.documents.get(&key);
+        // Calico enforces what is stored, and shows it in a second API group too.
+        let is_stored = |document: &PolicyDocument| document.api_version().starts_with("crd.");
+        if known != Some(&document) && (is_stored(&document) || !known.is_some_and(is_stored)) {
             self.languages.documents.insert(key, document);
             self.discard_translation();
         }
@@ -256,7 +259,13 @@ impl Index {
                         opaque_ports.extend(port.is_opaque.then_some((port.protocol, *number)));
                         PortRange::Numbers(*number, *number)
                     }
-                    Target::Name(name) => PortRange::Named(name.clone()),
+                    Target::Name(name) => {
+                        if port.is_opaque {
+                            let numbers = self.backends(key, service, port).into_iter();
+                            opaque_ports.extend(numbers.map(|(_, number)| (port.protocol, number)));
+                        }
+                        PortRange::Named(name.clone())
+                    }
                 };
                 ports.push(PortMatch { protocol: port.protocol, range });
             }

@@ -114,6 +114,8 @@ impl Index {
             .value("gateway.istio.io/managed")
             .or(own.value("istio"))
             .is_some_and(|value| value.contains("gateway"));
+        // A pod that started before the label was set has no proxy.
+        let is_injected = is_injected && known.is_none_or(|known| known.start.is_none());
         if is_injected || is_gateway || own.value("security.istio.io/tlsMode") == Some("istio") {
             return Some(MeshMode::Sidecar);
         }

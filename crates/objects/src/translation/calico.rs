@@ -1,6 +1,6 @@
 //! Calico's policies, and Kubernetes' policies in Calico's order.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use netenf_policy::{Condition, Direction, Policy, PolicyObject, Property, Tier};
 
@@ -92,17 +92,17 @@ pub(super) fn staged_for(staged: &PolicyObject) -> PolicyObject {
 /// A cluster serves each policy in both API groups. In the group that stores it, the name may begin
 /// with `default.`.
 fn each_once<'a>(documents: &[&'a PolicyDocument]) -> Vec<&'a PolicyDocument> {
-    let mut unique = BTreeMap::new();
-    for document in documents {
+    let key = |document: &'a PolicyDocument| {
         let prefix = if document.kind.has_rules() { "default." } else { "" };
         let name = document.name().strip_prefix(prefix).unwrap_or(document.name());
-        let known =
-            unique.entry((document.kind, document.object().namespace, name)).or_insert(*document);
-        if is_stored(known) {
-            *known = document;
-        }
-    }
-    unique.into_values().collect()
+        (document.kind, document.object().namespace, name)
+    };
+    let all = documents.iter().copied();
+    let stored: BTreeSet<_> = all.clone().filter(|document| is_stored(document)).map(key).collect();
+    let mut unique: Vec<_> =
+        all.filter(|document| is_stored(document) || !stored.contains(&key(document))).collect();
+    unique.sort_by_key(|document| key(document));
+    unique
 }
 
 /// Whether the object is of the group that stores it, where nothing sets defaults.

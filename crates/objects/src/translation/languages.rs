@@ -165,8 +165,10 @@ impl Translation {
                 }
             }
             Err(problem) => {
+                // A later version of the enforcer may know the field.
+                let is_partial = problem.what == "is not known";
                 let reports = vec![(problem, "the object is refused, so it decides nothing")];
-                findings = Findings { reports, ..Findings::default() };
+                findings = Findings { reports, is_partial, ..Findings::default() };
             }
         }
         for (Problem { path, what }, effect) in findings.reports {

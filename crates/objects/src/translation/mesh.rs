@@ -80,8 +80,8 @@ fn authorization(
         .map(|field| WrittenRule::read(field, namespace, findings))
         .collect::<Result<Vec<_>, _>>()?;
     if written.iter().any(WrittenRule::has_http) {
-        enforcers.opaque_ports =
-            opaque_ports(if lookup.is_root_namespace(namespace) { "" } else { namespace }, lookup);
+        let scope = if lookup.is_root_namespace(namespace) { "" } else { namespace };
+        enforcers.opaque_ports = opaque_ports(scope, &workload_selector(&spec)?, lookup);
     }
     let mut rules = Vec::new();
     for (index, (rule, field)) in written.iter().zip(&fields).enumerate() {
@@ -180,13 +180,22 @@ fn workload_selector(spec: &Field<'_>) -> Result<Selector, Problem> {
     selector::parse_field(&field)
 }
 
-/// For each port, the pods for which a Service declares it as something else than HTTP.
-fn opaque_ports(namespace: &str, lookup: &dyn Lookup) -> BTreeMap<u16, Vec<Condition>> {
+/// For each port, the pods for which a Service declares it as something else than HTTP. Services
+/// that cannot select any of the `selected` pods are left out.
+fn opaque_ports(
+    namespace: &str,
+    selected: &Selector,
+    lookup: &dyn Lookup,
+) -> BTreeMap<u16, Vec<Condition>> {
     let mut ports: BTreeMap<u16, Vec<Condition>> = BTreeMap::new();
     for service in lookup
         .services_named(namespace, "")
         .into_iter()
         .filter(|service| !service.selector.is_empty())
+        .filter(|service| {
+            let mut labels = service.selector.iter();
+            labels.all(|(key, value)| selected.labels.value(key).is_none_or(|own| own == value))
+        })
     {
         let pods = Condition::all([
             equals(Property::Namespace, &service.namespace),

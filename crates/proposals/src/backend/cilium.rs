@@ -65,7 +65,7 @@ pub(crate) fn companion_spec(
 ) -> Value {
     let mut rules = extended_rules(direction, extended);
     if extended.iter().any(|rule| rule.peer.domain_name.is_some()) {
-        rules.splice(0..0, dns_rules(namespace, policy));
+        rules.splice(0..0, dns_rules(namespace, policy, extended));
     }
     json!({
         "endpointSelector": policy.pod_selector,
@@ -95,23 +95,56 @@ pub(crate) fn extended_rules(direction: Direction, rules: &[ExtendedRule]) -> Ve
 }
 
 /// The rules that send lookups through Cilium's DNS proxy, which alone sees the addresses of names:
-/// for the DNS servers that `policy` allows, or else for the usual ones.
-pub(crate) fn dns_rules(namespace: &str, policy: &NetworkPolicySpec) -> Vec<Value> {
-    let is_dns = |port: &NetworkPolicyPort| match &port.port {
+/// for the DNS servers that `policy` and its `extended` rules allow, else for the peers whose ports
+/// include that of DNS, else for the usual servers.
+pub(crate) fn dns_rules(
+    namespace: &str,
+    policy: &NetworkPolicySpec,
+    extended: &[ExtendedRule],
+) -> Vec<Value> {
+    let all = take_rules(&mut policy.clone(), Direction::Egress);
+    let narrowed = |ports_of: fn(&[NetworkPolicyPort]) -> Vec<NetworkPolicyPort>| {
+        let rules = all.iter().map(|rule| Rule { ports: ports_of(&rule.ports), ..rule.clone() });
+        let rules: Vec<Rule> = rules.filter(|rule| !rule.ports.is_empty()).collect();
+        let mut written = network_rules(namespace, Direction::Egress, &rules);
+        for (target, ports) in extended::targets(extended) {
+            let ports = ports_of(ports);
+            if !ports.is_empty() && !matches!(target, ExtendedTarget::Name(_)) {
+                written.push(rule("to", &Target::Extended(target), &ports));
+            }
+        }
+        Some(written).filter(|written| !written.is_empty())
+    };
+    match narrowed(dns_ports).or_else(|| narrowed(dns_ports_within)) {
+        Some(rules) => rules.into_iter().map(with_dns_proxy).collect(),
+        None => vec![cluster_dns_rule(None)],
+    }
+}
+
+/// The ports of a rule that are for DNS. Other programs use the unusual ones too, but not with UDP.
+fn dns_ports(ports: &[NetworkPolicyPort]) -> Vec<NetworkPolicyPort> {
+    let has_udp = |number: &Option<IntOrString>| {
+        ports.iter().any(|port| port.port == *number && port.protocol.as_deref() == Some("UDP"))
+    };
+    let is_dns = |port: &&NetworkPolicyPort| match &port.port {
         _ if port.end_port.is_some() || port.protocol.as_deref() == Some("SCTP") => false,
-        Some(IntOrString::Int(number)) => DNS_PORTS.contains(number),
+        Some(IntOrString::Int(number)) => {
+            *number == DNS_PORTS[0] || (DNS_PORTS.contains(number) && has_udp(&port.port))
+        }
         Some(IntOrString::String(name)) => name == "dns" || name == "dns-tcp",
         None => false,
     };
-    let mut rules = take_rules(&mut policy.clone(), Direction::Egress);
-    rules.retain_mut(|rule| {
-        rule.ports.retain(is_dns);
-        !rule.ports.is_empty()
-    });
-    if rules.is_empty() {
-        return vec![cluster_dns_rule(None)];
-    }
-    network_rules(namespace, Direction::Egress, &rules).into_iter().map(with_dns_proxy).collect()
+    ports.iter().filter(is_dns).cloned().collect()
+}
+
+/// The ports of DNS that a rule for all ports or for a range includes.
+fn dns_ports_within(ports: &[NetworkPolicyPort]) -> Vec<NetworkPolicyPort> {
+    let usual = [Protocol::Tcp, Protocol::Udp]
+        .map(|protocol| super::port(protocol, Some(cluster_dns::PORT), None));
+    let is_included = |port: &NetworkPolicyPort| {
+        ports.is_empty() || ports.iter().any(|wide| super::rule::contains(wide, port))
+    };
+    usual.into_iter().filter(is_included).collect()
 }
 
 /// The rules of a `NetworkPolicy` of `namespace` in Cilium's words, one for each peer.
@@ -255,3 +288,6 @@ const fn fields(direction: Direction) -> (&'static str, &'static str) {
         Direction::Egress => ("egress", "to"),
     }
 }
+
+#[cfg(test)]
+mod tests;

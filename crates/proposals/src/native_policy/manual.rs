@@ -26,6 +26,14 @@ pub enum ManualError {
     /// The documents for its pods are NetworkPolicies.
     #[error("a NetworkPolicy cannot hold its extended rules")]
     ExtendedRules,
+    /// A rule for DNS would lift the list of names that the pods may look up.
+    #[error("the policy there limits lookups with rules.dns, which a new rule for DNS would lift")]
+    LimitedLookups,
+    /// The policy has rules for a direction that its `policyTypes` lacks.
+    #[error(
+        "the policy there has rules for this direction that policyTypes turns off, and they would come into force"
+    )]
+    DormantRules,
     /// It is for Istio or for both directions, or the document is not valid.
     #[error(
         "only a policy of the kubernetes backend with one direction can be added to a valid policy"
@@ -63,10 +71,15 @@ pub fn find_additions(
     });
     let (position, document) = best.ok_or(ManualError::NoDocument)?;
     let mut additions = if is_cilium(document) {
-        for_cilium(&document["spec"], (spec, extended), &namespace, direction)
+        for_cilium(&document["spec"], (spec, extended), &namespace, direction)?
     } else if extended.is_empty() {
         let known = NetworkPolicySpec::deserialize(&document["spec"])
             .map_err(|_| ManualError::Unsupported)?;
+        let types = known.policy_types.as_deref().unwrap_or_default();
+        let has_rules = !items(&document["spec"][list_name(direction)]).is_empty();
+        if has_rules && !types.is_empty() && !types.contains(&direction.to_string()) {
+            return Err(ManualError::DormantRules);
+        }
         for_network_policy(known, spec, &namespace, direction)
     } else {
         return Err(ManualError::ExtendedRules);
@@ -122,9 +135,15 @@ fn for_cilium(
     (spec, extended): (&NetworkPolicySpec, &[ExtendedRule]),
     namespace: &str,
     direction: Direction,
-) -> Additions {
-    let has_names = extended.iter().any(|rule| rule.peer.domain_name.is_some());
-    let mut wanted = if has_names { cilium::dns_rules(namespace, spec) } else { Vec::new() };
+) -> Result<Additions, ManualError> {
+    let lists = items(&known[list_name(direction)]).iter().flat_map(|rule| items(&rule["toPorts"]));
+    let lookups: Vec<&Value> = lists.flat_map(|list| items(&list["rules"]["dns"])).collect();
+    let is_limited = !lookups.is_empty() && !lookups.contains(&&json!({"matchPattern": "*"}));
+    let mut names = extended.iter().filter_map(|rule| rule.peer.domain_name.as_ref());
+    let needs_proxy =
+        names.any(|name| !is_limited || !lookups.contains(&&json!({"matchName": name})));
+    let mut wanted =
+        if needs_proxy { cilium::dns_rules(namespace, spec, extended) } else { Vec::new() };
     wanted.extend(cilium::network_rules(
         namespace,
         direction,
@@ -158,7 +177,12 @@ fn for_cilium(
     if rules.is_empty() {
         rules.push(json!({}));
     }
-    vec![(list_name(direction), rules.split_off(count))]
+    let added = rules.split_off(count);
+    let mut ports = added.iter().flat_map(|rule| items(&rule["toPorts"][0]["ports"]));
+    if is_limited && (needs_proxy || ports.any(|port| port["port"] == "53")) {
+        return Err(ManualError::LimitedLookups);
+    }
+    Ok(vec![(list_name(direction), added)])
 }
 
 /// Whether a rule has `port`, or every port. One that limits it to some requests counts, since a rule

@@ -55,6 +55,10 @@ impl PolicyState<'_> {
         companion: Option<NativePolicy>,
     ) -> Option<Step> {
         let desired = match (desired, companion) {
+            // A finalizer may keep the `NetworkPolicy`, which denies too much alone.
+            (DesiredObject::Absent, _) if matches!(self.stored(), StoredObject::Own(_)) => {
+                return None;
+            }
             (DesiredObject::Object(_), _) if self.stored() == StoredObject::Foreign => {
                 DesiredObject::Absent
             }

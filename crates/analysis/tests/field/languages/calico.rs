@@ -222,3 +222,27 @@ fn staged_policies_decide_only_if_they_are_assumed_to() {
 fn an_invalid_policy_decides_nothing(#[case] rule: &str, #[case] reason: &str) {
     assert_refused(&[policy("a", &format!("ingress: [{{{rule}}}]"))], reason);
 }
+
+#[rstest]
+#[case::twins("crd.projectcalico.org/v1", "web api:80 allow")]
+#[case::two_policies("projectcalico.org/v3", "web api:80 deny")]
+fn only_the_stored_copy_of_a_policy_replaces_another(#[case] version: &str, #[case] claim: &str) {
+    let global = |version, name, order, action| {
+        let spec =
+            format!("spec: {{order: {order}, types: [Ingress], ingress: [{{action: {action}}}]}}");
+        object(version, "GlobalNetworkPolicy", name, &spec)
+    };
+    let objects = [
+        global("projectcalico.org/v3", "g", 10, "Deny"),
+        global(version, "default.g", 20, "Allow"),
+    ];
+    assert_claims(&objects, claim);
+}
+
+#[test]
+fn an_unknown_field_of_service_accounts_leaves_the_other_rules() {
+    let spec = "spec: {types: [Ingress], ingress: [{action: Deny, protocol: UDP}, \
+                {action: Allow, source: {serviceAccounts: {later: [a]}}}]}";
+    let policy = object("projectcalico.org/v3", "GlobalNetworkPolicy", "g", spec);
+    assert_claims(&[policy], "web api:80/UDP deny, web api:80 unknown");
+}

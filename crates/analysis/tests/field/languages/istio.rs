@@ -169,3 +169,33 @@ fn a_pod_shows_that_it_is_in_the_mesh_unless_its_namespace_is_missing() {
 fn an_invalid_policy_decides_nothing(#[case] object: String, #[case] reason: &str) {
     assert_refused(&[object], reason);
 }
+
+#[test]
+fn foreign_principals_do_not_change_the_trust_domain() {
+    let principals = "[cluster.local/ns/shop/sa/web, p.org/ns/shop/sa/default, p.org/ns/x/sa/b]";
+    let allow =
+        policy("shop/a", &format!("rules: [{{from: [{{source: {{principals: {principals}}}}}]}}]"));
+    assert_claims(&[shop(AMBIENT), allow], "web api:80 allow, db api:80 deny");
+}
+
+#[test]
+fn a_pod_that_started_without_a_proxy_has_no_identity() {
+    let old = "{apiVersion: v1, kind: Pod, metadata: {name: old, namespace: shop}, \
+               status: {phase: Running, startTime: '2026-01-01T00:00:00Z', podIP: 10.244.9.9}}";
+    let strict = authentication("shop/a", "mtls: {mode: STRICT}");
+    assert_claims(
+        &[shop(SIDECAR), old.to_owned(), strict],
+        "web api:80 allow, pod/old api:80 deny",
+    );
+}
+
+#[test]
+fn a_named_target_port_keeps_the_protocol_of_its_service() {
+    let pod = "{apiVersion: v1, kind: Pod, metadata: {name: kv, namespace: shop, labels: {app: kv}}, \
+               spec: {containers: [{name: c, ports: [{name: data, containerPort: 7000}]}]}, \
+               status: {phase: Running, podIP: 10.244.9.9}}";
+    let spec = "spec: {selector: {app: kv}, ports: [{name: tcp-kv, port: 70, targetPort: data}]}";
+    let deny = policy("shop/a", "action: DENY, rules: [{to: [{operation: {paths: [/admin]}}]}]");
+    let objects = [shop(SIDECAR), pod.to_owned(), object("v1", "Service", "shop/kv", spec), deny];
+    assert_claims(&objects, "web pod/kv:7000 deny, web pod/kv:7001 narrowed");
+}

@@ -136,6 +136,9 @@ impl Translator<'_> {
             parts.push(backends);
             service_ports = ports;
         }
+        if let Some(accounts) = field.member("serviceAccounts") {
+            parts.push(self.findings.unknown_members(&accounts, &["names", "selector"])?);
+        }
         Ok(End { condition: Condition::all(parts), service_ports, families })
     }
 
@@ -144,7 +147,6 @@ impl Translator<'_> {
         let mut parts: Vec<Expression> =
             self.selector(end, "selector", Target::Endpoints)?.into_iter().collect();
         if let Some(accounts) = end.member("serviceAccounts") {
-            accounts.reject_unknown_members(&["names", "selector"])?;
             let names = accounts.texts("names")?;
             if !names.is_empty() {
                 parts.push(Expression::Label(

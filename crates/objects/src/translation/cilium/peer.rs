@@ -110,7 +110,9 @@ impl Translator<'_> {
     }
 
     fn cidr_set(&mut self, item: &Field<'_>, action: Action) -> Result<Vec<Peer>, Problem> {
-        item.reject_unknown_members(&["cidr", "except", "cidrGroupRef", "cidrGroupSelector"])?;
+        let known = ["cidr", "except", "cidrGroupRef", "cidrGroupSelector"];
+        let unknown = self.findings.unknown_members(item, &known)?;
+        self.acceptance = Condition::all([self.acceptance.clone(), unknown]);
         let except = item.list("except")?.iter().map(block).collect::<Result<Vec<_>, _>>()?;
         let groups = self.context.groups.iter();
         let groups: Vec<_> = match (

@@ -129,7 +129,7 @@ fn rules(
             Mode::Disabled => {
                 let problem =
                     Problem { path: path.clone(), what: "turns mutual TLS off".to_owned() };
-                findings.report(
+                findings.skip(
                     problem,
                     "sidecars then see no identities, and answers take clients to have theirs",
                 );

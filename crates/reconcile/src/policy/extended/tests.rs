@@ -64,7 +64,10 @@ fn the_companion_is_created_first_and_removed_last() {
     let [companion, native] = <[NativePolicy; 2]>::try_from(written(&steps)).unwrap();
     let cilium = ExtendedState { companion: Some(&companion), ..cilium };
     let steps = plan(&policy(Mode::Monitor, &["Nodes"]), Some(&native), cilium);
-    assert_eq!(described(&steps[..2]), ["delete NetworkPolicy", "delete CiliumNetworkPolicy"]);
+    assert_eq!(described(&steps[..1]), ["delete NetworkPolicy"]);
+    assert!(!described(&steps).iter().any(|step| step.contains("CiliumNetworkPolicy")));
+    let steps = plan(&policy(Mode::Monitor, &["Nodes"]), None, cilium);
+    assert_eq!(described(&steps[..1]), ["delete CiliumNetworkPolicy"]);
     let steps = plan(&policy(Mode::Protect, &[]), Some(&native), cilium);
     assert_eq!(described(&steps[..1]), ["delete CiliumNetworkPolicy"]);
 }
