@@ -68,7 +68,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "apply
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "get" -d 'List proposals and policies'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "review" -d 'Review proposals rule by rule, promote them and follow violations, in a terminal'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "allow" -d 'Add a rule for an uncovered item, a violation or a suggested port range'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "allow" -d 'Add a rule for an uncovered item, a violation or a suggestion'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "promote" -d 'Turn proposals into policies that monitor or protect'
@@ -202,7 +202,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l subjects -d 'Kinds of workloads that get proposals' -r -f -a "standard\t'Deployment, StatefulSet and DaemonSet'
 all\t'Also Job, CronJob, Pod, and any other kind that controls pods, such as Rollout'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l external -d 'How to treat addresses outside the cluster' -r -f -a "uncovered\t'List them as uncovered, so that you can allow them'
-addresses\t'Add a rule for each address'"
+addresses\t'Add a rule for each address'
+names\t'Add a rule for each domain name; list other addresses as uncovered'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l peer-scope -d 'Which pods the rule for a peer allows' -r -f -a "workload\t'Those of its workload'
 namespace\t'All pods of its namespace, also those that were not seen'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l max-rules -d 'Maximum number of peers in a proposal' -r
@@ -618,6 +619,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l addresses -d 'Allow each address that was seen (the default for external peers)'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l name -d 'Allow the domain name that the pod asked for, wherever it points (Cilium, or install --enforce)'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l any -d 'Allow all IPv4 and IPv6 addresses except private, shared, loopback and link-local ones; for Istio, every caller'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l peer -d 'Allow the pods of the peer (the default for pods), or its mesh identity'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
@@ -980,8 +982,9 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l
 egress\t'Out of the workload'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l form -d 'Kind of objects to export' -r -f -a "native\t'NetworkPolicy and AuthorizationPolicy, which the cluster enforces'
 wnp\t'WorkloadNetworkPolicy, which the agent enforces'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l cluster-state -d 'The cluster\'s objects, which show what Istio supports: a file, a folder or - (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l cluster-state -d 'The cluster\'s objects, which show its enforcer and what Istio supports: a file, a folder or - (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l output-dir -d 'Folder for one file per object and a kustomization.yaml; by default the objects are printed' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l into -d 'Add the rules to the NetworkPolicy or Cilium policy for the same pods in this file, and keep the rest of it' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
@@ -1016,6 +1019,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l assume-protect -d 'Also export monitoring policies and proposals, as if they protected'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l dns-proxy -d 'Print only the Cilium policy that makes Hubble report domain names; it isolates nothing. It is for the namespace of -n, or else for all'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand history" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
@@ -1342,7 +1346,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l cache-dir -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l disable-compression -r -f -a "true\t''
 false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l enforce -d 'Let the node agents enforce policies, for a cluster whose network plugin does not'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l enforce -d 'Let the node agents enforce policies and report domain names, for a cluster whose network plugin enforces nothing'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
@@ -1641,7 +1645,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "get" -d 'List proposals and policies'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "review" -d 'Review proposals rule by rule, promote them and follow violations, in a terminal'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "allow" -d 'Add a rule for an uncovered item, a violation or a suggested port range'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "allow" -d 'Add a rule for an uncovered item, a violation or a suggestion'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "promote" -d 'Turn proposals into policies that monitor or protect'

@@ -87,7 +87,11 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     });
     let fails = limit
         .is_some_and(|limit| overview.open_findings().any(|finding| finding.severity >= limit));
-    let exit = inventory.fail_if_unread(if fails { Exit::Negative } else { Exit::Done });
+    let mut exit = inventory.fail_if_unread(if fails { Exit::Negative } else { Exit::Done });
+    if limit.is_some() && exit == Exit::Done && !overview.unread.is_empty() {
+        output::report("error: the audit is incomplete, so it cannot pass --fail-on");
+        exit = Exit::Failed;
+    }
     std::mem::forget(inventory);
     Ok(exit)
 }

@@ -199,3 +199,26 @@ fn the_guide_explains_every_check() {
         assert!(guide.contains(&format!("`{}`", check.name())), "{check:?}");
     }
 }
+
+#[test]
+fn a_workload_that_is_open_to_the_internet_is_not_protected() {
+    let environment = with_policy(
+        "{apiVersion: cilium.io/v2, kind: CiliumNetworkPolicy, metadata: {name: public, namespace: shop},
+          spec: {endpointSelector: {}, ingress: [{fromEntities: [world]}]}}",
+    );
+    let text = environment.run_ok(&format!("{AUDIT} -n shop"));
+    assert!(text.contains(" open") && !text.contains(" protected"), "{text}");
+}
+
+#[test]
+fn what_is_not_evaluated_passes_no_gate() {
+    let environment = with_policy(
+        "{apiVersion: crd.antrea.io/v1beta1, kind: ClusterNetworkPolicy, metadata: {name: wall}, spec: {}}",
+    );
+    for line in
+        [&format!("{AUDIT} --fail-on high"), "diff --draft policy.yaml --cluster-state state.yaml"]
+    {
+        let run = environment.run(line);
+        assert_eq!(run.code, 3, "{run}");
+    }
+}

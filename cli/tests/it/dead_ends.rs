@@ -177,8 +177,7 @@ fn an_outside_client_of_an_exposed_port_names_the_service() {
 fn the_preflight_says_what_it_cannot_check_without_objects() {
     let environment = with_recording(&flow("10.244.1.10 10.244.2.15 8080"));
     let plugin = "\n---\n{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: cilium, namespace: kube-system}, \
-                  spec: {selector: {matchLabels: {k8s-app: cilium}}, template: {metadata: {labels: {k8s-app: cilium}}, spec: {containers: \
-                  []}}}}\n";
+                  spec: {selector: {}, template: {spec: {hostNetwork: true, containers: []}}}}\n";
     environment.write("state.yaml", environment.read("state.yaml") + plugin);
     environment.run_ok(LEARN);
     let run = environment.run(&PROTECT.replace("--cluster-state state.yaml", "--dry-run"));

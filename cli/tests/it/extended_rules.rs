@@ -224,7 +224,7 @@ fn a_second_enforcer_would_deny_what_only_the_first_allows() {
 fn a_protecting_policy_gets_no_name_that_its_enforcer_ignores() {
     let flows = lines([to_name("web", &["api.example.com"], "203.0.113.7")]);
     let environment = learned("calico-node", &flows, "--external addresses");
-    environment.run_ok(PROTECT);
+    environment.run_ok(&format!("{PROTECT} --accept dns"));
     learn_more(&environment, [to_name("web", &["new.example.com"], "203.0.113.99")], "");
     let id = violations(&environment)[0]["id"].as_str().unwrap().to_owned();
     let run = environment.run(&format!("allow {id} --name --dir policies"));

@@ -24,7 +24,7 @@ mod traffic;
 pub mod what_if;
 
 pub use input::{ACCEPT_ANNOTATION_PREFIX, Completeness, Input, Source};
-pub use markdown::markdown;
+pub use markdown::{markdown, markdown_text};
 pub use report::{
     Check, Connection, Counts, Decision, Edge, EdgeState, Finding, NamespaceSummary, NextStep,
     Node, NodeKind, ObjectName, Overview, Posture, Postures, Severity, Window,

@@ -44,7 +44,7 @@ pub fn markdown(overview: &Overview) -> String {
 }
 
 /// `text` on one line, so that nothing in it is markup, a link or a mention.
-fn markdown_text(text: &str) -> String {
+pub fn markdown_text(text: &str) -> String {
     let mut plain = String::new();
     let line = escaped_line(text);
     for (at, letter) in line.char_indices() {

@@ -10,7 +10,7 @@ use netenf_api::Mode;
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::wording::pluralize;
 use netenf_policy::{
-    Direction, Endpoint, Labels, Layer, MeshMode, PodEndpoint, PodTraits, Protocol,
+    DecisionReason, Direction, Endpoint, Labels, Layer, MeshMode, PodEndpoint, PodTraits, Protocol,
 };
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::render;
@@ -140,6 +140,9 @@ fn posture(
         cluster.no_enforcer.is_none() || in_force().any(|policy| policy.tier.layer == Layer::Mesh);
     let enforced = match &verdicts {
         _ if !is_enforced => Posture::Open,
+        [_, Verdict::Allowed(outside)] if matches!(outside.reason, DecisionReason::Rule(_)) => {
+            Posture::Open
+        }
         [Verdict::Denied(_), _] => Posture::Protected,
         [Verdict::Unknown, _] | [_, Verdict::Unknown] => Posture::Unknown,
         // A guardrail against the internet alone does not isolate a pod, and neither does mutual TLS.
@@ -204,11 +207,12 @@ fn next_step(
             let command = explain_command(cluster, member);
             (WITHOUT_PROPOSAL + 1, format!("{side} has policies that leave it open"), command)
         }
-        Some((Some(Mode::Protect), _)) | None => (
-            WITHOUT_PROPOSAL,
-            format!("{side} has no policy"),
-            command(&["derive", "-n", namespace], &[]),
-        ),
+        Some((Some(Mode::Protect), _)) | None => {
+            let has_manifests = input.object_flags.iter().all(|flag| flag != "--cluster-state");
+            let files = if has_manifests { &input.object_flags[..] } else { &[] };
+            let command = command(&["derive", "-n", namespace], &[files]);
+            (WITHOUT_PROPOSAL, format!("{side} has no policy"), command)
+        }
     };
     Some(NextStep { workload, reason, command, rank })
 }

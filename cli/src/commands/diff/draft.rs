@@ -11,7 +11,6 @@ use netenf_policy::{Endpoint, Policy, PolicyObject};
 use netenf_proposals::render;
 use serde_json::{Value, json};
 
-use super::format::markdown_table;
 use super::{Args, Format, connectivity};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
@@ -48,6 +47,7 @@ impl Args {
         let mut old = before.query_context(global).workloads_with_endpoints();
         let old_policies = before.in_force().to_vec();
         let was_denied = what_if::denials(&before.index, &old_policies, &inventory.traffic.edges);
+        let ignored_before = before.ignored().len();
         drop(before);
         inventory.apply(&self.draft)?;
         let (after, edges) = (inventory.policies(), &inventory.traffic.edges);
@@ -92,8 +92,12 @@ impl Args {
         };
         if changed.is_empty() {
             report_note("this changes no policy in force");
+        } else if touched.is_empty() {
+            report("warning: the draft selects no known workload; check its namespace, or add -n");
         } else if edges.is_empty() {
-            report("warning: no traffic is recorded, so it is unknown what this would break");
+            report(
+                "warning: no traffic is recorded, so it is unknown what this would break; map -f shows that for declared connections",
+            );
         }
         if after.index.is_empty() {
             report(
@@ -106,6 +110,12 @@ impl Args {
             Format::Text | Format::Dot | Format::Yaml => effect.text(),
         })?;
         let is_same = effect.denied.is_empty() && effect.allowed.is_empty();
+        if is_same && after.ignored().len() > ignored_before {
+            return Err(CommandError::failed(
+                "a policy of the draft is not evaluated in full, so it may deny more",
+            )
+            .with_hint("see the warning about it above"));
+        }
         Ok(inventory.fail_if_unread(if is_same { Exit::Done } else { Exit::Negative }))
     }
 }
@@ -173,7 +183,15 @@ impl Effect<'_> {
         let [denied, allowed] = self.summary();
         let mut parts = vec![denied];
         if !self.denied.is_empty() {
-            parts.push(markdown_table("| From | To | Port | Count | Reason |", self.rows()));
+            let line = |row: Vec<String>| {
+                let cells: Vec<String> =
+                    row.iter().map(|cell| netenf_overview::markdown_text(cell)).collect();
+                format!("| {} |\n", cells.join(" | "))
+            };
+            let rows: String = self.rows().map(line).collect();
+            parts.push(format!(
+                "| From | To | Port | Count | Reason |\n|---|---|---|---|---|\n{rows}"
+            ));
         }
         parts.push(allowed);
         if !self.allowed.is_empty() {

@@ -220,7 +220,10 @@ impl Inventory {
 
     /// The policy of a diagnostic which says that it is not enforced, and the reason.
     fn idle_policy(&self, diagnostic: &Diagnostic) -> Option<(PolicyObject, String)> {
-        if !diagnostic.message.contains(DECIDES_NOTHING) {
+        if ![DECIDES_NOTHING, "the names match nothing"]
+            .iter()
+            .any(|effect| diagnostic.message.contains(effect))
+        {
             return None;
         }
         let mut parts = diagnostic.location.split(": ");

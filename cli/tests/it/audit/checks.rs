@@ -70,6 +70,11 @@ fn host_pods() -> String {
 #[case::service_port_at_the_client(egress("web", &[DNS, &to("api", 80)]), &["high service-port web spec.egress[1]"])]
 #[case::both_ports(ingress("api", &[&from("web", 80), &from("web", 8080)]), &[])]
 #[case::everything_in(ingress("api", &["{}"]), &["high allows-everything api spec.ingress[0]"])]
+#[case::the_internet_in(ingress("api", &["{from: [{ipBlock: {cidr: 0.0.0.0/0, except: [10.0.0.0/8]}}]}"]), &["high allows-everything api spec.ingress[0]"])]
+#[case::everything_but_one_port(
+    object("projectcalico.org/v3", "NetworkPolicy", "ingress: [{action: Deny, protocol: TCP, destination: {ports: [23]}}, {action: Allow}]"),
+    &["high allows-everything other spec.ingress[1]"]
+)]
 #[case::everything_out(egress("api", &["{}"]), &["medium allows-everything api spec.egress[0]"])]
 #[case::one_port_for_everyone(ingress("api", &["{ports: [{port: 8080}]}"]), &[])]
 #[case::shadowed_by_a_later_rule(

@@ -10,7 +10,7 @@ use crate::peer::{EdgeEnd, Unknown, WorkloadId};
 
 const INSTRUCTIONS: &str = "\
 # Remove the # before each line that applies, and add this file to the manifests.
-# PEER is [NAMESPACE/]KIND/NAME, NAMESPACE/KEY=VALUE, namespace/NAME, all-pods, a CIDR, world or monitoring.
+# PEER is [NAMESPACE/]KIND/NAME, NAMESPACE/KEY=VALUE, namespace/NAME, all-pods, a CIDR, a domain name, world or apiserver.
 # Under ignore belong the ports that need no client, the peers that need no further rule, and wrong guesses.
 ";
 

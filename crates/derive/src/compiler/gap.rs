@@ -110,7 +110,10 @@ impl Compiler<'_, '_> {
                 };
                 is_wide && *server == own && evidence.iter().any(|place| place.rule == Rule::Intent)
             }),
-            Unknown::Host(_) => false,
+            Unknown::Host(ref host) => intended.any(|((_, server, port), _)| {
+                matches!(server, EdgeEnd::DomainName(name) if name == host)
+                    && (gap.port.is_none() || gap.port == *port)
+            }),
         };
         is_declared || self.ignored.contains(&(gap.workload.clone(), gap.peer.name().to_owned()))
     }
@@ -131,7 +134,7 @@ impl Compiler<'_, '_> {
         let found = self.edges.iter().find(|((client, server, port), evidence)| {
             (client, *port) == (&own, gap.port)
                 && evidence.iter().all(|place| place.rule == Rule::Intent)
-                && !matches!(server, EdgeEnd::DomainName(name) if name != gap.peer.name())
+                && !matches!(server, EdgeEnd::DomainName(_))
         });
         found.map(|((_, server, _), _)| server.clone())
     }

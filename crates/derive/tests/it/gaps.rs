@@ -75,6 +75,7 @@ fn only_the_ports_without_a_client_are_opened_on_request() {
 #[case::missing_token(&deployment("web", "env: [{name: TOKEN, valueFrom: {secretKeyRef: {name: s, key: a}}}]"), "")]
 #[case::agent_on_the_node(&deployment("web", "env: [{name: AGENT_HOST, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}]"), "web > AGENT_HOST")]
 #[case::intent_for_the_port(&(web("X", "pg.data.svc:5432") + &intent("web", "to: ['data/app=pg:5432']")), "")]
+#[case::intent_with_the_missing_port(&(web("DB_HOST", "db.example.com") + &intent("web", "to: ['db.example.com:5432']")), "")]
 #[case::intent_for_another_name(&(web("X", "pg.data.svc:443") + &intent("web", "to: ['api.example.com:443']")), "web > pg.data.svc 443")]
 #[case::intent_for_a_known_server(&(web("X", "pg.data.svc:80,api:80") + &deployment("api", "") + &service("api", "ports: [{port: 80}]") + &intent("web", "to: ['svc/api:80']")), "web > pg.data.svc 80")]
 #[case::pod_of_a_missing_service(&web("X", "pg-0.pg:5432"), "web > pg-0.pg 5432")]

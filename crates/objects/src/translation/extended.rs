@@ -40,7 +40,8 @@ pub fn add_extended_rules(policy: &mut Policy, rules: &[ExtendedRule]) -> Vec<Di
             _ => None,
         };
         if let (Some(list), Some(target), Some(ports)) = (list, target, ports(rule)) {
-            list.push(Rule::accept(Some(vec![target.peer()]), Some(ports)));
+            let name = Some(format!("spec.extendedRules[{index}]").into());
+            list.push(Rule { name, ..Rule::accept(Some(vec![target.peer()]), Some(ports)) });
         } else {
             let what = "has no valid peer, ports or direction".to_owned();
             let problem = Problem { path: format!("spec.extendedRules[{index}]"), what };

@@ -89,7 +89,19 @@ fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
             selecting().flat_map(|policy| accepting(policy)).any(|rule| may_allow_dns(rule, &dns));
         let verdict =
             || cluster.decide(Direction::Egress, (pod, &dns.server), (Protocol::Udp, dns.port));
-        if !is_server && !has_other && !may_allow && matches!(verdict(), Verdict::Denied(_)) {
+        // The companion of our policy allows the lookups that its names need.
+        let has_companion = cluster.index.is_for_cilium()
+            && selecting().filter(|policy| &*policy.object.kind == "WorkloadNetworkPolicy").any(
+                |policy| {
+                    policy.all_peers().any(|peer| matches!(peer, netenf_policy::Peer::Domains(_)))
+                },
+            );
+        if !is_server
+            && !has_companion
+            && !has_other
+            && !may_allow
+            && matches!(verdict(), Verdict::Denied(_))
+        {
             found.entry(policy.object.whole()).or_default().extend(position);
         }
     }

@@ -3,8 +3,12 @@
 use std::collections::BTreeSet;
 
 use netenf_api::{Backend, Mode};
+use netenf_learn::ClusterLookup as _;
 use netenf_objects::Enforcer;
-use netenf_policy::{Action, Direction, Layer, MeshMode, Policy, PolicyObject};
+use netenf_policy::{
+    Action, Direction, Layer, MeshMode, Peer, Policy, PolicyObject, Protocol, Rule,
+};
+use netenf_proposals::native_policy::unenforceable_targets;
 
 use super::Audit;
 use crate::input::Completeness;
@@ -28,13 +32,25 @@ pub(super) fn check(audit: &mut Audit<'_>) {
         input.context.resources.iter().filter(|resource| resource.mode() == Some(Mode::Protect))
     {
         let key = resource.key();
-        if let Some(condition) = resource.condition("Enforced")
+        let object = PolicyObject::namespaced("WorkloadNetworkPolicy", &key.namespace, &key.name);
+        let support =
+            cluster.index.extended_support().filter(|_| input.reports(Some(&key.namespace)));
+        let ignored =
+            support.map(|support| unenforceable_targets(resource.extended_rules(), support));
+        if let Some(target) = ignored.iter().flatten().next() {
+            let message = format!(
+                "the cluster's enforcer cannot enforce its rule for {target}, so the agent does not write it"
+            );
+            audit.add(
+                NOT_ENFORCED,
+                &object,
+                (message, "allow addresses or a CIDR instead".to_owned()),
+            );
+        } else if let Some(condition) = resource.condition("Enforced")
             && condition.status == "False"
             && cluster.no_enforcer.is_none()
             && input.reports(Some(&key.namespace))
         {
-            let object =
-                PolicyObject::namespaced("WorkloadNetworkPolicy", &key.namespace, &key.name);
             let message =
                 format!("the agent reports that it is not enforced: {}", condition.message);
             audit.add(
@@ -54,8 +70,17 @@ pub(super) fn check(audit: &mut Audit<'_>) {
                 .to_owned(),
         );
     }
+    if audit.policies().any(|policy| policy.tier.layer == Layer::Mesh) {
+        let unchecked = match input.completeness {
+            Completeness::Cluster => "whether their principals and namespaces match a pod",
+            Completeness::Namespaces | Completeness::WithOperator => {
+                "whether their pods are in the mesh, and whether their principals and namespaces match a pod"
+            }
+        };
+        audit.notes.push(format!("not checked for Istio's policies: {unchecked}"));
+    }
     // Cilium's denials are a policy of their own in the model, and come before all that it allows.
-    let denying = audit.rules().filter(|rule| rule.parts[0].action == Action::Deny);
+    let denying = audit.rules().filter(|rule| denies_every_port(rule.parts[0]));
     let denying: BTreeSet<_> =
         denying.map(|rule| (rule.policy.object.whole(), rule.direction)).collect();
     for rule in audit.rules() {
@@ -108,6 +133,18 @@ fn check_policy(audit: &mut Audit<'_>, policy: &Policy) {
         labelled.to_vec();
 }
 
+fn denies_every_port(rule: &Rule) -> bool {
+    rule.action == Action::Deny && rule.transports(&[]).has_all_ports(Protocol::Tcp)
+}
+
+/// Whether a rule allows every port with half of all addresses or more, whatever it excepts.
+fn allows_the_internet(rule: &Rule) -> bool {
+    let is_huge = |peer: &Peer| matches!(peer, Peer::Networks { blocks, .. } if blocks.iter().any(|block| block.prefix_len() <= 1));
+    rule.action == Action::Accept
+        && rule.transports(&[]).has_all_ports(Protocol::Tcp)
+        && rule.peers.iter().any(is_huge)
+}
+
 fn check_breadth(
     audit: &mut Audit<'_>,
     rule: &WrittenRule<'_>,
@@ -118,11 +155,13 @@ fn check_breadth(
         part.subject_condition().is_none()
             || (rule.policy.tier.layer == Layer::Mesh && rule.parts.len() == 1)
     };
-    let Some(breadth) = rule.parts.iter().filter(is_for_all).filter_map(|part| breadth(part)).max()
-    else {
-        return;
-    };
+    let parts = || rule.parts.iter().filter(is_for_all);
+    let whole = parts().filter_map(|part| breadth(part)).max();
+    let is_public =
+        rule.direction == Direction::Ingress && parts().any(|part| allows_the_internet(part));
+    let Some(breadth) = whole.or(is_public.then_some(Breadth::AllAddresses)) else { return };
     let peers = match breadth {
+        _ if whole.is_none() => "most of the internet",
         Breadth::Everyone => "everyone",
         Breadth::AllAddresses => "every address",
         Breadth::AllPods => "all pods of all namespaces",
@@ -137,7 +176,7 @@ fn check_breadth(
     let has_denials = if rule.policy.object.kind.starts_with("Cilium") {
         denying.contains(&(rule.policy.object.whole(), rule.direction))
     } else {
-        earlier.any(|other| other.action == Action::Deny)
+        earlier.any(denies_every_port)
     };
     let (severity, rest) = if has_denials {
         (Severity::Low, ", unless another of its rules denies it")

@@ -199,8 +199,8 @@ fn similar_label(cluster: &Cluster<'_>, namespace: &str, selector: &Selector) ->
             Operator::NotIn(_) | Operator::Exists | Operator::DoesNotExist => None,
         });
     selector.labels.iter().chain(listed).find_map(|(key, wanted)| {
-        let values: BTreeSet<&str> = pods().filter_map(|pod| pod.labels.value(key)).collect();
-        let near = values.iter().copied().filter(|value| value.len().abs_diff(wanted.len()) <= 1);
+        let values = pods().filter_map(|pod| pod.labels.value(key));
+        let near = values.filter(|value| value.len().abs_diff(wanted.len()) <= 1);
         let is_close = |value: &&str| {
             let shared = |one: &mut dyn Iterator<Item = (u8, u8)>| {
                 one.take_while(|(own, other)| own == other).count()
@@ -209,7 +209,8 @@ fn similar_label(cluster: &Cluster<'_>, namespace: &str, selector: &Selector) ->
             let end = shared(&mut value.bytes().rev().zip(wanted.bytes().rev()));
             start + end + 2 >= wanted.len().max(value.len()) && wanted.len() > 2
         };
-        let similar = similar_names(wanted, near).into_iter().find(is_close);
+        let values: BTreeSet<&str> = near.filter(is_close).collect();
+        let similar = similar_names(wanted, values.iter().copied()).into_iter().next();
         similar.filter(|_| !values.contains(wanted)).map(|value| format!("{key}={value}"))
     })
 }

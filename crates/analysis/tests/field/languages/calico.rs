@@ -56,7 +56,7 @@ const FROM_WEB: &str = "{from: [{podSelector: {matchLabels: {app: web}}}]}";
 #[case::all_isolates_everything(&[global("g", "selector: all()")], "web probe:80 deny, web 1.1.1.1:80 allow, node/n1 api:80 allow")]
 #[case::types_follow_the_rules(&[policy("a", "egress: [{action: Deny}]")], "web api:80 allow, api db:80 deny")]
 #[case::not_where_it_is_stored(&[policy("a", "egress: [{action: Deny}]").replace(V3, "crd.projectcalico.org/v1")], "web api:80 deny")]
-#[case::counted_once(&[policy("default.a", "egress: [{action: Deny}]").replace(V3, "crd.projectcalico.org/v1"), policy("a", "egress: [{action: Deny}]")], "web api:80 allow")]
+#[case::counted_once_as_it_is_stored(&[policy("default.a", "egress: [{action: Deny}]").replace(V3, "crd.projectcalico.org/v1"), policy("a", "egress: [{action: Deny}]")], "web api:80 deny")]
 #[case::only_for_hosts(&[global("g", "preDNAT: true, applyOnForward: true, ingress: [{action: Deny}]")], "web api:80 allow")]
 #[case::subjects_by_namespace(&[global("g", "namespaceSelector: team == 'ops'")], "web probe:80 deny, web api:80 allow")]
 #[case::accounts_are_missing(&[global("g", "serviceAccountSelector: has(strict)")], "web api:80 unknown")]
