@@ -22,8 +22,8 @@ fn is_ready_only_while_it_can_read_the_cluster() {
     let plane = plane();
     let account = account(&plane);
     // One permission is missing.
-    let without =
-        RULES.replace("[namespaces, nodes, pods, services]", "[namespaces, pods, services]");
+    let without = RULES.replace("[namespaces, nodes, pods,", "[namespaces, pods,");
+    assert_ne!(without, RULES);
     let apply = ["apply", "--server-side", "-f", "-"];
     plane.admin().kubectl_with_input(&without, &apply).unwrap();
     let mut agent = Agent::start(&account, "one");

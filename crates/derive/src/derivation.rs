@@ -65,8 +65,8 @@ impl<'a> Derivation<'a> {
         self.options.hints == Hints::Accept || !edge.is_hint()
     }
 
-    /// Whether the edge leads to a domain name for which no intent gives addresses. A network stands
-    /// for the name if no other name has the port, or if the intent lists the name under `ignore`.
+    /// Whether the edge leads to a domain name for which no intent gives addresses: by `world`, or by
+    /// listing the name under `ignore`. Nothing shows that a network is meant for the name.
     pub(crate) fn lacks_addresses(&self, edge: &Edge) -> bool {
         let (EdgeEnd::Workload(client), EdgeEnd::DomainName(name)) =
             (&edge.source, &edge.destination)
@@ -74,18 +74,11 @@ impl<'a> Derivation<'a> {
             return false;
         };
         let first = self.edges.partition_point(|other| other.source < edge.source);
-        let on_port = || {
-            let own = self.edges[first..].iter().take_while(|other| other.source == edge.source);
-            own.filter(|other| {
-                other.port.is_none_or(|wide| edge.port.is_some_and(|port| wide.contains(port)))
-            })
-        };
-        let names = on_port().filter(|other| matches!(other.destination, EdgeEnd::DomainName(_)));
-        let is_only_name = names.count() == 1;
-        let has_addresses = on_port().any(|other| {
-            other.has_rule(Rule::Intent)
-                && (other.destination == EdgeEnd::World
-                    || (is_only_name && matches!(other.destination, EdgeEnd::Block(_))))
+        let mut own = self.edges[first..].iter().take_while(|other| other.source == edge.source);
+        let has_addresses = own.any(|other| {
+            other.destination == EdgeEnd::World
+                && other.has_rule(Rule::Intent)
+                && other.port.is_none_or(|wide| edge.port.is_some_and(|port| wide.contains(port)))
         });
         !has_addresses && !self.ignored.contains(&(client.clone(), name.clone()))
     }

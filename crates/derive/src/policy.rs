@@ -390,7 +390,7 @@ impl Uncovered<'_> {
             }
             (UncoveredReason::NoSelector, _) => "add a label to its pods".to_owned(),
             _ => {
-                "a NetworkPolicy cannot name a domain; declare its network, or world, in an intent"
+                "a NetworkPolicy cannot name a domain; give its network in the intent that --form intent prints"
                     .to_owned()
             }
         }
