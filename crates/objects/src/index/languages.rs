@@ -142,8 +142,9 @@ impl Index {
         let key = (kind, object_key(object));
         let known = self.languages.documents.get(&key);
         // Calico enforces what is stored, and shows it in a second API group too.
-        let is_stored = |document: &PolicyDocument| document.api_version().starts_with("crd.");
-        if known != Some(&document) && (is_stored(&document) || !known.is_some_and(is_stored)) {
+        if known != Some(&document)
+            && (document.is_stored() || !known.is_some_and(PolicyDocument::is_stored))
+        {
             self.languages.documents.insert(key, document);
             self.discard_translation();
         }

@@ -98,16 +98,12 @@ fn each_once<'a>(documents: &[&'a PolicyDocument]) -> Vec<&'a PolicyDocument> {
         (document.kind, document.object().namespace, name)
     };
     let all = documents.iter().copied();
-    let stored: BTreeSet<_> = all.clone().filter(|document| is_stored(document)).map(key).collect();
+    let stored: BTreeSet<_> =
+        all.clone().filter(|document| document.is_stored()).map(key).collect();
     let mut unique: Vec<_> =
-        all.filter(|document| is_stored(document) || !stored.contains(&key(document))).collect();
+        all.filter(|document| document.is_stored() || !stored.contains(&key(document))).collect();
     unique.sort_by_key(|document| key(document));
     unique
-}
-
-/// Whether the object is of the group that stores it, where nothing sets defaults.
-fn is_stored(document: &PolicyDocument) -> bool {
-    document.api_version().starts_with("crd.")
 }
 
 fn staged_kubernetes(object: &PolicyObject, spec: &Field<'_>) -> Result<Policy, Problem> {
@@ -218,7 +214,7 @@ fn directions(document: &PolicyDocument, spec: &Field<'_>) -> Result<(bool, bool
         (!spec.list("ingress")?.is_empty(), !spec.list("egress")?.is_empty());
     Ok(if !types.is_empty() {
         (types.contains(&"Ingress"), types.contains(&"Egress"))
-    } else if is_stored(document) {
+    } else if document.is_stored() {
         (true, true)
     } else {
         (has_ingress || !has_egress, has_egress)

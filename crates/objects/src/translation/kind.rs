@@ -321,6 +321,11 @@ impl fmt::Debug for PolicyKind {
 }
 
 impl PolicyDocument {
+    /// Whether it is of the API group in which Calico stores its objects, where nothing sets defaults.
+    pub(crate) fn is_stored(&self) -> bool {
+        self.api_version().starts_with("crd.")
+    }
+
     /// Reads a document of the given kind. Returns `None` if it is of none of these kinds, and an
     /// error if its version is not known, or if it is an unknown kind of Kubernetes' policies.
     pub(crate) fn read(name: &str, document: &Value) -> Option<Result<Self, String>> {
