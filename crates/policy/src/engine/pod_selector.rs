@@ -1,12 +1,13 @@
 //! The pod selectors of all policies, each stored once, and an index to find those that match a
 //! pod.
 
-use std::collections::{BTreeSet, HashMap};
-use std::sync::Arc;
+use std::collections::HashMap;
 
-use crate::label::Labels;
-use crate::peer::{Namespaces, PodLabels, PodSet};
-use crate::selector::{Operator, Selector};
+use crate::peer::{PodLabels, PodSet};
+
+mod index;
+
+use index::Index;
 
 /// The number of the selector that matches every pod. Pods do not list it: its rules are kept once,
 /// in the tables.
@@ -31,132 +32,10 @@ struct Slot {
     uses: u32,
 }
 
-/// Selectors by a label or namespace that every matching pod has, so that few selectors are checked
-/// for a pod.
-#[derive(Debug, Default)]
-struct Index {
-    by_label: ByLabel,
-    by_namespace: HashMap<Arc<str>, Vec<u32>>,
-    by_namespace_label: ByLabel,
-    rest: Vec<u32>,
-}
-
-/// Numbers of selectors, by key and value of a label.
-type ByLabel = HashMap<Arc<str>, HashMap<Arc<str>, Vec<u32>>>;
-
-/// A list of the index.
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum IndexKey {
-    Label(Arc<str>, Arc<str>),
-    Namespace(Arc<str>),
-    NamespaceLabel(Arc<str>, Arc<str>),
-    Rest,
-}
-
 /// The selectors that were added and removed since the pods were last matched.
 pub(super) struct SelectorChanges {
     added: Index,
     removed: Vec<u32>,
-}
-
-/// Labels of which every match of the selector has at least one; `None` if there are no such
-/// labels.
-fn required_labels(selector: &Selector) -> Option<Vec<(Arc<str>, Arc<str>)>> {
-    if let Some((key, value)) = selector.labels.iter().next() {
-        return Some(vec![(key.into(), value.into())]);
-    }
-    selector.requirements.iter().find_map(|requirement| match &requirement.operator {
-        Operator::In(values) => {
-            Some(values.iter().map(|value| (requirement.key.clone(), value.clone())).collect())
-        }
-        Operator::NotIn(_) | Operator::Exists | Operator::DoesNotExist => None,
-    })
-}
-
-/// The lists of the index that contain a selector, without repetitions.
-fn index_keys(pod_selector: &PodSet) -> BTreeSet<IndexKey> {
-    if let Some(labels) = required_labels(&pod_selector.pods) {
-        return labels.into_iter().map(|(key, value)| IndexKey::Label(key, value)).collect();
-    }
-    let selector = match &pod_selector.namespaces {
-        Namespaces::Named(name) => return [IndexKey::Namespace(name.clone())].into(),
-        Namespaces::Labels(selector) => selector,
-    };
-    match required_labels(selector) {
-        Some(labels) => {
-            labels.into_iter().map(|(key, value)| IndexKey::NamespaceLabel(key, value)).collect()
-        }
-        None => [IndexKey::Rest].into(),
-    }
-}
-
-fn list_of_label<'a>(lists: &'a mut ByLabel, key: &Arc<str>, value: &Arc<str>) -> &'a mut Vec<u32> {
-    lists.entry(key.clone()).or_default().entry(value.clone()).or_default()
-}
-
-fn remove_label(lists: &mut ByLabel, key: &str, value: &str) {
-    if let Some(values) = lists.get_mut(key) {
-        values.remove(value);
-        if values.is_empty() {
-            lists.remove(key);
-        }
-    }
-}
-
-// === impl Index ===
-
-impl Index {
-    fn add(&mut self, pod_selector: &PodSet, number: u32) {
-        for key in index_keys(pod_selector) {
-            self.list(&key).push(number);
-        }
-    }
-
-    /// Removes a selector, and the lists that are empty afterwards.
-    fn remove(&mut self, pod_selector: &PodSet, number: u32) {
-        for key in index_keys(pod_selector) {
-            let list = self.list(&key);
-            list.retain(|known| *known != number);
-            if list.is_empty() {
-                self.remove_list(&key);
-            }
-        }
-    }
-
-    fn list(&mut self, key: &IndexKey) -> &mut Vec<u32> {
-        match key {
-            IndexKey::Label(key, value) => list_of_label(&mut self.by_label, key, value),
-            IndexKey::Namespace(name) => self.by_namespace.entry(name.clone()).or_default(),
-            IndexKey::NamespaceLabel(key, value) => {
-                list_of_label(&mut self.by_namespace_label, key, value)
-            }
-            IndexKey::Rest => &mut self.rest,
-        }
-    }
-
-    fn remove_list(&mut self, key: &IndexKey) {
-        match key {
-            IndexKey::Label(key, value) => remove_label(&mut self.by_label, key, value),
-            IndexKey::Namespace(name) => drop(self.by_namespace.remove(name)),
-            IndexKey::NamespaceLabel(key, value) => {
-                remove_label(&mut self.by_namespace_label, key, value);
-            }
-            IndexKey::Rest => {}
-        }
-    }
-
-    /// The selectors that may match a pod.
-    fn candidates(&self, pod_labels: PodLabels<'_>) -> impl Iterator<Item = u32> {
-        let by_label = |map: &ByLabel, labels: &Labels| {
-            let lists = labels.iter().filter_map(|(key, value)| map.get(key)?.get(value));
-            lists.flatten().copied().collect::<Vec<u32>>()
-        };
-        let mut found = by_label(&self.by_label, pod_labels.labels);
-        found.extend(by_label(&self.by_namespace_label, pod_labels.namespace_labels));
-        found.extend(self.by_namespace.get(pod_labels.namespace).into_iter().flatten());
-        found.extend(&self.rest);
-        found.into_iter()
-    }
 }
 
 // === impl PodSelectors ===
@@ -276,7 +155,8 @@ impl PodSelectors {
             let pod_selector = self.slots[*number as usize].pod_selector.as_ref();
             pod_selector.is_some_and(|pod_selector| pod_selector.contains(pod_labels))
         };
-        let mut found: Vec<u32> = index.candidates(pod_labels).filter(matches).collect();
+        let mut found: Vec<u32> = index.candidates(pod_labels);
+        found.retain(matches);
         found.sort_unstable();
         found.dedup();
         found

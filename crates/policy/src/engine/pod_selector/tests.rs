@@ -1,5 +1,8 @@
 use super::*;
-use crate::selector::Requirement;
+use crate::label::Labels;
+use crate::peer::Namespaces;
+use crate::selector::{Operator, Requirement, Selector};
+use rstest::rstest;
 
 fn selector(key: &str, operator: Operator) -> Selector {
     let requirements = vec![Requirement { key: key.into(), operator }];
@@ -40,8 +43,29 @@ fn unused_selectors_are_removed() {
         let removed = pod_selectors.take_changes().map(|changes| changes.removed.len());
         assert_eq!(removed, Some(14));
         assert!(pod_selectors.take_changes().is_none());
-        let Index { by_label, by_namespace, by_namespace_label, rest } = &pod_selectors.index;
-        assert!(by_label.is_empty() && by_namespace.is_empty());
-        assert!(by_namespace_label.is_empty() && rest.is_empty());
+        assert!(pod_selectors.index.is_empty());
     }
+}
+
+#[rstest]
+#[case::by_name(|name: &str| Namespaces::Named(name.into()))]
+#[case::by_label(|name: &str| Namespaces::Labels(selector("team", Operator::In(vec![name.into()]))))]
+fn a_pod_is_not_compared_with_the_selectors_of_other_namespaces_or_labels(
+    #[case] namespaces: fn(&str) -> Namespaces,
+) {
+    let label = |key: &str, value: &str| [(key, value)].into_iter().collect::<Labels>();
+    let mut pod_selectors = PodSelectors::default();
+    let mut add = |(namespace, app): (u8, u8)| {
+        let pods = Selector::of_labels(label("app", &app.to_string()));
+        pod_selectors.add(&PodSet { namespaces: namespaces(&namespace.to_string()), pods })
+    };
+    let own = add((3, 7));
+    for pair in (0..20).flat_map(|namespace| (0..20).map(move |app| (namespace, app))) {
+        add(pair);
+    }
+    let (namespace_labels, labels) = (&label("team", "3"), &label("app", "7"));
+    assert_eq!(
+        pod_selectors.index.candidates(PodLabels { namespace: "3", namespace_labels, labels }),
+        [own]
+    );
 }
