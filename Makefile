@@ -148,8 +148,8 @@ test-image: deps image ## The tests of the Helm chart and the local cluster with
 	$(CARGO) build --locked $(ALL) --bins --test chart
 	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked $(ALL) --test chart --test e2e
 
-soak: deps image bench-tools ## The agent under churn on a local cluster for 30 minutes, or for MINUTES; writes target/soak and its section of docs/performance.md
-	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" NETENF_SOAK_MINUTES=$${MINUTES:-30} $(BENCH) soak
+soak: deps image bench-tools ## The agents under churn on a local cluster, observing and then enforcing, for 30 MINUTES each; writes target/soak and docs/performance.md
+	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" NETENF_SOAK_MINUTES=$${MINUTES:-30} $(BENCH) $(or $(SECTIONS),soak soak-enforcing)
 
 conformance: deps ## Kubernetes' NetworkPolicy tests and those of network-policy-api, as root: ENFORCERS="netenf kube-router none"; writes docs/conformance.md
 	$(CARGO) build --locked $(ALL) --bins --test conformance

@@ -56,7 +56,7 @@ const DEFAULT_SECTIONS: [Section; 14] = [
 ];
 
 /// The sections that need root or many minutes.
-const OTHER_SECTIONS: [Section; 7] = [
+const OTHER_SECTIONS: [Section; 8] = [
     ("review", Test("cluster", "review::benchmark::figures")),
     ("node", Test("kernel", "benchmark::figures")),
     ("enforcer", Test("kernel", "enforcing::benchmark::figures")),
@@ -64,6 +64,7 @@ const OTHER_SECTIONS: [Section; 7] = [
     ("new-pods", Test("e2e", "new_pods::figures")),
     ("cluster", ImageTest("benchmark::start_times")),
     ("soak", ImageTest("soak::the_agent_stays_flat_under_churn")),
+    ("soak-enforcing", ImageTest("soak::enforcing::the_agents_stay_flat_under_churn")),
 ];
 
 /// The arguments of cargo that build all measured programs and the generators of their input.

@@ -11,7 +11,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::LazyLock;
+use std::sync::OnceLock;
 
 use anyhow::Context as _;
 use netenf_image::{Compression, Image};
@@ -57,15 +57,23 @@ impl Cluster {
     /// # Panics
     /// If it cannot be started.
     pub fn shared() -> &'static Self {
-        static SHARED: LazyLock<Cluster> = LazyLock::new(|| {
-            let options = Options { ip_family: IpFamily::Dual, ..Options::default() };
+        Self::shared_with(Enforcer::default())
+    }
+
+    /// The same. `enforcer` counts only if this call starts the cluster.
+    ///
+    /// # Panics
+    /// If it cannot be started.
+    pub fn shared_with(enforcer: Enforcer) -> &'static Self {
+        static SHARED: OnceLock<Cluster> = OnceLock::new();
+        SHARED.get_or_init(|| {
+            let options = Options { ip_family: IpFamily::Dual, enforcer, ..Options::default() };
             match std::env::var("NETENF_TEST_CLUSTER") {
                 Ok(name) => name.parse().and_then(|name| Cluster::open(&name)),
                 Err(_) => Cluster::start(&Name::unique(), options),
             }
             .expect("the shared cluster starts")
-        });
-        &SHARED
+        })
     }
 
     /// Starts a cluster, and returns when its nodes, DNS and enforcer are ready.

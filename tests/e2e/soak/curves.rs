@@ -18,18 +18,27 @@ pub(super) struct Sample {
     /// Writes that happen at fixed intervals.
     periodic_writes: u64,
     other_writes: u64,
-    /// Flows, violations and changes that were dropped, and writes without permission.
+    /// Flows, violations, changes and packets that were dropped, and writes without permission.
     pub(super) losses: u64,
+    node_agents: NodeAgents,
 }
 
-struct Curve {
+/// The sums of all node agents that enforce.
+#[derive(Default)]
+struct NodeAgents {
+    memory_kib: u64,
+    waiting_packets: u64,
+    selected_addresses: u64,
+}
+
+pub(super) struct Curve {
     name: &'static str,
     noise: u64,
     /// Takes the samples before and after a round.
     value: fn(&Sample, &Sample) -> u64,
 }
 
-const CURVES: [Curve; 4] = [
+pub(super) const OF_CONTROLLER: [Curve; 4] = [
     Curve { name: "RSS in KiB", noise: 1024, value: |_, now| now.memory_kib },
     Curve { name: "queued objects and log records", noise: 5, value: |_, now| now.queued },
     Curve {
@@ -46,28 +55,44 @@ const CURVES: [Curve; 4] = [
     },
 ];
 
+pub(super) const OF_NODE_AGENTS: [Curve; 3] = [
+    Curve {
+        name: "RSS of both node agents in KiB",
+        noise: 1024,
+        value: |_, now| now.node_agents.memory_kib,
+    },
+    Curve { name: "waiting packets", noise: 5, value: |_, now| now.node_agents.waiting_packets },
+    Curve {
+        name: "addresses in the kernel's sets",
+        noise: 4,
+        value: |_, now| now.node_agents.selected_addresses,
+    },
+];
+
 /// The names of the curves that rise.
-pub(super) fn rising(samples: &[Sample]) -> Vec<&'static str> {
+pub(super) fn rising(curves: &[Curve], samples: &[Sample]) -> Vec<&'static str> {
     let rises = |curve: &&Curve| {
         let [_, second, last] = medians(&curve.values(samples));
         last > second + second / 10 + curve.noise
     };
-    CURVES.iter().filter(rises).map(|curve| curve.name).collect()
+    curves.iter().filter(rises).map(|curve| curve.name).collect()
 }
 
 /// One line for each round.
-pub(super) fn to_csv(samples: &[Sample]) -> String {
+pub(super) fn to_csv(curves: &[Curve], samples: &[Sample]) -> String {
     let line = |pair: &[Sample]| {
-        let values = CURVES.map(|curve| (curve.value)(&pair[0], &pair[1]).to_string());
+        let value = |curve: &Curve| (curve.value)(&pair[0], &pair[1]).to_string();
+        let values: Vec<String> = curves.iter().map(value).collect();
         format!("{},{},{},{}\n", pair[1].seconds, pair[1].flows, pair[1].edges, values.join(","))
     };
     let lines: String = samples.windows(2).map(line).collect();
-    format!("seconds,flows,edges,{}\n{lines}", CURVES.map(|curve| curve.name).join(","))
+    let names: Vec<&str> = curves.iter().map(|curve| curve.name).collect();
+    format!("seconds,flows,edges,{}\n{lines}", names.join(","))
 }
 
 /// A Markdown table with a row for each curve.
-pub(super) fn to_table(samples: &[Sample]) -> String {
-    let rows = CURVES.map(|curve| {
+pub(super) fn to_table(curves: &[Curve], samples: &[Sample]) -> String {
+    let rows = curves.iter().map(|curve| {
         let values = curve.values(samples);
         let ([first, second, last], maximum) = (medians(&values), *values.iter().max().unwrap());
         let bar = |part| {
@@ -83,7 +108,7 @@ pub(super) fn to_table(samples: &[Sample]) -> String {
         end.flows - samples[0].flows,
         end.edges - samples[0].edges,
         end.seconds,
-        rows.concat()
+        rows.collect::<String>()
     )
 }
 
@@ -106,7 +131,18 @@ impl Sample {
                 + total("violations_dropped")
                 + total("queue_refused_total")
                 + sum(metrics, "api_writes_total", "Forbidden"),
+            node_agents: NodeAgents::default(),
         }
+    }
+
+    pub(super) fn with_node_agent(mut self, memory_kib: u64, metrics: &str) -> Self {
+        let total = |name| sum(metrics, name, "");
+        self.node_agents.memory_kib += memory_kib;
+        self.node_agents.waiting_packets +=
+            total("node_queued_packets") + total("node_held_packets");
+        self.node_agents.selected_addresses += total("node_selected_addresses");
+        self.losses += total("node_queue_drops_total");
+        self
     }
 }
 
@@ -144,5 +180,5 @@ fn median(values: &[u64]) -> u64 {
 #[case::leak([30, 33, 36, 39, 42, 45, 48], &["RSS in KiB"])]
 fn only_lasting_growth_is_rising(#[case] mebibytes: [u64; 7], #[case] expected: &[&str]) {
     let samples = mebibytes.map(|size| Sample { memory_kib: size * 1024, ..Sample::default() });
-    assert_eq!(rising(&samples), expected);
+    assert_eq!(rising(&OF_CONTROLLER, &samples), expected);
 }
