@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use clap::{Args, ValueEnum};
-use netenf_client::Connection;
+use netenf_client::{ClientError, Connection};
 use netenf_store::Scope;
 
 use crate::error::CommandError;
@@ -26,6 +26,7 @@ pub(crate) struct GlobalArgs {
         long,
         env = "NETENF_DIR",
         hide_env_values = true,
+        overrides_with = "dir",
         global = true,
         help_heading = GLOBAL,
         value_name = "DIR",
@@ -76,9 +77,27 @@ impl GlobalArgs {
         if self.folder().is_some() || self.cluster.is_some() {
             return Ok(self.clone());
         }
-        let cluster = Connection::open(&self.kube.options())?;
+        Ok(self.on_cluster(Connection::open(&self.kube.options())?))
+    }
+
+    /// The flags for a command that works only on the cluster, whatever folder is given.
+    pub(crate) fn with_cluster(&self) -> Result<Self, CommandError> {
+        Ok(self.on_cluster(self.connect()?))
+    }
+
+    /// The cluster of the kubeconfig, for a command to which a folder is no alternative.
+    pub(crate) fn connect(&self) -> Result<Connection, CommandError> {
+        Connection::open(&self.kube.options()).map_err(|error| match error {
+            ClientError::NoCluster => {
+                CommandError::usage(error.to_string()).with_hint(error.next_step())
+            }
+            error => error.into(),
+        })
+    }
+
+    fn on_cluster(&self, cluster: Connection) -> Self {
         let namespace = self.namespace.as_deref().unwrap_or(cluster.namespace()).to_owned();
-        Ok(Self { namespace: Some(namespace), cluster: Some(cluster), ..self.clone() })
+        Self { dir: None, namespace: Some(namespace), cluster: Some(cluster), ..self.clone() }
     }
 
     /// Whether the command works in all namespaces.

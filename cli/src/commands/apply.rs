@@ -85,7 +85,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             CommandError::usage("no manifests are given").with_hint("add -f, -k or --chart")
         );
     }
-    let global = &GlobalArgs { dir: None, ..global.clone() }.with_store()?;
+    let global = &global.with_cluster()?;
     let (Some(cluster), Some(namespace)) = (&global.cluster, &global.namespace) else {
         return Err(netenf_client::ClientError::NoCluster.into());
     };

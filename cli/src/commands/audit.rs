@@ -63,7 +63,7 @@ enum Format {
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let inventory = Inventory::read(&args.input, global, Declaring::Files)?;
-    let overview = inventory.analyze(netenf_overview::audit);
+    let overview = inventory.analyze(netenf_overview::audit)?;
     print(&match args.output {
         Format::Text => text(&overview),
         Format::Json => output::json(&overview)?,

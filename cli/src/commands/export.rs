@@ -243,9 +243,14 @@ fn add_extended_rules(
         ));
     }
     if enforcer.support.is_none() {
+        let source = if index.is_empty() {
+            "--cluster-state shows what the cluster has"
+        } else {
+            "the objects show neither of them"
+        };
         report(&escaped(&format!(
             "warning: {}: only Cilium and netenf's node agents enforce its extended rules, and the node agents \
-             need the addresses of the API server; --cluster-state shows what the cluster has",
+             need addresses for a rule about the API server; {source}",
             object.key()
         )));
     }

@@ -95,7 +95,7 @@ pub(crate) struct Args {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum SubjectsName {
-    #[value(help = "Deployment, StatefulSet and DaemonSet")]
+    #[value(alias = "workloads", help = "Deployment, StatefulSet and DaemonSet")]
     Standard,
     #[value(
         help = "Also Job, CronJob, Pod, and any other kind that controls pods, such as Rollout"

@@ -56,7 +56,7 @@ enum Format {
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let inventory = Inventory::read(&args.input, global, Declaring::All)?;
-    let overview = inventory.analyze(netenf_overview::map);
+    let overview = inventory.analyze(netenf_overview::map)?;
     for text in overview.unread.iter().take(WARNINGS) {
         report(&format!("warning: {}", escaped_line(text)));
     }
@@ -73,6 +73,9 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         Format::Dot => netenf_map::dot(&overview),
         Format::Json => output::json(&overview)?,
     };
+    if args.output == Format::Mermaid && netenf_map::is_too_large_for_mermaid(&overview, &text) {
+        report("warning: Mermaid may refuse a diagram of this size; add -n, or use -o svg or html");
+    }
     let is_for_terminal = args.output == Format::Html && std::io::stdout().is_terminal();
     let file = args.output_file.as_deref().or(is_for_terminal.then_some(Path::new(DEFAULT_FILE)));
     match file.filter(|file| *file != Path::new("-")) {

@@ -53,7 +53,7 @@ impl ValueEnum for ProviderName {
     }
 
     fn to_possible_value(&self) -> Option<PossibleValue> {
-        let Format { provider, provider_alias, provider_help, .. } = *self.0;
-        Some(PossibleValue::new(provider).alias(provider_alias).help(provider_help))
+        let Format { provider, provider_aliases, provider_help, .. } = *self.0;
+        Some(PossibleValue::new(provider).aliases(provider_aliases).help(provider_help))
     }
 }

@@ -3,7 +3,7 @@
 use std::ffi::OsStr;
 use std::process::{Command, Stdio};
 
-use netenf_client::{ClientError, Connection};
+use netenf_client::Connection;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
@@ -47,12 +47,7 @@ impl Helm {
             CommandError::usage(format!("cannot pass {flag} to Helm"))
                 .with_hint("put it into a context of the kubeconfig, and use --context")
         })?;
-        match Connection::open(&global.kube.options()) {
-            Err(error @ ClientError::NoCluster) => {
-                Err(CommandError::usage(error.to_string()).with_hint(error.next_step()))
-            }
-            cluster => Ok(Self { cluster: cluster?, variables }),
-        }
+        Ok(Self { cluster: global.connect()?, variables })
     }
 
     /// The release of our chart. A cluster has only one, so one outside `namespace` is an error.

@@ -40,7 +40,7 @@ fn hides_acknowledged_violations() {
     ----- stdout -----
     violation/vf760ecfd acknowledged (shop/deployment-web-egress)
     ----- stderr -----
-    undo with kubectl netenf ack vf760ecfd --undo
+    undo with kubectl netenf ack vf760ecfd --undo --dir policies
     ");
     insta::assert_snapshot!(environment.run("violations --exit-code --dir policies"), @"
     exit 0
@@ -137,7 +137,7 @@ fn acknowledges_valid_ids_and_reports_the_others() {
     ----- stdout -----
     violation/vf760ecfd acknowledged (shop/deployment-web-egress)
     ----- stderr -----
-    undo with kubectl netenf ack vf760ecfd --undo
+    undo with kubectl netenf ack vf760ecfd --undo --dir policies
     error: no violation has the id "vf760ecfe"
     hint: did you mean vf760ecfd?
     error: no violation has the id "nothing-like"
@@ -196,14 +196,14 @@ fn all_needs_a_confirmation() {
     ----- stdout -----
     violation/vf760ecfd
     ----- stderr -----
-    undo with kubectl netenf ack vf760ecfd --undo
+    undo with kubectl netenf ack vf760ecfd --undo --dir policies
     ");
     insta::assert_snapshot!(environment.run("ack --all --reason known -y --dir policies"), @"
     exit 0
     ----- stdout -----
     violation/v12397325 acknowledged (shop/deployment-api-ingress)
     ----- stderr -----
-    undo with kubectl netenf ack v12397325 --undo
+    undo with kubectl netenf ack v12397325 --undo --dir policies
     ");
     insta::assert_snapshot!(environment.run("ack --all --reason known --dir policies"), @"
     exit 0

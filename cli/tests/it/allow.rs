@@ -16,7 +16,7 @@ fn allows_all_seen_addresses_of_an_external_peer() {
     ----- stdout -----
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-web-egress allows ujr958z (dry run)
     ----- stderr -----
-    warning: ujr958z: api.example.com may get other addresses, which stay denied; for a wider range, roll back and allow it with --cidr
+    warning: ujr958z: api.example.com may get other addresses, which stay denied; to avoid that, roll back and allow it with --name or --cidr
     ");
     assert_eq!(environment.files("policies"), before);
     insta::assert_snapshot!(environment.run(&format!("allow {} --dir policies", &id[..4])), @"
@@ -24,7 +24,7 @@ fn allows_all_seen_addresses_of_an_external_peer() {
     ----- stdout -----
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-web-egress allows ujr958z
     ----- stderr -----
-    warning: ujr958z: api.example.com may get other addresses, which stay denied; for a wider range, roll back and allow it with --cidr
+    warning: ujr958z: api.example.com may get other addresses, which stay denied; to avoid that, roll back and allow it with --name or --cidr
     ");
     insta::assert_snapshot!(egress_diff(&environment), @"
     proposal shop/deployment-web-egress

@@ -222,3 +222,26 @@ fn what_is_not_evaluated_passes_no_gate() {
         assert_eq!(run.code, 3, "{run}");
     }
 }
+
+#[rstest]
+fn a_namespace_that_no_object_has_is_an_error(#[values("audit --fail-on low", "map")] verb: &str) {
+    let environment = with_policy(&policy("db", "ingress: []").replace("shop", "later"));
+    let line = format!("{verb} --cluster-state state.yaml -f policy.yaml -n");
+    let run = environment.run(&format!("{line} shpo"));
+    assert_eq!(
+        (run.code, &*run.stderr),
+        (3, "error: there is no namespace shpo\nhint: did you mean shop?\n")
+    );
+    assert_ne!(environment.run(&format!("{line} later")).code, 3);
+}
+
+#[test]
+fn sarif_has_what_code_scanning_requires_also_without_a_file() {
+    let run = Environment::new().run("audit -f manifests -o sarif");
+    let log: Value = serde_json::from_str(&run.stdout).unwrap();
+    let location = &log["runs"][0]["results"][0]["locations"][0]["physicalLocation"];
+    assert_eq!(location["artifactLocation"]["uri"], "Namespace/shop");
+    for rule in log["runs"][0]["tool"]["driver"]["rules"].as_array().unwrap() {
+        assert!(rule["fullDescription"]["text"].is_string() && rule["help"]["text"].is_string());
+    }
+}

@@ -10,14 +10,14 @@ fn demotes_one_step_at_a_time() {
     ----- stdout -----
     workloadnetworkpolicy.networkenforcer.kubewarden.io/statefulset-db-ingress demoted (monitor)
     ----- stderr -----
-    undo with kubectl netenf promote --protect statefulset-db-ingress -n shop
+    undo with kubectl netenf promote --protect statefulset-db-ingress -n shop --dir policies
     ");
     insta::assert_snapshot!(environment.run("demote statefulset/db -n shop --dir policies"), @"
     exit 0
     ----- stdout -----
     workloadnetworkpolicy.networkenforcer.kubewarden.io/statefulset-db-ingress demoted (proposal)
     ----- stderr -----
-    undo with kubectl netenf promote statefulset-db-ingress -n shop
+    undo with kubectl netenf promote statefulset-db-ingress -n shop --dir policies
     ");
     insta::assert_snapshot!(environment.run("demote statefulset/db -n shop --dir policies"), @"
     exit 1
@@ -42,8 +42,8 @@ fn suggests_to_undo_each_step() {
     environment.run_ok("promote deployment/api -n shop --direction ingress --dir policies");
     let run = environment.run("demote statefulset/db deployment/api -n shop --dir policies");
     insta::assert_snapshot!(run.stderr, @"
-    undo with kubectl netenf promote deployment-api-ingress -n shop
-    undo with kubectl netenf promote --protect statefulset-db-ingress -n shop
+    undo with kubectl netenf promote deployment-api-ingress -n shop --dir policies
+    undo with kubectl netenf promote --protect statefulset-db-ingress -n shop --dir policies
     ");
 }
 
@@ -68,7 +68,7 @@ fn demotes_directly_to_a_proposal() {
     ----- stdout -----
     workloadnetworkpolicy.networkenforcer.kubewarden.io/statefulset-db-ingress demoted (proposal)
     ----- stderr -----
-    undo with kubectl netenf promote --protect statefulset-db-ingress -n shop
+    undo with kubectl netenf promote --protect statefulset-db-ingress -n shop --dir policies
     ");
 }
 

@@ -1,10 +1,11 @@
 //! `diff --draft` and `--delete`: what a change of any policies would deny and newly allow.
 
 use rstest::rstest;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::audit::policy;
 use crate::environment::Environment;
+use crate::map::{MAILER, to_block};
 
 const DIFF: &str = "diff --dir policies --cluster-state state.yaml";
 
@@ -35,7 +36,8 @@ fn effect(environment: &Environment, flags: &str) -> Vec<String> {
     let all: Vec<String> = denied
         .chain(allowed.map(|item| format!("allow {} > {}", name(&item["from"]), name(&item["to"]))))
         .collect();
-    assert_eq!(run.code, i32::from(!all.is_empty()), "{run}");
+    let is_same = all.is_empty() && result["declared"] == json!([]);
+    assert_eq!(run.code, i32::from(!is_same), "{run}");
     all
 }
 
@@ -116,4 +118,44 @@ fn says_that_nothing_is_known_without_traffic() {
     environment.write("wall.yaml", WALL);
     let run = environment.run("diff --cluster-state state.yaml --draft wall.yaml -n shop");
     assert!(run.stderr.contains("no traffic is recorded, so it is unknown"), "{run}");
+}
+
+#[rstest]
+#[case::denied("", "", &["deny"])]
+#[case::it_may_have_one_of_the_addresses("", &to_block("203.0.113.0/24", 443), &["unknown"])]
+#[case::allowed("", &to_block("0.0.0.0/0", 443), &[])]
+#[case::denied_before(&policy("mailer", "policyTypes: [Egress]"), "", &[])]
+fn a_declared_connection_counts_without_traffic(
+    #[case] current: &str,
+    #[case] rule: &str,
+    #[case] verdicts: &[&str],
+) {
+    let environment = Environment::new();
+    environment.write("mailer.yaml", format!("{MAILER}\n{current}"));
+    let draft = policy("mailer", &format!("policyTypes: [Egress], egress: [{rule}]"));
+    environment.write("draft.yaml", draft);
+    let line = "diff --cluster-state mailer.yaml --draft draft.yaml";
+    let run = environment.run(&format!("{line} -o json"));
+    let result: Value = serde_json::from_str(&run.stdout).unwrap();
+    let declared = result["declared"].as_array().unwrap();
+    assert_eq!(declared.iter().map(|item| item["verdict"].clone()).collect::<Vec<_>>(), verdicts);
+    assert_eq!(run.code, i32::from(!verdicts.is_empty()), "{run}");
+    for format in ["text", "markdown", "json"] {
+        let text = environment.run(&format!("{line} -o {format}")).stdout;
+        assert_eq!(text.contains("api.mailgun.net"), !verdicts.is_empty(), "{text}");
+        assert!(!text.contains("198.18."), "{text}");
+    }
+}
+
+#[test]
+fn a_declared_connection_that_was_recorded_is_listed_once() {
+    let environment = Environment::with_proposals();
+    environment.write("wall.yaml", WALL);
+    let declared = |store: &str| {
+        let line =
+            format!("diff --cluster-state manifests --draft wall.yaml -n shop {store}-o json");
+        let result: Value = serde_json::from_str(&environment.run(&line).stdout).unwrap();
+        result["declared"].as_array().unwrap().iter().any(|item| item["dest"]["name"] == "api")
+    };
+    assert_eq!([declared(""), declared("--dir policies ")], [true, false]);
 }

@@ -1,5 +1,7 @@
 //! `map`: the states of edges, the formats, and names that try to be markup.
 
+use std::process::Command;
+
 use rstest::rstest;
 use serde_json::{Value, json};
 
@@ -13,6 +15,11 @@ const MAP: &str = "map --cluster-state state.yaml --dir policies";
 /// Ends every context of every format.
 const HOSTILE: &str =
     "</script><img src=x onerror=alert(1)>\"'`]]>-->%%{init}\\N|&amp;\u{1b}\u{202e}";
+
+/// A workload that declares a connection to a domain name.
+pub(crate) const MAILER: &str = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: mailer, namespace: shop},
+ spec: {selector: {matchLabels: {app: mailer}}, template: {metadata: {labels: {app: mailer}},
+  spec: {containers: [{name: mailer, image: mailer, env: [{name: MAIL_URL, value: 'https://api.mailgun.net'}]}]}}}}";
 
 /// The demo, in which `web` is monitored and has a violation.
 fn with_violation() -> Environment {
@@ -140,6 +147,57 @@ fn names_stay_text_and_what_is_unread_is_named(#[case] format: &str, #[case] mar
     for text in markup.iter().chain(&["\u{1b}", "\u{202e}"]) {
         assert!(!run.stdout.contains(text), "{format} has {text:?}");
     }
+}
+
+#[test]
+fn graphviz_draws_every_name_as_it_is() {
+    let environment = with_hostile_names();
+    let text = environment.run(&format!("{MAP} -f hostile.json -o dot")).stdout;
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, text).unwrap();
+    let Ok(drawn) = Command::new("dot").arg("-Tjson").arg(file.path()).output() else {
+        return netenf_testkit::skip("needs dot of Graphviz; run make deps as root");
+    };
+    assert_eq!((drawn.status.code(), &*String::from_utf8_lossy(&drawn.stderr)), (Some(0), ""));
+    let graph: Value = serde_json::from_slice(&drawn.stdout).unwrap();
+    let labels = graph["objects"].as_array().unwrap().iter();
+    let operations = labels.filter_map(|object| object["_ldraw_"].as_array()).flatten();
+    let texts: Vec<&str> = operations.filter_map(|operation| operation["text"].as_str()).collect();
+    let hostile = HOSTILE.replace('\u{1b}', r"\u{1b}").replace('\u{202e}', r"\u{202e}");
+    assert!(["web", "shop", &hostile].iter().all(|name| texts.contains(name)), "{texts:?}");
+}
+
+#[rstest]
+#[case::small(20, false)]
+#[case::large(100, true)]
+fn large_diagrams_get_a_warning_or_a_faster_layout(#[case] size: usize, #[case] is_large: bool) {
+    let environment = Environment::new();
+    environment.write("large.json", netenf_testkit::generate::with_policies::objects(size));
+    let run = |format| environment.run(&format!("map --cluster-state large.json -o {format}"));
+    assert_eq!(run("mermaid").stderr.contains("may refuse"), is_large);
+    assert_eq!(run("dot").stdout.contains("newrank"), is_large);
+}
+
+#[rstest]
+#[case::no_rule("", "would-deny")]
+#[case::a_rule_for_pods("{to: [{podSelector: {}}]}", "would-deny")]
+#[case::addresses_on_another_port(&to_block("203.0.113.0/24", 22), "would-deny")]
+#[case::some_addresses(&to_block("203.0.113.0/24", 443), "unknown")]
+#[case::all_addresses(&to_block("0.0.0.0/0", 443), "declared")]
+fn a_declared_name_is_unknown_only_beside_a_rule_that_may_have_its_address(
+    #[case] rule: &str,
+    #[case] state: &str,
+) {
+    let environment = Environment::new();
+    let policy = policy("mailer", &format!("policyTypes: [Egress], egress: [{rule}]"));
+    environment.write("mailer.yaml", format!("{MAILER}\n{policy}"));
+    let all = edges(&environment, "map -f mailer.yaml");
+    assert!(all.contains(&format!("{state} mailer > api.mailgun.net 443/TCP")), "{all}");
+    assert!(!environment.run_ok("map -f mailer.yaml -o json").contains("198.18."));
+}
+
+pub(crate) fn to_block(cidr: &str, port: u16) -> String {
+    format!("{{to: [{{ipBlock: {{cidr: {cidr}}}}}], ports: [{{port: {port}}}]}}")
 }
 
 #[rstest]

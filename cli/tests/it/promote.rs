@@ -15,7 +15,7 @@ fn monitors_by_default() {
     workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-egress promoted (monitor)
     workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-ingress promoted (monitor)
     ----- stderr -----
-    undo with kubectl netenf demote deployment-web-egress deployment-web-ingress -n shop
+    undo with kubectl netenf demote deployment-web-egress deployment-web-ingress -n shop --dir policies
     ");
     insta::assert_snapshot!(environment.run("get deployment/web -n shop --dir policies"), @"
     exit 0
@@ -113,7 +113,7 @@ fn protects_only_if_every_check_passes_or_is_accepted() {
     PREFLIGHT  deployment-web-egress  DNS is allowed                                               pass
     workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-egress promoted (protect)
     ----- stderr -----
-    undo with kubectl netenf demote --to proposal deployment-web-egress -n shop
+    undo with kubectl netenf demote --to proposal deployment-web-egress -n shop --dir policies
     ");
 }
 
@@ -362,7 +362,7 @@ fn one_failed_preflight_prevents_all_changes() {
     PREFLIGHT  deployment-web-ingress  no rules: everything would be denied                         accepted
     workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-ingress promoted (protect)
     ----- stderr -----
-    undo with kubectl netenf demote --to proposal deployment-web-ingress -n shop
+    undo with kubectl netenf demote --to proposal deployment-web-ingress -n shop --dir policies
     ");
 }
 
@@ -382,7 +382,7 @@ fn one_failure_does_not_prevent_monitoring_the_others() {
     policy shop/deployment-api-egress is already in monitor mode; --protect makes it deny connections
     error: cannot promote proposal shop/deployment-api-egress: a policy with this name already exists
     hint: compare both with kubectl netenf diff; demote or delete the policy, or delete the proposal
-    undo with kubectl netenf demote deployment-api-ingress -n shop
+    undo with kubectl netenf demote deployment-api-ingress -n shop --dir policies
     ");
 }
 
@@ -394,7 +394,7 @@ fn all_is_limited_to_the_namespace() {
     ----- stdout -----
     workloadnetworkpolicy.networkenforcer.kubewarden.io/statefulset-prometheus-egress promoted (monitor)
     ----- stderr -----
-    undo with kubectl netenf demote statefulset-prometheus-egress -n monitoring
+    undo with kubectl netenf demote statefulset-prometheus-egress -n monitoring --dir policies
     ");
     insta::assert_snapshot!(environment.run("promote --all --dir policies"), @"
     exit 0
@@ -406,7 +406,7 @@ fn all_is_limited_to_the_namespace() {
     shop/workloadnetworkpolicy.networkenforcer.kubewarden.io/statefulset-db-ingress promoted (monitor)
     ----- stderr -----
     policy monitoring/statefulset-prometheus-egress is already in monitor mode; --protect makes it deny connections
-    undo with kubectl netenf demote deployment-api-egress deployment-api-ingress deployment-web-egress deployment-web-ingress statefulset-db-ingress -n shop
+    undo with kubectl netenf demote deployment-api-egress deployment-api-ingress deployment-web-egress deployment-web-ingress statefulset-db-ingress -n shop --dir policies
     ");
 }
 
@@ -554,6 +554,19 @@ fn an_outage_by_a_protecting_policy_is_a_violation() {
 }
 
 #[test]
+fn an_undo_names_the_folder_as_one_word_and_may_get_it_again() {
+    let environment = Environment::new();
+    let run = |words: &str| {
+        let words: Vec<&str> = words.split(' ').chain(["--dir", "Jo's policies"]).collect();
+        environment.run_args(&words)
+    };
+    run("learn --input-file flows.jsonl --cluster-state state.yaml");
+    let promoted = run("promote deployment-web-egress -n shop");
+    assert!(promoted.stderr.contains(r"-n shop --dir 'Jo'\''s policies'"), "{promoted}");
+    assert_eq!(run("demote deployment-web-egress -n shop --dir elsewhere").code, 0);
+}
+
+#[test]
 fn the_undo_of_both_steps_at_once_leads_back_to_a_proposal() {
     let environment = Environment::with_proposals();
     environment.run_ok("promote statefulset/prometheus -n monitoring --dir policies");
@@ -562,7 +575,7 @@ fn the_undo_of_both_steps_at_once_leads_back_to_a_proposal() {
         assert_eq!(run.code, 0, "{run}");
         let lines =
             run.stderr.lines().filter_map(|line| line.strip_prefix("undo with kubectl netenf "));
-        lines.map(|line| format!("{line} --dir policies")).collect()
+        lines.map(str::to_owned).collect()
     };
     let states = || environment.run_ok("get --dir policies --no-headers");
     let before = states();

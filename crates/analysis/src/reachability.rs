@@ -33,7 +33,7 @@ mod trust_domain;
 pub(crate) mod waypoint;
 
 pub use applying::{ApplyingPolicies, ApplyingPolicy, Isolation};
-pub use change::{ReachabilityChange, ReachabilitySnapshot, compare};
+pub use change::{ReachabilityChange, ReachabilitySnapshot, compare, newly_allowed};
 use equivalence::{EndpointPair, EquivalenceClass, representative_pairs};
 pub use group::{Group, GroupLink};
 pub use link::LinkEndpoint;

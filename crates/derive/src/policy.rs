@@ -390,7 +390,7 @@ impl Uncovered<'_> {
             }
             (UncoveredReason::NoSelector, _) => "add a label to its pods".to_owned(),
             _ => {
-                "a NetworkPolicy cannot name a domain; give its network in the intent that --form intent prints"
+                "a NetworkPolicy cannot name a domain; use --form protect with an enforcer of names, or give its network in the intent that --form intent prints"
                     .to_owned()
             }
         }

@@ -32,8 +32,8 @@ pub struct Format {
     pub name: &'static str,
     /// The value of the flag `--provider` that selects it.
     pub provider: &'static str,
-    /// Another value that selects it, which help texts do not list.
-    pub provider_alias: &'static str,
+    /// Other values that select it, which help texts do not list.
+    pub provider_aliases: &'static [&'static str],
     /// What help texts print beside the value.
     pub provider_help: &'static str,
     /// Whether a JSON object with these keys is a message that only this source writes.

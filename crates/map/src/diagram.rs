@@ -7,6 +7,17 @@ use netenf_proposals::text::escaped_line;
 
 use crate::wording::{EMPTY, drawn_nodes, edge_label, state_title, subtitle};
 
+/// The most edges and characters that Mermaid 11 draws, unless its host allows more.
+const MERMAID_LIMITS: (usize, usize) = (500, 50_000);
+
+/// With more edges, Graphviz's default layout takes minutes or fails.
+const MANY_EDGES: usize = 300;
+
+/// Whether a host with Mermaid's default limits refuses `text`, the flowchart of `overview`.
+pub fn is_too_large_for_mermaid(overview: &Overview, text: &str) -> bool {
+    drawn_edges(overview).count() > MERMAID_LIMITS.0 || text.chars().count() > MERMAID_LIMITS.1
+}
+
 /// The map as a flowchart of Mermaid.
 pub fn mermaid(overview: &Overview) -> String {
     let mut text = "flowchart LR\n".to_owned();
@@ -31,7 +42,7 @@ pub fn mermaid(overview: &Overview) -> String {
         });
     }
     let mut styles: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    for (number, edge) in overview.edges.iter().filter(|edge| !edge.folded).enumerate() {
+    for (number, edge) in drawn_edges(overview).enumerate() {
         let arrow = match edge.state {
             EdgeState::Allowed => "-->",
             EdgeState::Denied => "==x",
@@ -54,6 +65,9 @@ pub fn mermaid(overview: &Overview) -> String {
 pub fn dot(overview: &Overview) -> String {
     let mut text =
         "digraph netenf {\n  rankdir=LR;\n  node [shape=box, style=rounded];\n".to_owned();
+    if drawn_edges(overview).count() > MANY_EDGES {
+        text.push_str("  newrank=true;\n  nslimit=1;\n  splines=line;\n");
+    }
     for (number, note) in notes(overview).iter().enumerate() {
         text.push_str(&format!("  note{number} [shape=note, label=\"{}\"];\n", dot_text(note)));
     }
@@ -75,7 +89,7 @@ pub fn dot(overview: &Overview) -> String {
             None => lines,
         });
     }
-    for edge in overview.edges.iter().filter(|edge| !edge.folded) {
+    for edge in drawn_edges(overview) {
         let style = match edge.state {
             EdgeState::Allowed => "solid",
             EdgeState::Denied => "bold",
@@ -89,6 +103,10 @@ pub fn dot(overview: &Overview) -> String {
         ));
     }
     text + "}\n"
+}
+
+fn drawn_edges(overview: &Overview) -> impl Iterator<Item = &Edge> {
+    overview.edges.iter().filter(|edge| !edge.folded)
 }
 
 /// What the diagram must say besides its nodes.
@@ -136,10 +154,14 @@ fn mermaid_text(text: &str) -> String {
             format!("#{};", u32::from(letter))
         }
     };
-    escaped_line(text).chars().map(entity).collect()
+    let escaped: String = escaped_line(text).chars().map(entity).collect();
+    // Before a space this word is a statement, even in a label.
+    escaped.replace("direction ", "direction#32;")
 }
 
 /// Graphviz reads escapes and the entities of HTML in labels.
 fn dot_text(text: &str) -> String {
-    escaped_line(text).replace('\\', "\\\\").replace('"', "\\\"").replace('&', "&amp;")
+    // Its SVG would have these two characters, which XML lacks.
+    let text = escaped_line(text).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}");
+    text.replace('\\', "\\\\").replace('"', "\\\"").replace('&', "&amp;")
 }

@@ -17,6 +17,6 @@ mod picture;
 mod style;
 mod wording;
 
-pub use diagram::{dot, mermaid};
+pub use diagram::{dot, is_too_large_for_mermaid, mermaid};
 pub use page::html;
 pub use picture::svg;

@@ -124,6 +124,11 @@ impl<'a> Cluster<'a> {
         self.by_namespace.get(namespace).map_or(&[], Vec::as_slice)
     }
 
+    /// The namespaces that have workloads.
+    pub(crate) fn namespaces(&self) -> impl Iterator<Item = &str> {
+        self.by_namespace.keys().map(|name| &**name)
+    }
+
     /// Whether objects show a workload in the namespace.
     pub(crate) fn knows(&self, namespace: &str) -> bool {
         self.in_namespace(namespace).iter().any(|position| self.members[*position].has_object)

@@ -12,6 +12,7 @@ use crate::traffic::Traffic;
 
 mod egress;
 mod enforcement;
+mod identities;
 mod one_sided;
 mod selectors;
 mod service_port;
@@ -37,6 +38,7 @@ pub(crate) fn find<'a>(
     let mut audit = Audit { cluster, traffic, findings, notes, explained };
     enforcement::check(&mut audit);
     selectors::check(&mut audit);
+    identities::check(&mut audit);
     service_port::check(&mut audit);
     shadowed::check(&mut audit);
     one_sided::check(&mut audit);

@@ -210,7 +210,10 @@ fn next_step(
         Some((Some(Mode::Protect), _)) | None => {
             let has_manifests = input.object_flags.iter().all(|flag| flag != "--cluster-state");
             let files = if has_manifests { &input.object_flags[..] } else { &[] };
-            let command = command(&["derive", "-n", namespace], &[files]);
+            // Without this flag, the namespaces of the system get no policies.
+            let named = ["--namespaces", namespace].map(str::to_owned);
+            let named = if namespace.starts_with("kube-") { &named[..] } else { &[] };
+            let command = command(&["derive", "-n", namespace], &[files, named]);
             (WITHOUT_PROPOSAL, format!("{side} has no policy"), command)
         }
     };

@@ -2,13 +2,19 @@
 
 use serde_json::{Value, json};
 
-use crate::report::{Check, Finding, Overview, Severity};
+use crate::input::ACCEPT_ANNOTATION_PREFIX;
+use crate::report::{Check, Finding, ObjectName, Overview, Severity};
 
 /// The findings as a SARIF log. `line_of` finds the line on which the object of a finding begins.
 pub fn sarif(overview: &Overview, mut line_of: impl FnMut(&Finding) -> Option<usize>) -> Value {
-    let rules = Check::ALL.map(
-        |check| json!({"id": check.name(), "shortDescription": {"text": check.description()}}),
-    );
+    let rules = Check::ALL.map(|check| {
+        let text = json!({"text": check.description()});
+        let help = format!(
+            "Each result has its fix. To accept one, annotate its object with {ACCEPT_ANNOTATION_PREFIX}{}=REASON.",
+            check.name()
+        );
+        json!({"id": check.name(), "shortDescription": text, "fullDescription": text, "help": {"text": help}})
+    });
     let unread = overview.unread.iter().map(|text| ("error", text));
     let notifications: Vec<Value> = unread
         .chain(overview.notes.iter().map(|text| ("note", text)))
@@ -37,11 +43,16 @@ fn result(finding: &Finding, line: Option<usize>) -> Value {
         Severity::Low => "note",
     };
     let place = finding.place();
-    let mut location =
-        json!({"logicalLocations": [{"fullyQualifiedName": place, "kind": "resource"}]});
-    if let Some(file) = &finding.file {
-        location["physicalLocation"] = json!({"artifactLocation": {"uri": uri(file)}, "region": {"startLine": line.unwrap_or(1)}});
-    }
+    // Code scanning refuses a log if one result has no file, so the object's name stands in for it.
+    let ObjectName { kind, namespace, name, .. } = &finding.object;
+    let file = finding.file.clone().unwrap_or_else(|| match namespace {
+        Some(namespace) => format!("{kind}/{namespace}/{name}"),
+        None => format!("{kind}/{name}"),
+    });
+    let location = json!({
+        "logicalLocations": [{"fullyQualifiedName": place, "kind": "resource"}],
+        "physicalLocation": {"artifactLocation": {"uri": uri(&file)}, "region": {"startLine": line.unwrap_or(1)}},
+    });
     let mut result = json!({
         "ruleId": finding.check.name(),
         "level": level,

@@ -53,6 +53,16 @@ pub fn port_name(first: Option<u16>, last: Option<u16>, protocol: Protocol) -> S
     }
 }
 
+/// `word` as one argument of a command, quoted if a shell would not take it as text.
+pub fn shell_word(word: &str) -> String {
+    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-_./:=@,+".contains(letter);
+    if !word.is_empty() && word.chars().all(is_plain) {
+        word.to_owned()
+    } else {
+        format!("'{}'", word.replace('\'', r"'\''"))
+    }
+}
+
 /// A duration as one number and its unit, such as `90s` or `3h`.
 pub fn format_duration(seconds: i64) -> String {
     match seconds {

@@ -228,5 +228,5 @@ fn parse_networks(list: &str) -> Result<AllowScope, DecisionError> {
 /// Replaces the advice that names flags of the command line.
 fn warning_text(warning: &Warning) -> String {
     let Warning::DomainName { name } = warning else { return warning.to_string() };
-    format!("{name} may get other addresses, which stay denied unless you allow a CIDR")
+    format!("{name} may get other addresses, which stay denied unless you allow the name or a CIDR")
 }

@@ -48,7 +48,8 @@ pub fn acknowledge(
     let ids: Vec<&str> =
         plan.results.iter().filter_map(|result| result.violation.as_deref()).collect();
     if !ids.is_empty() && request.reason.is_some() && !store.is_dry_run() {
-        let text = format!("undo with kubectl netenf ack {} --undo", ids.join(" "));
+        let text =
+            format!("undo with kubectl netenf ack {} --undo{}", ids.join(" "), store.flags());
         plan.follow_ups.push(Level::Info.message(text));
     }
     plan.follow_ups.extend(errors.into_iter().map(UserMessage::from));

@@ -108,9 +108,8 @@ impl Plan {
     pub(crate) fn add_undo(&mut self, store: &impl StoreView, undo: &UndoCommands) {
         if !store.is_dry_run() {
             let commands = undo.iter().flat_map(|(verb, keys)| commands_for(verb, keys));
-            self.follow_ups.extend(
-                commands.map(|command| Level::Info.message(format!("undo with {command}"))),
-            );
+            let texts = commands.map(|command| format!("undo with {command}{}", store.flags()));
+            self.follow_ups.extend(texts.map(|text| Level::Info.message(text)));
         }
     }
 }

@@ -3,34 +3,26 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use netenf_analysis::reachability::{self, Reachability, ReachabilityChange, ReachabilitySnapshot};
+use netenf_analysis::reachability::{self, Reachability, ReachabilitySnapshot};
 use netenf_learn::Workload;
-use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
-use netenf_overview::what_if::{self, Denial};
+use netenf_overview::what_if::{self, Declared, Denial};
 use netenf_policy::{Endpoint, Policy, PolicyObject};
-use netenf_proposals::render;
-use serde_json::{Value, json};
 
-use super::{Args, Format, connectivity};
+use super::{Args, Format};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, Table, escaped, print, report};
+use crate::output::{escaped, print, report};
 use crate::wiring::cluster_state::report_diagnostics;
 use crate::wiring::policies::overview::{Declaring, Inventory};
 use crate::wiring::policies::{PolicyInput, report_note};
 
-/// The effect of a draft.
-struct Effect<'a> {
-    /// The number of all recorded connections.
-    recorded: u64,
-    /// The recorded connections that are allowed now, and would not be.
-    denied: Vec<(&'a ObservedEdge, Denial)>,
-    /// The pairs between which more would be allowed.
-    allowed: Vec<ReachabilityChange>,
-}
+mod effect;
+
+use effect::Effect;
 
 impl Args {
-    /// Prints what the draft would deny of the recorded traffic, and what it would newly allow.
+    /// Prints what the draft would deny of the recorded and the declared connections, and what it
+    /// would newly allow.
     pub(super) fn compare_draft(&self, global: &GlobalArgs) -> Result<Exit, CommandError> {
         if matches!(self.output, Format::Dot | Format::Yaml) || !self.selection.names.is_empty() {
             return Err(CommandError::usage(
@@ -42,11 +34,12 @@ impl Args {
             cluster_state: self.evaluation.cluster_state.clone(),
             ..PolicyInput::default()
         };
-        let mut inventory = Inventory::read(&input, global, Declaring::Nothing)?;
+        let mut inventory = Inventory::read(&input, global, Declaring::All)?;
         let before = inventory.policies();
         let mut old = before.query_context(global).workloads_with_endpoints();
         let old_policies = before.in_force().to_vec();
         let was_denied = what_if::denials(&before.index, &old_policies, &inventory.traffic.edges);
+        let was_declared = inventory.evaluate(&before, what_if::declared);
         let ignored_before = before.ignored().len();
         drop(before);
         inventory.apply(&self.draft)?;
@@ -58,7 +51,7 @@ impl Args {
                 .iter()
                 .filter(|problem| seen.insert((&problem.location, &problem.message))),
         );
-        inventory.unread().iter().for_each(|text| report(&escaped(&format!("warning: {text}"))));
+        inventory.warnings().for_each(|text| report(&escaped(&format!("warning: {text}"))));
         let mut new: BTreeMap<_, _> = old.iter().cloned().collect();
         new.extend(after.query_context(global).workloads_with_endpoints());
         let new: Vec<_> = new.into_iter().collect();
@@ -68,26 +61,25 @@ impl Args {
         let changed = changed_policies(&old_policies, after.in_force());
         let touched = touched_workloads(&changed, [&old, &new]);
         let (reach_before, reach_after) = (Reachability::new(&old_policies), after.reachability());
-        let mut allowed = reachability::compare(
+        let allowed = reachability::newly_allowed(
             ReachabilitySnapshot { reach: &reach_before, index: &after.index, workloads: &old },
             ReachabilitySnapshot { reach: &reach_after, index: &after.index, workloads: &new },
             |workload| touched.contains(workload),
         );
-        allowed.retain(|ReachabilityChange { before, after, .. }| {
-            !after.any_pair.difference(&before.any_pair).is_empty()
-                || !after.every_pair.difference(&before.every_pair).is_empty()
-        });
         let verdicts =
             was_denied.into_iter().zip(what_if::denials(&after.index, after.in_force(), edges));
         let denied = edges.iter().zip(verdicts).filter_map(|(edge, (before, after))| {
-            let after = after?;
-            before
-                .is_none_or(|before| !before.is_certain && after.is_certain)
-                .then_some((edge, after))
+            Some((edge, after.filter(|after| is_new(before.as_ref(), after))?))
+        });
+        let declared = inventory.evaluate(&after, what_if::declared).into_iter();
+        let declared = declared.filter_map(|(position, Declared { edge, place, denial })| {
+            let before = was_declared.get(&position)?.denial.as_ref();
+            Some((edge, place, denial.filter(|after| is_new(before, after))?))
         });
         let effect = Effect {
             recorded: edges.iter().map(|edge| edge.count).sum(),
             denied: denied.collect(),
+            declared: declared.collect(),
             allowed,
         };
         if changed.is_empty() {
@@ -96,7 +88,7 @@ impl Args {
             report("warning: the draft selects no known workload; check its namespace, or add -n");
         } else if edges.is_empty() {
             report(
-                "warning: no traffic is recorded, so it is unknown what this would break; map -f shows that for declared connections",
+                "warning: no traffic is recorded, so it is unknown what this would break besides the declared connections",
             );
         }
         if after.index.is_empty() {
@@ -109,7 +101,8 @@ impl Args {
             Format::Markdown => effect.markdown(),
             Format::Text | Format::Dot | Format::Yaml => effect.text(),
         })?;
-        let is_same = effect.denied.is_empty() && effect.allowed.is_empty();
+        let is_same =
+            effect.denied.is_empty() && effect.declared.is_empty() && effect.allowed.is_empty();
         if is_same && after.ignored().len() > ignored_before {
             return Err(CommandError::failed(
                 "a policy of the draft is not evaluated in full, so it may deny more",
@@ -118,6 +111,11 @@ impl Args {
         }
         Ok(inventory.fail_if_unread(if is_same { Exit::Done } else { Exit::Negative }))
     }
+}
+
+/// Whether a connection was allowed before a denial, or may have been and now is not.
+fn is_new(before: Option<&Denial>, after: &Denial) -> bool {
+    before.is_none_or(|before| !before.is_certain && after.is_certain)
 }
 
 /// The policies that only one side has, or that differ; of these, both versions.
@@ -144,79 +142,4 @@ fn touched_workloads<'a>(
             || pods.iter().any(|pod| changed.iter().any(|policy| policy.selects(pod)))
     };
     new.iter().filter(is_touched).map(|(workload, _)| workload).collect()
-}
-
-impl Effect<'_> {
-    fn count(&self) -> u64 {
-        self.denied.iter().map(|(edge, _)| edge.count).sum()
-    }
-
-    fn summary(&self) -> [String; 2] {
-        [
-            format!(
-                "recorded connections that would be denied: {} of {}\n",
-                self.count(),
-                self.recorded
-            ),
-            format!("pairs that would be newly allowed: {}\n", self.allowed.len()),
-        ]
-    }
-
-    fn rows(&self) -> impl Iterator<Item = Vec<String>> {
-        let peer = |end: &ObservedEndpoint| output::peer_with_address(&render::peer(&end.peer));
-        self.denied.iter().map(move |(edge, Denial { is_certain, reason })| {
-            let port = format!("{}/{}", edge.port, edge.protocol.name());
-            let reason = if *is_certain { reason.clone() } else { format!("unknown: {reason}") };
-            vec![peer(&edge.source), peer(&edge.destination), port, edge.count.to_string(), reason]
-        })
-    }
-
-    fn text(&self) -> String {
-        let mut table = Table::new(&["FROM", "TO", "PORT", "COUNT", "REASON"]);
-        self.rows().for_each(|row| table.row(row));
-        let rows = if table.is_empty() { String::new() } else { table.text(true) };
-        let [denied, allowed] = self.summary();
-        format!("{rows}{denied}{}{allowed}", connectivity::text(&self.allowed))
-    }
-
-    fn markdown(&self) -> String {
-        let [denied, allowed] = self.summary();
-        let mut parts = vec![denied];
-        if !self.denied.is_empty() {
-            let line = |row: Vec<String>| {
-                let cells: Vec<String> =
-                    row.iter().map(|cell| netenf_overview::markdown_text(cell)).collect();
-                format!("| {} |\n", cells.join(" | "))
-            };
-            let rows: String = self.rows().map(line).collect();
-            parts.push(format!(
-                "| From | To | Port | Count | Reason |\n|---|---|---|---|---|\n{rows}"
-            ));
-        }
-        parts.push(allowed);
-        if !self.allowed.is_empty() {
-            parts.push(connectivity::markdown(&self.allowed));
-        }
-        parts.join("\n")
-    }
-
-    fn json(&self, left_out: &[&str]) -> Result<String, CommandError> {
-        let denied = self.denied.iter().map(|(edge, denial)| {
-            json!({
-                "source": render::peer(&edge.source.peer),
-                "dest": render::peer(&edge.destination.peer),
-                "protocol": edge.protocol.name(),
-                "dstPort": edge.port,
-                "count": edge.count,
-                "verdict": if denial.is_certain { "deny" } else { "unknown" },
-                "reason": denial.reason,
-            })
-        });
-        output::json(&json!({
-            "recorded": self.recorded,
-            "denied": denied.collect::<Vec<Value>>(),
-            "allowed": self.allowed.iter().map(connectivity::change_json).collect::<Vec<Value>>(),
-            "leftOut": left_out,
-        }))
-    }
 }

@@ -163,6 +163,9 @@ impl Evidence {
             (Some(Provenance::Declared), false) if self.count == Some(0) => {
                 Some("declared, not seen".to_owned())
             }
+            (Some(Provenance::Declared), false) if self.count.is_some() => {
+                Some("seen and declared".to_owned())
+            }
             (provenance, _) => provenance.map(|one| one.to_string()),
         });
         words.extend(self.reason.clone());

@@ -86,7 +86,10 @@ pub(super) fn update(
             report_resources(&format!("{path}/{name}"), &listed, &resources, &stale);
         }
     }
-    for name in stale {
+    // Without its companion, a NetworkPolicy denies the domain names.
+    let is_companion = |name: &&str| name.ends_with(".ciliumnetworkpolicy.yaml");
+    let (companions, others): (Vec<&str>, Vec<&str>) = stale.into_iter().partition(is_companion);
+    for name in others.into_iter().chain(companions) {
         let is_dry_run = folder
             .read(name)?
             .is_some_and(|text| text.contains(metadata::ISTIO_DRY_RUN_ANNOTATION));

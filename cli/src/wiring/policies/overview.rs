@@ -3,7 +3,7 @@
 //! Unlike other verbs, these work on a cluster without netenf's CRDs, and in all namespaces unless
 //! one is named.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 use std::path::PathBuf;
 use std::rc::Rc;
@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use netenf_analysis::query::{ApplicablePolicies, PolicyScope};
 use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_analysis::suggestion::similar_names;
 use netenf_api::{Mode, Violation};
 use netenf_learn::ClusterLookup as _;
 use netenf_objects::object::Kind;
@@ -38,8 +39,6 @@ const DECIDES_NOTHING: &str = "decides nothing";
 /// Which objects are searched for the connections that they declare.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Declaring {
-    /// None.
-    Nothing,
     /// Files, which also show the pods that operators will create.
     Files,
     /// Files, or a cluster with its `ConfigMaps`.
@@ -96,7 +95,11 @@ impl Inventory {
                     &[("configmaps", &["v1"])],
                     declare,
                 )?;
-                notes.extend(forbidden.iter().map(|kind| format!("not drawn: the connections that {kind} declare, since you may not list them")));
+                notes.extend(forbidden.iter().map(|kind| {
+                    format!(
+                        "left out: the connections that {kind} declare, since you may not list them"
+                    )
+                }));
             }
         }
         objects.read(&input.cluster_state, "--cluster-state", namespace)?;
@@ -151,8 +154,23 @@ impl Inventory {
     }
 
     /// Runs an analysis, such as [`netenf_overview::audit`].
-    pub(crate) fn analyze(&self, analysis: fn(&Input<'_>) -> Overview) -> Overview {
+    pub(crate) fn analyze(
+        &self,
+        analysis: fn(&Input<'_>) -> Overview,
+    ) -> Result<Overview, CommandError> {
         let loaded = self.policies();
+        let mut overview = self.evaluate(&loaded, analysis);
+        if overview.namespaces.is_empty() && overview.unread.is_empty() {
+            self.check_namespace()?;
+        }
+        overview.notes.extend_from_slice(&self.notes);
+        // The process ends soon, and freeing thousands of policies takes a tenth of its time.
+        mem::forget(loaded);
+        Ok(overview)
+    }
+
+    /// Calls `analysis` with a result of [`Self::policies`], the objects and the traffic.
+    pub(crate) fn evaluate<T>(&self, loaded: &LoadedPolicies, analysis: fn(&Input<'_>) -> T) -> T {
         let (idle, others): (Vec<_>, Vec<_>) = loaded
             .diagnostics
             .iter()
@@ -164,9 +182,9 @@ impl Inventory {
             others.map(|Diagnostic { location, message }| format!("{location}: {message}"));
         let mut policies = loaded.policies.clone();
         if !self.input.assume_protect {
-            policies.extend(monitoring(&loaded));
+            policies.extend(monitoring(loaded));
         }
-        let mut overview = analysis(&Input {
+        analysis(&Input {
             context: loaded.query_context(&self.global),
             policies,
             completeness: self.completeness(),
@@ -188,11 +206,23 @@ impl Inventory {
             describe: |peer: &Peer| {
                 output::peers(&Rule::accept(Some(vec![peer.clone()]), None)).concat()
             },
-        });
-        overview.notes.extend_from_slice(&self.notes);
-        // The process ends soon, and freeing thousands of policies takes a tenth of its time.
-        mem::forget(loaded);
-        overview
+        })
+    }
+
+    /// Fails if `-n` names a namespace that no object has, since nothing would be found in it.
+    fn check_namespace(&self) -> Result<(), CommandError> {
+        let Some(wanted) = self.global.selected_namespace() else { return Ok(()) };
+        let of_policies = self.files.keys().filter_map(|object| object.namespace.as_deref());
+        let of_workloads = self.sources.index.workloads().map(|workload| &*workload.namespace);
+        let known: BTreeSet<&str> = of_policies.chain(of_workloads).collect();
+        if known.contains(wanted) || self.sources.index.has_namespace(wanted) {
+            return Ok(());
+        }
+        let hint = match &similar_names(wanted, known.into_iter())[..] {
+            [] => "leave out -n for all namespaces".to_owned(),
+            similar => format!("did you mean {}?", similar.join(" or ")),
+        };
+        Err(CommandError::failed(format!("there is no namespace {wanted}")).with_hint(hint))
     }
 
     /// `exit`, or `Failed` if objects or policies are missing, so that the result may be wrong.
@@ -213,9 +243,9 @@ impl Inventory {
         Exit::Failed
     }
 
-    /// What of the store could not be read.
-    pub(crate) fn unread(&self) -> &[String] {
-        &self.unread
+    /// What of the store could not be read, and what else is missing.
+    pub(crate) fn warnings(&self) -> impl Iterator<Item = &String> {
+        self.unread.iter().chain(&self.notes)
     }
 
     /// The policy of a diagnostic which says that it is not enforced, and the reason.

@@ -9,10 +9,11 @@ use netenf_learn::ClusterLookup as _;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::Index;
 use netenf_policy::ExtendedSupport;
+use netenf_proposals::text::shell_word;
 use netenf_store::{ResourceKey, Revision, Stored};
 use netenf_workflow::{Level, ObjectResult, Plan, StoreView};
 
-use super::{Session, local_user};
+use super::{OpenStore, Session, local_user};
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
@@ -97,6 +98,14 @@ impl StoreView for Session {
 
     fn is_cluster(&self) -> bool {
         self.cluster().is_some()
+    }
+
+    fn flags(&self) -> String {
+        let Some(OpenStore::Folder(store)) = &self.store else { return String::new() };
+        if std::env::var_os("NETENF_DIR").is_some_and(|folder| folder == store.folder()) {
+            return String::new();
+        }
+        format!(" --dir {}", shell_word(&store.folder().to_string_lossy()))
     }
 
     fn is_dry_run(&self) -> bool {

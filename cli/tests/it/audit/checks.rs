@@ -3,6 +3,7 @@
 use rstest::rstest;
 
 use super::{AUDIT, FLANNEL, audit, findings, policy, with_policy};
+use crate::map::MAILER;
 
 const DNS: &str = "{to: [{namespaceSelector: {}, podSelector: {matchLabels: {k8s-app: kube-dns}}}], ports: [{port: 53, protocol: UDP}]}";
 const MONITORING: &str =
@@ -55,6 +56,7 @@ fn host_pods() -> String {
 #[rstest]
 #[case::a_right_policy(ingress("api", &[&from("web", 8080)]), &[])]
 #[case::no_pod(ingress("apii", &[]), &["medium no-pod apii"])]
+#[case::everything_for_no_pod(ingress("apii", &["{}"]), &["medium no-pod apii", "low allows-everything apii spec.ingress[0]"])]
 #[case::a_wall_before_its_pods(object("networking.k8s.io/v1", "NetworkPolicy", "podSelector: {}").replace("shop", "new"), &[])]
 #[case::empty_peer(ingress("api", &[&from("gone", 8080)]), &["medium empty-peer api spec.ingress[0]"])]
 #[case::a_label_that_no_namespace_has(
@@ -145,4 +147,33 @@ fn a_selector_is_judged_only_if_its_pods_would_be_known(
     let report = audit(&environment, &format!("audit -f policy.yaml {files} -n shop"));
     assert_eq!(findings(&report), expected, "{report:#}");
     assert!(report["notes"].to_string().contains("without a match"), "{report:#}");
+}
+
+/// The fixes of the findings about the sources of an Istio rule, on a cluster and on manifests.
+#[rstest]
+#[case::right("principals: [cluster.local/ns/shop/sa/mail-sender]", ["", ""])]
+#[case::patterns("principals: ['*', 'cluster.local/ns/shop/*', '*/sa/web', 'cluster.local/ns/shop/sa/m*']", ["", ""])]
+#[case::another_mesh("principals: [cluster.local/ns/shop/sa/mail-sender, partner.example/ns/a/sa/b]", ["", ""])]
+#[case::excluded("notPrincipals: [cluster.local/ns/shop/sa/gone], notNamespaces: [gone]", ["", ""])]
+#[case::scheme("principals: ['spiffe://cluster.local/ns/shop/sa/mail-sender']", ["without spiffe://"; 2])]
+#[case::only_a_name("principals: [mail-sender]", ["TRUST-DOMAIN/ns"; 2])]
+#[case::inner_wildcard("principals: ['cluster.local/ns/*/sa/mail-sender']", ["at the start or at the end"; 2])]
+#[case::the_workload("principals: [cluster.local/ns/shop/sa/mailer]", ["runs as mail-sender"; 2])]
+#[case::mistyped_account("serviceAccounts: [mail-sendr]", ["did you mean the service account mail-sender?"; 2])]
+#[case::unknown_account("principals: [cluster.local/ns/shop/sa/gateway-istio]", ["in another cluster", ""])]
+#[case::mistyped_namespace("namespaces: [shop, monitorng]", ["did you mean the namespace monitoring?", ""])]
+#[case::namespace_of_a_principal("principals: [cluster.local/ns/gone/sa/web]", ["in another cluster", ""])]
+fn the_sources_of_istio_must_match_a_pod(#[case] source: &str, #[case] fixes: [&str; 2]) {
+    let rules = format!("rules: [{{from: [{{source: {{{source}}}}}]}}]");
+    let mailer = MAILER.replace("{containers", "{serviceAccountName: mail-sender, containers");
+    let environment = with_policy(
+        &(mailer + "\n" + &object("security.istio.io/v1", "AuthorizationPolicy", &rules)),
+    );
+    for (line, fix) in [AUDIT, "audit -f policy.yaml"].into_iter().zip(fixes) {
+        let report = audit(&environment, line);
+        let found = report["findings"].as_array().unwrap().iter();
+        let found: Vec<_> = found.filter(|finding| finding["check"] == "empty-peer").collect();
+        assert_eq!(found.len(), usize::from(!fix.is_empty()), "{line}: {report:#}");
+        assert!(found.iter().all(|found| found["fix"].to_string().contains(fix)), "{report:#}");
+    }
 }

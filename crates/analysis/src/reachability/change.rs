@@ -3,12 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use foldhash::HashMap;
 use netenf_learn::Workload;
 use netenf_policy::address_range::{self, AddressRange};
 use netenf_policy::{DomainPattern, Endpoint};
 
 use super::external::with_free_address;
 use super::non_workload::NonWorkloadEndpoints;
+use super::pairs::Pairs;
 use super::{AllowedTransports, ClassifiedWorkload, Link, LinkEndpoint, Reachability};
 use netenf_objects::index::Index;
 
@@ -36,6 +38,9 @@ pub struct ReachabilitySnapshot<'a> {
     pub workloads: &'a [(Workload, Vec<Endpoint>)],
 }
 
+/// Whether a difference between what was allowed and what is allowed counts.
+type IsChange = fn(&AllowedTransports, &AllowedTransports) -> bool;
+
 /// All differences in what is allowed between workloads, and between them and nodes, domain names
 /// and external addresses, sorted. Only differences with a workload that is `wanted` are returned.
 pub fn compare(
@@ -43,7 +48,26 @@ pub fn compare(
     after: ReachabilitySnapshot<'_>,
     wanted: impl Fn(&Workload) -> bool,
 ) -> Vec<ReachabilityChange> {
-    let snapshots = [before, after];
+    changes([before, after], wanted, |before, after| before != after)
+}
+
+/// The differences of [`compare`] by which more is allowed.
+pub fn newly_allowed(
+    before: ReachabilitySnapshot<'_>,
+    after: ReachabilitySnapshot<'_>,
+    wanted: impl Fn(&Workload) -> bool,
+) -> Vec<ReachabilityChange> {
+    changes([before, after], wanted, |before, after| {
+        !after.any_pair.difference(&before.any_pair).is_empty()
+            || !after.every_pair.difference(&before.every_pair).is_empty()
+    })
+}
+
+fn changes(
+    snapshots: [ReachabilitySnapshot<'_>; 2],
+    wanted: impl Fn(&Workload) -> bool,
+    is_change: IsChange,
+) -> Vec<ReachabilityChange> {
     let ranges = ranges(snapshots);
     let groups = node_groups(snapshots);
     let known = snapshots.map(|snapshot| snapshot.reach.classify(snapshot.workloads));
@@ -54,10 +78,11 @@ pub fn compare(
     {
         names.entry(workload).or_default().extend(named);
     }
-    let [before, after] = [(before, &known[0]), (after, &known[1])].map(|(snapshot, known)| {
+    let [before, after] = [0, 1].map(|side| {
+        let (snapshot, known) = (snapshots[side], &known[side]);
         let nodes = snapshot.reach.resolve_node_groups(snapshot.index, groups.clone());
         let outside = NonWorkloadEndpoints { ranges: ranges.clone(), nodes, names: names.clone() };
-        snapshot.links(known, &outside, &wanted)
+        snapshot.links_outside(known, &outside, &wanted)
     });
     let mut all: BTreeMap<(LinkEndpoint, LinkEndpoint), (AllowedTransports, AllowedTransports)> =
         BTreeMap::new();
@@ -67,8 +92,50 @@ pub fn compare(
     for link in after {
         all.entry((link.source, link.destination)).or_default().1 = link.allowed;
     }
-    all.retain(|_, (before, after)| before != after);
-    group_changes(all)
+    all.retain(|_, (before, after)| is_change(before, after));
+    let mut changes = group_changes(all);
+    changes.extend(between_workloads(snapshots, &known, wanted, is_change));
+    changes.sort();
+    changes
+}
+
+/// The changes between two workloads. Most pairs do not change, so only the others are kept.
+fn between_workloads(
+    snapshots: [ReachabilitySnapshot<'_>; 2],
+    known: &[Vec<ClassifiedWorkload<'_>>; 2],
+    wanted: impl Fn(&Workload) -> bool,
+    is_change: IsChange,
+) -> Vec<ReachabilityChange> {
+    let mut numbers: BTreeMap<&Workload, [Option<usize>; 2]> = BTreeMap::new();
+    for (side, known) in known.iter().enumerate() {
+        for (number, (workload, _)) in known.iter().enumerate() {
+            numbers.entry(workload).or_default()[side] = Some(number);
+        }
+    }
+    let all: Vec<_> = numbers.into_iter().collect();
+    let chosen: Vec<_> = all.iter().copied().filter(|(workload, _)| wanted(workload)).collect();
+    let mut pairs =
+        [0, 1].map(|side| Pairs::new(snapshots[side].reach, snapshots[side].index, &known[side]));
+    let mut outcomes = HashMap::default();
+    let mut changes = Vec::new();
+    for (source, from) in &all {
+        let destinations = if wanted(source) { &all } else { &chosen };
+        for (destination, to) in destinations.iter().filter(|(_, to)| to != from) {
+            let sets = [0, 1].map(|side| pairs[side].allowed(from[side]?, to[side]?));
+            let outcome = outcomes.entry(sets).or_insert_with(|| {
+                let [before, after] = [0, 1].map(|side| {
+                    sets[side].map(|sets| pairs[side].transports(sets)).unwrap_or_default()
+                });
+                is_change(&before, &after).then_some((before, after))
+            });
+            if let Some((before, after)) = outcome.clone() {
+                let [source, destination] =
+                    [source, destination].map(|end| LinkEndpoint::Workload((*end).clone()));
+                changes.push(ReachabilityChange { source, destination, before, after });
+            }
+        }
+    }
+    changes
 }
 
 /// External addresses, in ranges that the policies of both snapshots treat alike.
@@ -103,18 +170,16 @@ fn node_groups(snapshots: [ReachabilitySnapshot<'_>; 2]) -> Vec<Vec<Arc<str>>> {
 }
 
 impl ReachabilitySnapshot<'_> {
-    /// All links, with a separate one for each node, name and address range.
-    fn links(
+    /// The links with a node, a name or an address range, a separate one for each.
+    fn links_outside(
         &self,
         known: &[ClassifiedWorkload<'_>],
         outside: &NonWorkloadEndpoints,
         wanted: impl Fn(&Workload) -> bool,
     ) -> Vec<Link> {
-        let mut links = self.reach.between(self.index, known, &wanted);
         let wanted = known.iter().filter(|(own, _)| wanted(own));
-        let with_outside = wanted.flat_map(|one| self.reach.links_outside(one, outside));
-        links.extend(with_outside.flat_map(Link::each));
-        links
+        let with_outside = wanted.flat_map(|workload| self.reach.links_outside(workload, outside));
+        with_outside.flat_map(Link::each).collect()
     }
 }
 
@@ -151,9 +216,7 @@ fn group_changes(
         let (source, destination) = (source.with_joined_ranges(), destination.with_joined_ranges());
         ReachabilityChange { source, destination, before, after }
     });
-    let mut changes: Vec<ReachabilityChange> = changes.collect();
-    changes.sort();
-    changes
+    changes.collect()
 }
 
 #[cfg(test)]

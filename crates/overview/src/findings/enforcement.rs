@@ -11,6 +11,7 @@ use netenf_policy::{
 use netenf_proposals::native_policy::unenforceable_targets;
 
 use super::Audit;
+use super::selectors::{Outcome, judge_subject};
 use crate::input::Completeness;
 use crate::report::{Check, Severity};
 use crate::rule::{Breadth, WrittenRule, breadth};
@@ -70,14 +71,13 @@ pub(super) fn check(audit: &mut Audit<'_>) {
                 .to_owned(),
         );
     }
-    if audit.policies().any(|policy| policy.tier.layer == Layer::Mesh) {
-        let unchecked = match input.completeness {
-            Completeness::Cluster => "whether their principals and namespaces match a pod",
-            Completeness::Namespaces | Completeness::WithOperator => {
-                "whether their pods are in the mesh, and whether their principals and namespaces match a pod"
-            }
-        };
-        audit.notes.push(format!("not checked for Istio's policies: {unchecked}"));
+    if input.completeness != Completeness::Cluster
+        && audit.policies().any(|policy| policy.tier.layer == Layer::Mesh)
+    {
+        audit.notes.push(
+            "not checked: whether the pods of Istio's policies are in the mesh; only a cluster shows that"
+                .to_owned(),
+        );
     }
     // Cilium's denials are a policy of their own in the model, and come before all that it allows.
     let denying = audit.rules().filter(|rule| denies_every_port(rule.parts[0]));
@@ -178,7 +178,10 @@ fn check_breadth(
     } else {
         earlier.any(denies_every_port)
     };
-    let (severity, rest) = if has_denials {
+    let is_for_nobody = matches!(judge_subject(audit.cluster, rule.policy), Outcome::Empty(_));
+    let (severity, rest) = if is_for_nobody {
+        (Severity::Low, ", as soon as it selects a pod")
+    } else if has_denials {
         (Severity::Low, ", unless another of its rules denies it")
     } else if (rule.direction, breadth) == (Direction::Egress, Breadth::Everyone) {
         (severity, ", including the cloud's metadata address")

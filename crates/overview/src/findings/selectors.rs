@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use netenf_analysis::suggestion::similar_names;
 use netenf_learn::wording::pluralize;
 use netenf_objects::NAMESPACE_NAME;
-use netenf_policy::{Condition, Namespaces, Operator, Peer, PodSet, Selector};
+use netenf_policy::{Condition, Namespaces, Operator, Peer, PodSet, Policy, Selector};
 
 use super::Audit;
 use crate::cluster::{Cluster, only_namespace};
@@ -16,7 +16,7 @@ use crate::report::{Check, Severity};
 use crate::rule::WrittenRule;
 
 /// What is known about a selector.
-enum Outcome {
+pub(super) enum Outcome {
     Selects,
     /// It selects no pod; this is what to do about it.
     Empty(String),
@@ -28,17 +28,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     let cluster = audit.cluster;
     let mut unchecked = BTreeSet::new();
     for policy in audit.policies() {
-        // A policy for all pods of a namespace is also for those that come later.
-        let is_for_later = policy.subject.pods.is_empty()
-            && only_namespace(&policy.subject)
-                .is_some_and(|name| Some(name) == policy.object.namespace.as_deref());
-        if is_for_later
-            || policy.subject == PodSet::default()
-            || !cluster.with_labels(&policy.subject).is_empty()
-        {
-            continue;
-        }
-        match judge(cluster, &policy.subject) {
+        match judge_subject(cluster, policy) {
             Outcome::Selects => {}
             Outcome::Unchecked => drop(unchecked.insert(policy.subject.clone())),
             Outcome::Empty(fix) => {
@@ -60,6 +50,21 @@ pub(super) fn check(audit: &mut Audit<'_>) {
             pluralize(unchecked.len(), "selector")
         ));
     }
+}
+
+/// Whether a policy applies to a pod.
+pub(super) fn judge_subject(cluster: &Cluster<'_>, policy: &Policy) -> Outcome {
+    // A policy for all pods of a namespace is also for those that come later.
+    let is_for_later = policy.subject.pods.is_empty()
+        && only_namespace(&policy.subject)
+            .is_some_and(|name| Some(name) == policy.object.namespace.as_deref());
+    if is_for_later
+        || policy.subject == PodSet::default()
+        || !cluster.with_labels(&policy.subject).is_empty()
+    {
+        return Outcome::Selects;
+    }
+    judge(cluster, &policy.subject)
 }
 
 fn check_peers(
@@ -200,19 +205,24 @@ fn similar_label(cluster: &Cluster<'_>, namespace: &str, selector: &Selector) ->
         });
     selector.labels.iter().chain(listed).find_map(|(key, wanted)| {
         let values = pods().filter_map(|pod| pod.labels.value(key));
-        let near = values.filter(|value| value.len().abs_diff(wanted.len()) <= 1);
-        let is_close = |value: &&str| {
-            let shared = |one: &mut dyn Iterator<Item = (u8, u8)>| {
-                one.take_while(|(own, other)| own == other).count()
-            };
-            let start = shared(&mut value.bytes().zip(wanted.bytes()));
-            let end = shared(&mut value.bytes().rev().zip(wanted.bytes().rev()));
-            start + end + 2 >= wanted.len().max(value.len()) && wanted.len() > 2
-        };
-        let values: BTreeSet<&str> = near.filter(is_close).collect();
-        let similar = similar_names(wanted, values.iter().copied()).into_iter().next();
-        similar.filter(|_| !values.contains(wanted)).map(|value| format!("{key}={value}"))
+        mistyped(wanted, values).map(|value| format!("{key}={value}"))
     })
+}
+
+/// The one of `values` that differs from `wanted` by a letter or two, unless one is equal.
+pub(super) fn mistyped<'v>(wanted: &str, values: impl Iterator<Item = &'v str>) -> Option<&'v str> {
+    let is_close = |value: &&str| {
+        let shared = |pairs: &mut dyn Iterator<Item = (u8, u8)>| {
+            pairs.take_while(|(own, other)| own == other).count()
+        };
+        let start = shared(&mut value.bytes().zip(wanted.bytes()));
+        let end = shared(&mut value.bytes().rev().zip(wanted.bytes().rev()));
+        start + end + 2 >= wanted.len().max(value.len()) && wanted.len() > 2
+    };
+    let near = values.filter(|value| value.len().abs_diff(wanted.len()) <= 1);
+    let values: BTreeSet<&str> = near.filter(is_close).collect();
+    let similar = similar_names(wanted, values.iter().copied()).into_iter().next();
+    similar.filter(|_| !values.contains(wanted))
 }
 
 /// The namespace whose name a selector has as the value of a label that the namespace lacks.

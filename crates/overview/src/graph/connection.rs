@@ -13,14 +13,14 @@ use crate::cluster::Cluster;
 use crate::command::command;
 use crate::report::{Connection, Decision, EdgeState};
 use crate::rule::{self, DNS_PORTS};
-use crate::traffic::Link;
+use crate::traffic::{Link, doubt_about_address};
 
 /// The most addresses and nodes that a connection lists.
 const MAX_PEERS: usize = 5;
 
 pub(super) fn describe(cluster: &Cluster<'_>, link: &Link<'_>) -> Connection {
     let (edge, verdict) = (&*link.edge, &link.verdict);
-    let (state, doubt) = state(link);
+    let (state, doubt) = state(cluster, link);
     let side = |side: &Option<SideVerdict>, direction| {
         let side = side.as_ref().filter(|_| doubt.is_none())?;
         let mut decision = decision(&side.decision, direction);
@@ -102,17 +102,17 @@ pub(super) fn is_routine(cluster: &Cluster<'_>, link: &Link<'_>) -> bool {
     is_dns || is_probe
 }
 
-fn state(link: &Link<'_>) -> (EdgeState, Option<String>) {
+fn state(cluster: &Cluster<'_>, link: &Link<'_>) -> (EdgeState, Option<String>) {
     let verdict = &link.verdict;
-    let has_both_pods = verdict.egress.is_some() && verdict.ingress.is_some();
     let state = match (verdict.denials().next(), &verdict.doubt) {
         _ if link.violations.iter().any(|(violation, _)| violation.action == Mode::Protect) => {
             EdgeState::Denied
         }
         (_, Some(doubt)) => return (EdgeState::Unknown, Some(doubt.to_string())),
-        (Some(_), None) if !link.is_seen() && !has_both_pods => {
-            let doubt = "the objects do not show the address of the other end, and only a rule for it can allow this";
-            return (EdgeState::Unknown, Some(doubt.to_owned()));
+        (Some(_), None) if !link.is_seen() => {
+            let doubt = doubt_about_address(cluster, &link.edge, verdict);
+            let state = if doubt.is_some() { EdgeState::Unknown } else { EdgeState::WouldDeny };
+            return (state, doubt.map(str::to_owned));
         }
         (Some(_), None) => EdgeState::WouldDeny,
         (None, None) if link.is_seen() => EdgeState::Allowed,
@@ -138,6 +138,8 @@ fn proposal(
             let namespace = &cluster.members[peer].id.namespace;
             vec![rule::pods_peer(own.namespace.as_deref(), namespace, &cluster.selector(peer)?)]
         }
+        // The address of a declared name only stands in for the real one.
+        None if !link.is_seen() && !other.names.is_empty() => return None,
         None => {
             let addresses: std::collections::BTreeSet<_> =
                 other.address.iter().chain(&other.addresses).collect();

@@ -30,7 +30,7 @@ pub enum Warning {
     },
     /// The rule allows single addresses of a name, which may get others.
     #[error(
-        "{name} may get other addresses, which stay denied; for a wider range, roll back and allow it with --cidr"
+        "{name} may get other addresses, which stay denied; to avoid that, roll back and allow it with --name or --cidr"
     )]
     DomainName {
         /// The DNS name of the peer.

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use netenf_api::Mode;
 use netenf_proposals::lifecycle::{DemotionTarget, Resource, ResourceKind};
 use netenf_proposals::text::pluralize;
+use netenf_proposals::text::shell_word;
 
 use super::{decide, navigate};
 use crate::action::Action;
@@ -251,11 +252,6 @@ fn command_line(model: &Model, arguments: &[impl AsRef<str>]) -> Line {
     };
     let flags = model.settings.flags.iter().map(String::as_str);
     let words: Vec<String> =
-        arguments.iter().map(AsRef::as_ref).chain(place).chain(flags).map(quoted).collect();
+        arguments.iter().map(AsRef::as_ref).chain(place).chain(flags).map(shell_word).collect();
     Tone::Accent.line(format!("$ kubectl netenf {}", words.join(" ")))
-}
-
-fn quoted(word: &str) -> String {
-    let is_plain = word.chars().all(|it| it.is_ascii_alphanumeric() || "-_=,./:@".contains(it));
-    if is_plain { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
 }

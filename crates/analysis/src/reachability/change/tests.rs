@@ -72,7 +72,14 @@ fn changes(before: &str, after: &str) -> Vec<String> {
         ReachabilitySnapshot { reach: &reaches[0], index: &before, workloads: &olds },
         ReachabilitySnapshot { reach: &reaches[1], index: &after, workloads: &news },
     ];
-    words(&compare(snapshots[0], snapshots[1], |_| true))
+    let all = compare(snapshots[0], snapshots[1], |_| true);
+    let has_more = |new: &TransportSet, old: &TransportSet| old.union(new) != *old;
+    let wider = all.iter().filter(|ReachabilityChange { before, after, .. }| {
+        has_more(&after.any_pair, &before.any_pair)
+            || has_more(&after.every_pair, &before.every_pair)
+    });
+    assert!(wider.eq(&newly_allowed(snapshots[0], snapshots[1], |_| true)));
+    words(&all)
 }
 
 const WEB: &str = "{from: [{podSelector: {matchLabels: {app: web}}}], ports: [{port: 5432}]}";

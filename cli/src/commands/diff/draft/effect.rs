@@ -1,0 +1,144 @@
+//! The effect of a draft as text, Markdown and JSON.
+
+use netenf_analysis::reachability::ReachabilityChange;
+use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
+use netenf_overview::what_if::Denial;
+use netenf_proposals::render;
+use serde_json::{Value, json};
+
+use crate::commands::diff::connectivity;
+use crate::error::CommandError;
+use crate::output::{self, Table};
+
+/// The effect of a draft.
+pub(super) struct Effect<'a> {
+    /// The number of all recorded connections.
+    pub(super) recorded: u64,
+    /// The recorded connections that are allowed now, and would not be.
+    pub(super) denied: Vec<(&'a ObservedEdge, Denial)>,
+    /// The same of those that are only declared, each with the field that declares it.
+    pub(super) declared: Vec<(ObservedEdge, String, Denial)>,
+    /// The pairs between which more would be allowed.
+    pub(super) allowed: Vec<ReachabilityChange>,
+}
+
+/// Denied connections, and the line that counts them.
+struct Section {
+    titles: [&'static str; 5],
+    rows: Vec<Vec<String>>,
+    summary: String,
+}
+
+impl Effect<'_> {
+    pub(super) fn text(&self) -> String {
+        let section = |Section { titles, rows, summary }| {
+            let mut table = Table::new(&titles);
+            rows.into_iter().for_each(|row| table.row(row));
+            if table.is_empty() { summary } else { table.text(true) + &summary }
+        };
+        let denied: String = self.sections().map(section).collect();
+        format!("{denied}{}{}", connectivity::text(&self.allowed), self.allowed_summary())
+    }
+
+    pub(super) fn markdown(&self) -> String {
+        let mut parts = Vec::new();
+        for Section { titles, rows, summary } in self.sections() {
+            parts.push(summary);
+            let line = |row: &Vec<String>| {
+                let cells: Vec<String> =
+                    row.iter().map(|cell| netenf_overview::markdown_text(cell)).collect();
+                format!("| {} |\n", cells.join(" | "))
+            };
+            let rows: String = rows.iter().map(line).collect();
+            if !rows.is_empty() {
+                let titles = titles.map(|title| title[..1].to_owned() + &title[1..].to_lowercase());
+                parts.push(format!("| {} |\n|---|---|---|---|---|\n{rows}", titles.join(" | ")));
+            }
+        }
+        parts.push(self.allowed_summary());
+        if !self.allowed.is_empty() {
+            parts.push(connectivity::markdown(&self.allowed));
+        }
+        parts.join("\n")
+    }
+
+    pub(super) fn json(&self, left_out: &[&str]) -> Result<String, CommandError> {
+        let item = |edge: &ObservedEdge, dest: &Peer, denial: &Denial, (key, value): (&str, _)| {
+            let mut item = json!({
+                "source": render::peer(&edge.source.peer),
+                "dest": render::peer(dest),
+                "protocol": edge.protocol.name(),
+                "dstPort": edge.port,
+                "verdict": if denial.is_certain { "deny" } else { "unknown" },
+                "reason": denial.reason,
+            });
+            item[key] = value;
+            item
+        };
+        let denied = self.denied.iter().map(|(edge, denial)| {
+            item(edge, &edge.destination.peer, denial, ("count", json!(edge.count)))
+        });
+        let declared = self.declared.iter().map(|(edge, place, denial)| {
+            item(edge, &declared_peer(&edge.destination), denial, ("declaredBy", json!(place)))
+        });
+        output::json(&json!({
+            "recorded": self.recorded,
+            "denied": denied.collect::<Vec<Value>>(),
+            "declared": declared.collect::<Vec<Value>>(),
+            "allowed": self.allowed.iter().map(connectivity::change_json).collect::<Vec<Value>>(),
+            "leftOut": left_out,
+        }))
+    }
+
+    fn sections(&self) -> impl Iterator<Item = Section> {
+        let count = |is_certain: bool| -> u64 {
+            let found = self.denied.iter().filter(|(_, denial)| denial.is_certain == is_certain);
+            found.map(|(edge, _)| edge.count).sum()
+        };
+        let unknown = match count(false) {
+            0 => String::new(),
+            count => format!(", and {count} more may be"),
+        };
+        let rows = self.denied.iter().map(|(edge, denial)| {
+            row(edge, &edge.destination.peer, edge.count.to_string(), denial)
+        });
+        let recorded = Section {
+            titles: ["FROM", "TO", "PORT", "COUNT", "REASON"],
+            rows: rows.collect(),
+            summary: format!(
+                "recorded connections that would be denied: {} of {}{unknown}\n",
+                count(true),
+                self.recorded
+            ),
+        };
+        let rows = self.declared.iter().map(|(edge, place, denial)| {
+            row(edge, &declared_peer(&edge.destination), place.clone(), denial)
+        });
+        let declared = Section {
+            titles: ["FROM", "TO", "PORT", "DECLARED BY", "REASON"],
+            rows: rows.collect(),
+            summary: format!(
+                "declared connections that were not recorded and would or may be denied: {}\n",
+                self.declared.len()
+            ),
+        };
+        std::iter::once(recorded).chain(Some(declared).filter(|section| !section.rows.is_empty()))
+    }
+
+    fn allowed_summary(&self) -> String {
+        format!("pairs that would be newly allowed: {}\n", self.allowed.len())
+    }
+}
+
+fn row(edge: &ObservedEdge, server: &Peer, evidence: String, denial: &Denial) -> Vec<String> {
+    let [from, to] =
+        [&edge.source.peer, server].map(|peer| output::peer_with_address(&render::peer(peer)));
+    let doubt = if denial.is_certain { "" } else { "unknown: " };
+    let port = format!("{}/{}", edge.port, edge.protocol.name());
+    vec![from, to, port, evidence, format!("{doubt}{}", denial.reason)]
+}
+
+/// The server of a declared connection, without the address that stands in for that of its name.
+fn declared_peer(end: &ObservedEndpoint) -> Peer {
+    Peer { address: end.peer.address.filter(|_| end.peer.names.is_empty()), ..end.peer.clone() }
+}

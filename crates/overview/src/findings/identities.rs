@@ -1,0 +1,154 @@
+//! Finds the principals and namespaces in Istio's rules that no pod has.
+//!
+//! A gateway gets its pods from Istio, so without all pods only a likely mistake is reported.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use netenf_learn::wording::pluralize;
+use netenf_policy::{Condition, Layer, Peer, Principal, Property, ValueTest};
+
+use super::Audit;
+use super::selectors::{Outcome, mistyped};
+use crate::cluster::Cluster;
+use crate::input::Completeness;
+use crate::report::{Check, Severity};
+
+/// In a principal, this also stands for the trust domain of the mesh.
+const DEFAULT_TRUST_DOMAIN: &str = "cluster.local";
+
+const FIX: &str = "correct it, or accept the finding if the client is in another cluster";
+
+/// A client as a rule names it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Client<'a> {
+    Principal(&'a str),
+    Namespace(&'a str),
+}
+
+pub(super) fn check(audit: &mut Audit<'_>) {
+    let mut unchecked = BTreeSet::new();
+    for rule in audit.rules().filter(|rule| rule.policy.tier.layer == Layer::Mesh) {
+        let mut clients = BTreeSet::new();
+        for peer in rule.peers() {
+            match peer {
+                Peer::Principal(Principal(text)) => clients.extend([Client::Principal(text)]),
+                Peer::Matching(condition) => add_clients(condition, &mut clients),
+                _ => {}
+            }
+        }
+        for client in clients {
+            let (outcome, subject) = match client {
+                Client::Principal(text) => {
+                    (judge_principal(audit.cluster, text), format!("has the principal {text}"))
+                }
+                Client::Namespace(name) => {
+                    (judge_namespace(audit.cluster, name), format!("is in the namespace {name}"))
+                }
+            };
+            match outcome {
+                Outcome::Selects => {}
+                Outcome::Unchecked => unchecked.extend([client]),
+                Outcome::Empty(fix) => {
+                    let message = format!("a source matches nothing: no pod {subject}");
+                    audit.add_for_rule((Check::EmptyPeer, Severity::Medium), rule, (message, fix));
+                }
+            }
+        }
+    }
+    if !unchecked.is_empty() {
+        audit.notes.push(format!(
+            "not checked: {} of Istio's rules without a match, since pods may be missing from the objects",
+            pluralize(unchecked.len(), "source")
+        ));
+    }
+}
+
+/// Adds the clients that a condition asks for. Those that it excludes need not exist.
+fn add_clients<'a>(condition: &'a Condition, clients: &mut BTreeSet<Client<'a>>) {
+    match condition {
+        Condition::All(parts) | Condition::Any(parts) => {
+            parts.iter().for_each(|part| add_clients(part, clients));
+        }
+        Condition::Identity(Principal(text)) => clients.extend([Client::Principal(text)]),
+        Condition::Property(Property::IdentityNamespace, ValueTest::In(names)) => {
+            clients.extend(names.iter().map(|name| Client::Namespace(name)));
+        }
+        _ => {}
+    }
+}
+
+fn judge_principal(cluster: &Cluster<'_>, text: &str) -> Outcome {
+    if let Some(meant) = text.strip_prefix("spiffe://") {
+        return Outcome::Empty(format!("write it without spiffe://, as {meant}"));
+    }
+    let parts: Vec<&str> = text.split('/').collect();
+    let [domain, "ns", namespace, "sa", account] = parts[..] else {
+        return if text.contains('*') {
+            Outcome::Selects
+        } else {
+            Outcome::Empty("write it as TRUST-DOMAIN/ns/NAMESPACE/sa/ACCOUNT".to_owned())
+        };
+    };
+    if text.trim_matches('*').contains('*') {
+        return Outcome::Empty("put the wildcard at the start or at the end".to_owned());
+    }
+    let own = cluster.input.context.trust_domain.unwrap_or(DEFAULT_TRUST_DOMAIN);
+    if ![own, DEFAULT_TRUST_DOMAIN, "*"].contains(&domain) {
+        return Outcome::Unchecked;
+    }
+    if account.ends_with('*') || cluster.in_namespace(namespace).is_empty() {
+        return match judge_namespace(cluster, namespace) {
+            Outcome::Selects if !account.ends_with('*') => Outcome::Unchecked,
+            outcome => outcome,
+        };
+    }
+    judge_account(cluster, namespace, account)
+}
+
+fn judge_account(cluster: &Cluster<'_>, namespace: &str, wanted: &str) -> Outcome {
+    let mut accounts: Vec<(usize, Arc<str>)> = Vec::new();
+    let mut are_all_known = true;
+    for position in cluster.in_namespace(namespace) {
+        for pod in cluster.members[*position].selectable() {
+            let in_identity = || Some(pod.identity.as_deref()?.rsplit_once("/sa/")?.1.into());
+            match pod.traits.account.clone().or_else(in_identity) {
+                Some(account) if *account == *wanted => return Outcome::Selects,
+                Some(account) => accounts.push((*position, account)),
+                None => are_all_known = false,
+            }
+        }
+    }
+    let namesake =
+        accounts.iter().find(|(position, _)| *cluster.members[*position].id.name == *wanted);
+    let similar = mistyped(wanted, accounts.iter().map(|(_, account)| &**account));
+    match (namesake, similar) {
+        _ if !are_all_known => Outcome::Unchecked,
+        (Some((position, account)), _) => Outcome::Empty(format!(
+            "name the service account, not the workload: {} runs as {account}",
+            cluster.names(&[*position])
+        )),
+        (None, Some(account)) => {
+            Outcome::Empty(format!("did you mean the service account {account}?"))
+        }
+        (None, None) if is_whole(cluster) => Outcome::Empty(FIX.to_owned()),
+        (None, None) => Outcome::Unchecked,
+    }
+}
+
+fn judge_namespace(cluster: &Cluster<'_>, name: &str) -> Outcome {
+    // A namespace that exists may get its pods later.
+    if cluster.index.has_namespace(name) || !cluster.in_namespace(name).is_empty() {
+        Outcome::Selects
+    } else if !is_whole(cluster) {
+        Outcome::Unchecked
+    } else if let Some(meant) = mistyped(name, cluster.namespaces()) {
+        Outcome::Empty(format!("did you mean the namespace {meant}?"))
+    } else {
+        Outcome::Empty(FIX.to_owned())
+    }
+}
+
+fn is_whole(cluster: &Cluster<'_>) -> bool {
+    cluster.input.completeness == Completeness::Cluster
+}
