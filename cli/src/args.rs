@@ -120,6 +120,15 @@ impl GlobalArgs {
         if self.cluster.is_some() { "the cluster" } else { "the folder" }
     }
 
+    /// The flags by which a suggested command reaches the same store. Credentials are left out.
+    pub(crate) fn store_flags(&self) -> Vec<String> {
+        let Some(folder) = self.folder() else { return self.kube.cluster_flags() };
+        if std::env::var_os("NETENF_DIR").is_some_and(|named| named == folder) {
+            return Vec::new();
+        }
+        vec!["--dir".to_owned(), folder.display().to_string()]
+    }
+
     /// The folder, for a command that has no cluster.
     pub(crate) fn required_folder(&self) -> Result<&Path, CommandError> {
         self.folder().ok_or_else(|| {

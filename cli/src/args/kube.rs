@@ -100,6 +100,21 @@ pub(crate) struct KubeArgs {
 // === impl KubeArgs ===
 
 impl KubeArgs {
+    /// The given flags that choose the cluster in a kubeconfig.
+    pub(crate) fn cluster_flags(&self) -> Vec<String> {
+        let file = self.kubeconfig.as_ref().map(|file| file.display().to_string());
+        let flags = [
+            ("--kubeconfig", file),
+            ("--context", self.context.clone()),
+            ("--cluster", self.cluster.clone()),
+        ];
+        flags
+            .into_iter()
+            .filter_map(|(flag, value)| Some([flag.to_owned(), value?]))
+            .flatten()
+            .collect()
+    }
+
     /// Whether the server may be another one than that of the context.
     pub(crate) fn overrides_server(&self) -> bool {
         self.cluster.is_some() || self.server.is_some()

@@ -41,12 +41,24 @@ impl Declarations {
         });
     }
 
-    pub(super) fn into_connections(self) -> Vec<DeclaredConnection> {
-        self.into_declared(&Index::default()).connections
+    /// Whether an object has a pod or the template of one.
+    pub(super) fn has_workloads(&self) -> bool {
+        self.documents.objects.iter().any(|document| {
+            let spec = &document.value["spec"];
+            ["containers", "template", "jobTemplate"].iter().any(|key| !spec[key].is_null())
+        })
     }
 
-    /// The connections, and the workloads of operators that are not in `index` yet.
+    pub(super) fn into_connections(self) -> Vec<DeclaredConnection> {
+        self.derive(&Index::default(), |_| true).connections
+    }
+
+    /// The connections of today's pods, and the workloads of operators that are not in `index` yet.
     pub(super) fn into_declared(self, index: &Index) -> Declared {
+        self.derive(index, |edge| !edge.is_for_more_replicas())
+    }
+
+    fn derive(self, index: &Index, is_wanted: fn(&&Edge) -> bool) -> Declared {
         // The network plugin decides about rules, and not about connections.
         let options = Options { enforcer: Plugin::named("calico"), ..Options::default() };
         let Ok(derivation) = netenf_derive::derive(&self.documents, &[], &options) else {
@@ -69,7 +81,7 @@ impl Declarations {
         });
         Declared {
             operands: operands.collect(),
-            connections: derivation.edges.iter().filter_map(connection).collect(),
+            connections: derivation.edges.iter().filter(is_wanted).filter_map(connection).collect(),
         }
     }
 

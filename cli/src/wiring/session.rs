@@ -8,6 +8,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::Backend;
 use netenf_client::ClusterStore;
 use netenf_learn::proposal::ObservedEdge;
+use netenf_proposals::text::shell_word;
 use netenf_store::{
     Batch, Change, Diagnostic, DirStore, Listing, MissingFolder, NewRevision, Resource,
     ResourceKey, Revision, SavedState, Scope, Severity, Store, StoreError, UnloadedObjects, Verb,
@@ -44,6 +45,8 @@ pub(crate) struct Session {
     has_all_namespaces: bool,
     edges: OnceCell<Vec<ObservedEdge>>,
     dry_run: Option<DryRun>,
+    /// The flags that name the store, if it was opened for a change.
+    flags: String,
     reporter: Reporter,
     /// The objects for which the agent's answer is awaited.
     written: RefCell<Vec<ResourceKey>>,
@@ -118,14 +121,16 @@ impl Session {
         command: &str,
         dry_run: Option<DryRun>,
     ) -> Result<Self, CommandError> {
+        let flags =
+            global.store_flags().iter().map(|word| format!(" {}", shell_word(word))).collect();
         let Some(cluster) = &global.cluster else {
             let folder = global.required_folder()?;
             let store = open_folder(folder, command, MissingFolder::Refuse, dry_run)?;
-            return Self::list(OpenStore::Folder(store), Scope::All, &global.reporter)?
-                .for_change(dry_run);
+            let session = Self::list(OpenStore::Folder(store), Scope::All, &global.reporter)?;
+            return Self { flags, ..session }.for_change(dry_run);
         };
         global.reporter.send(cluster.version_warning().map(|text| Level::Warning.message(text)));
-        Ok(Self { dry_run, ..Self::open(global)? })
+        Ok(Self { dry_run, flags, ..Self::open(global)? })
     }
 
     /// Opens and locks the folder for new proposals, and creates it if it is missing. A dry run

@@ -245,3 +245,20 @@ fn sarif_has_what_code_scanning_requires_also_without_a_file() {
         assert!(rule["fullDescription"]["text"].is_string() && rule["help"]["text"].is_string());
     }
 }
+
+#[rstest]
+fn the_suggested_commands_work(
+    #[values("-f manifests", "--cluster-state state.yaml")] objects: &str,
+) {
+    let environment = Environment::new();
+    for namespace in
+        audit(&environment, &format!("audit {objects}"))["namespaces"].as_array().unwrap()
+    {
+        let command = namespace["next"]["command"].as_str().unwrap();
+        let policies = environment.run_ok(command.strip_prefix("kubectl netenf ").unwrap());
+        assert!(
+            policies.contains(&format!("namespace: {}", namespace["name"].as_str().unwrap())),
+            "{command}"
+        );
+    }
+}

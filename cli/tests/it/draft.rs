@@ -11,6 +11,8 @@ const DIFF: &str = "diff --dir policies --cluster-state state.yaml";
 
 pub(crate) const WALL: &str = "{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: default-deny}, spec: {podSelector: {}}}";
 
+const LOOKUPS: &str = "{ports: [{port: 53, protocol: UDP}]}";
+
 fn cilium(rule: &str) -> String {
     format!(
         "{{apiVersion: cilium.io/v2, kind: CiliumNetworkPolicy, metadata: {{name: api, namespace: shop}},
@@ -120,11 +122,34 @@ fn says_that_nothing_is_known_without_traffic() {
     assert!(run.stderr.contains("no traffic is recorded, so it is unknown"), "{run}");
 }
 
+fn to_blocks(cidr: &str) -> String {
+    policy(
+        "mailer",
+        &format!("policyTypes: [Egress], egress: [{LOOKUPS}, {}]", to_block(cidr, 443)),
+    )
+}
+
+#[test]
+fn says_that_the_workloads_of_a_draft_are_not_searched() {
+    let environment = Environment::new();
+    environment.write("draft.yaml", MAILER);
+    let run = environment.run("diff --cluster-state state.yaml --draft draft.yaml");
+    assert!(run.stderr.contains("the draft's own workloads declare"), "{run}");
+}
+
 #[rstest]
 #[case::denied("", "", &["deny"])]
 #[case::it_may_have_one_of_the_addresses("", &to_block("203.0.113.0/24", 443), &["unknown"])]
 #[case::allowed("", &to_block("0.0.0.0/0", 443), &[])]
-#[case::denied_before(&policy("mailer", "policyTypes: [Egress]"), "", &[])]
+#[case::a_block_is_gone(&to_blocks("203.0.113.0/24"), &to_block("10.0.0.0/24", 443), &["unknown"])]
+#[case::the_block_stays(&to_blocks("10.0.0.0/24"), &to_block("10.0.0.0/24", 443), &[])]
+#[case::beside_a_staged_policy(
+    &to_blocks("10.0.0.0/24")
+        .replace("networking.k8s.io/v1, kind: NetworkPolicy", "projectcalico.org/v3, kind: StagedKubernetesNetworkPolicy"),
+    "",
+    &["deny"]
+)]
+#[case::denied_before(&to_blocks("10.0.0.0/24").replace("443", "22"), "", &[])]
 fn a_declared_connection_counts_without_traffic(
     #[case] current: &str,
     #[case] rule: &str,
@@ -132,7 +157,7 @@ fn a_declared_connection_counts_without_traffic(
 ) {
     let environment = Environment::new();
     environment.write("mailer.yaml", format!("{MAILER}\n{current}"));
-    let draft = policy("mailer", &format!("policyTypes: [Egress], egress: [{rule}]"));
+    let draft = policy("mailer", &format!("policyTypes: [Egress], egress: [{LOOKUPS}, {rule}]"));
     environment.write("draft.yaml", draft);
     let line = "diff --cluster-state mailer.yaml --draft draft.yaml";
     let run = environment.run(&format!("{line} -o json"));
@@ -158,4 +183,20 @@ fn a_declared_connection_that_was_recorded_is_listed_once() {
         result["declared"].as_array().unwrap().iter().any(|item| item["dest"]["name"] == "api")
     };
     assert_eq!([declared(""), declared("--dir policies ")], [true, false]);
+}
+
+#[test]
+fn a_declared_name_needs_dns() {
+    let environment = Environment::new();
+    environment.write("mailer.yaml", MAILER);
+    environment.write("draft.yaml", to_blocks("0.0.0.0/0").replace("UDP", "TCP"));
+    insta::assert_snapshot!(environment.run("diff --cluster-state mailer.yaml --draft draft.yaml"));
+}
+
+#[test]
+fn a_mistyped_namespace_is_an_error() {
+    let environment = Environment::with_proposals();
+    environment.write("wall.yaml", WALL);
+    let run = environment.run(&format!("{DIFF} --draft wall.yaml -n shpo"));
+    assert!(run.code == 3 && run.stderr.contains("did you mean shop?"), "{run}");
 }

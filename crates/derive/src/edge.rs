@@ -9,6 +9,9 @@ use crate::document::Document;
 use crate::peer::EdgeEnd;
 use crate::port::Port;
 
+/// What the evidence for the connections between the pods of a single replica says.
+pub(crate) const IF_SCALED_UP: &str = "(in case it is scaled up)";
+
 /// A connection that the manifests declare.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Edge {
@@ -111,6 +114,11 @@ impl Edge {
     /// Whether it leads to the cluster's DNS or another resolver, as one of each workload does.
     pub fn is_dns(&self) -> bool {
         self.has_rule(Rule::Dns)
+    }
+
+    /// Whether only a `StatefulSet` that is scaled up from one pod would need it.
+    pub fn is_for_more_replicas(&self) -> bool {
+        self.evidence.iter().all(|evidence| evidence.matched == IF_SCALED_UP)
     }
 
     /// Whether `rule` found it.

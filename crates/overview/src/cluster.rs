@@ -42,7 +42,7 @@ pub(crate) struct Member<'a> {
     pub(crate) id: Workload,
     /// Whether objects show it, and not only flows or our policies.
     pub(crate) has_object: bool,
-    /// One for each set of labels; never empty.
+    /// One for each set of labels and service account; never empty.
     pub(crate) pods: Vec<Compiled>,
     /// Whether its pods use the network of their nodes, so that no policy selects them.
     pub(crate) is_host_network: bool,
@@ -301,7 +301,9 @@ fn members<'a>(input: &'a Input<'a>, engine: &Engine) -> Vec<Member<'a>> {
         }
         let mut seen = HashSet::default();
         endpoints.retain(|endpoint| {
-            endpoint.as_pod().is_some_and(|pod| seen.insert(pod.labels.clone()))
+            endpoint.as_pod().is_some_and(|pod| {
+                seen.insert((pod.labels.clone(), pod.traits.account.clone(), pod.identity.clone()))
+            })
         });
         let pods = endpoints.into_iter().map(|endpoint| compile(engine, endpoint)).collect();
         let member =

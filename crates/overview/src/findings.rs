@@ -44,6 +44,7 @@ pub(crate) fn find<'a>(
     one_sided::check(&mut audit);
     egress::check(&mut audit);
     usage::check(&mut audit);
+    audit.check_annotations();
     let Audit { mut findings, notes, .. } = audit;
     findings.sort_by(|finding, other| order(finding).cmp(&order(other)));
     findings.dedup_by(|finding, other| order(finding) == order(other));
@@ -112,6 +113,22 @@ impl<'a> Audit<'a> {
         let finding = self.add(kind, &rule.policy.object, texts);
         (finding.rule, finding.workloads) = (Some(rule.path.clone()), workloads);
         finding
+    }
+
+    /// Notes the annotations that accept a check that does not exist.
+    fn check_annotations(&mut self) {
+        let input = self.cluster.input;
+        for (object, source) in
+            input.sources.iter().filter(|(object, _)| input.reports(object.namespace.as_deref()))
+        {
+            let unknown = source
+                .accepted
+                .keys()
+                .filter(|name| Check::ALL.iter().all(|check| check.name() != *name));
+            self.notes.extend(
+                unknown.map(|name| format!("{object} accepts {name}, and no check has that name")),
+            );
+        }
     }
 
     fn has_finding(&self, rule: &WrittenRule<'_>) -> bool {

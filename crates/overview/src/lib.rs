@@ -12,6 +12,7 @@
 
 mod cluster;
 mod command;
+mod dns;
 mod findings;
 mod graph;
 mod input;

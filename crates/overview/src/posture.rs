@@ -6,9 +6,10 @@
 use std::cmp::Reverse;
 use std::net::{IpAddr, Ipv4Addr};
 
-use netenf_api::Mode;
+use netenf_api::{Backend, Mode};
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::wording::pluralize;
+use netenf_objects::Enforcer;
 use netenf_policy::{
     DecisionReason, Direction, Endpoint, Labels, Layer, MeshMode, PodEndpoint, PodTraits, Protocol,
 };
@@ -208,12 +209,18 @@ fn next_step(
             (WITHOUT_PROPOSAL + 1, format!("{side} has policies that leave it open"), command)
         }
         Some((Some(Mode::Protect), _)) | None => {
-            let has_manifests = input.object_flags.iter().all(|flag| flag != "--cluster-state");
-            let files = if has_manifests { &input.object_flags[..] } else { &[] };
+            let as_manifests = |flag: &String| flag.replace("--cluster-state", "-f");
+            let mut flags: Vec<String> = input.object_flags.iter().map(as_manifests).collect();
+            if flags.is_empty() {
+                flags.clone_from(&input.store_flags);
+            } else if cluster.index.enforcer(None, Backend::Kubernetes) == Enforcer::Unknown {
+                flags.extend(["--enforcer", "other"].map(str::to_owned));
+            }
             // Without this flag, the namespaces of the system get no policies.
-            let named = ["--namespaces", namespace].map(str::to_owned);
-            let named = if namespace.starts_with("kube-") { &named[..] } else { &[] };
-            let command = command(&["derive", "-n", namespace], &[files, named]);
+            if namespace.starts_with("kube-") {
+                flags.extend(["--namespaces", namespace].map(str::to_owned));
+            }
+            let command = command(&["derive", "-n", namespace], &[&flags]);
             (WITHOUT_PROPOSAL, format!("{side} has no policy"), command)
         }
     };

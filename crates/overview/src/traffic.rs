@@ -13,12 +13,14 @@ use netenf_api::{PeerRef, Violation};
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::time::observation_time;
-use netenf_policy::{Action, Condition, Direction, MeshMode, Protocol, Rule, Transport};
+use netenf_policy::{MeshMode, Protocol, Rule};
 use netenf_proposals::render;
 
 use crate::cluster::{Cluster, workload_of};
 use crate::report::Window;
 use crate::rule::WrittenRule;
+
+pub(crate) mod unknown_address;
 
 /// Addresses for the domain names that objects declare; no real server has one (RFC 2544).
 const STAND_IN_ADDRESSES: Ipv4Addr = Ipv4Addr::new(198, 18, 0, 0);
@@ -120,47 +122,6 @@ pub(crate) fn declared_edges<'c>(
     numbered.filter_map(|(position, (declared, number))| {
         Some((position, declared_edge(cluster, declared, number)?))
     })
-}
-
-/// Why the denial of a declared connection is not certain: the objects do not show the address of
-/// one end, and a rule of the other may have it.
-pub(crate) fn doubt_about_address(
-    cluster: &Cluster<'_>,
-    edge: &ObservedEdge,
-    verdict: &EdgeVerdict<'_>,
-) -> Option<&'static str> {
-    let may_be_allowed = |direction: Direction| {
-        let (own, other) = direction.subject_and_peer(&edge.source.peer, &edge.destination.peer);
-        let is_api_server = other.kind.as_deref() == Some("ApiServer");
-        let has_no_address = match other.kind.as_deref() {
-            Some("ApiServer") => cluster.index.api_server().is_none(),
-            Some("Network") => true,
-            _ => !other.names.is_empty(),
-        };
-        let has_addresses = |peer: &netenf_policy::Peer| {
-            let has_nodes = matches!(peer, netenf_policy::Peer::Nodes(_))
-                || peer.conditions().any(|leaf| matches!(leaf, Condition::Nodes(_)));
-            peer.blocks().next().is_some() || (is_api_server && has_nodes)
-        };
-        let member = workload_of(own).and_then(|workload| cluster.position(&workload));
-        let mut pods = member.into_iter().flat_map(|position| &cluster.members[position].pods);
-        has_no_address
-            && pods.any(|pod| {
-                let named = pod.endpoint.named_ports();
-                let policies = cluster.engine().selecting(direction, &pod.rules);
-                let mut rules = policies.filter_map(|policy| policy.rules(direction)).flatten();
-                rules.any(|rule| {
-                    // Without its objects, the port of the API server is not known either.
-                    let port = Transport::Port(edge.protocol, edge.port);
-                    rule.action != Action::Deny
-                        && (is_api_server || rule.transports(named).contains(port))
-                        && rule.peers.iter().any(has_addresses)
-                })
-            })
-    };
-    let (direction, _) = verdict.denials().next()?;
-    may_be_allowed(direction)
-        .then_some("a rule has addresses, and the objects do not show that of the other end")
 }
 
 /// Finds the edge of each violation. A denied attempt is no recorded connection, so it is added.

@@ -5,14 +5,15 @@ use std::sync::Arc;
 
 use foldhash::HashSet;
 use netenf_analysis::monitor::{EdgeVerdict, Monitor};
-use netenf_learn::proposal::{ObservedEdge, Peer};
+use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
 use netenf_objects::Index;
-use netenf_policy::{DecisionReason, Policy, Protocol};
+use netenf_policy::{DecisionReason, Direction, ExplainedDecision, Policy, Protocol};
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, only_namespace, workload_of};
+use crate::dns::Dns;
 use crate::input::Input;
-use crate::rule;
-use crate::traffic::{declared_edges, doubt_about_address};
+use crate::rule::{self, DNS_PORTS};
+use crate::traffic::{declared_edges, unknown_address};
 
 /// Why the policies in force do not allow a connection.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,6 +33,23 @@ pub struct Declared {
     pub place: String,
     /// `None` if the policies allow it.
     pub denial: Option<Denial>,
+    /// The peers of rules that may have the address of its other end, if that is not known.
+    candidates: Vec<netenf_policy::Peer>,
+}
+
+impl Denial {
+    /// Whether the connection was allowed `before`, or may have been and now certainly is not.
+    pub fn is_new(&self, before: Option<&Self>) -> bool {
+        before.is_none_or(|before| !before.is_certain && self.is_certain)
+    }
+}
+
+impl Declared {
+    /// Whether its denial is new, or a rule is gone that may have allowed it `before`.
+    pub fn is_newly_denied(&self, before: &Self) -> bool {
+        let has_lost_rule = before.candidates.iter().any(|peer| !self.candidates.contains(peer));
+        self.denial.as_ref().is_some_and(|own| own.is_new(before.denial.as_ref()) || has_lost_rule)
+    }
 }
 
 /// The kind, the namespace and the name of an end; for an outside one its domain name.
@@ -47,7 +65,8 @@ pub fn denials(
     monitor.verdicts(index, &edges.iter().collect::<Vec<_>>()).iter().map(denial).collect()
 }
 
-/// The declared connections without a recorded one, by their position in [`Input::declared`].
+/// The declared connections without a recorded one, and the lookups that they need. The numbers
+/// depend only on [`Input::declared`].
 pub fn declared(input: &Input<'_>) -> BTreeMap<usize, Declared> {
     if input.declared.is_empty() {
         return BTreeMap::new();
@@ -60,13 +79,58 @@ pub fn declared(input: &Input<'_>) -> BTreeMap<usize, Declared> {
     let borrowed: Vec<&ObservedEdge> = edges.iter().map(|(_, edge)| edge).collect();
     let verdicts = cluster.monitor.verdicts(cluster.index, &borrowed);
     let judged = edges.into_iter().zip(verdicts).map(|((position, edge), verdict)| {
-        let denial = denial(&verdict).map(|denial| {
-            doubt_about_address(&cluster, &edge, &verdict)
-                .map_or(denial, |doubt| Denial { is_certain: false, reason: doubt.to_owned() })
-        });
-        (position, Declared { edge, place: input.declared[position].place.clone(), denial })
+        let denying = verdict.denials().find(|(_, side)| !side.is_staged);
+        let candidates = denying.map(|side| unknown_address::candidates(&cluster, &edge, side));
+        let candidates: Vec<_> = candidates.into_iter().flatten().cloned().collect();
+        let denial = if candidates.is_empty() {
+            denial(&verdict)
+        } else {
+            Some(Denial { is_certain: false, reason: unknown_address::DOUBT.to_owned() })
+        };
+        let place = input.declared[position].place.clone();
+        (position, Declared { edge, place, denial, candidates })
     });
-    judged.collect()
+    judged.chain(lookups(&cluster)).collect()
+}
+
+/// A lookup for each client of a declared connection, unless its lookups were recorded. They are
+/// numbered after the declared connections.
+fn lookups(cluster: &Cluster<'_>) -> Vec<(usize, Declared)> {
+    let (input, dns) = (cluster.input, Dns::find(cluster));
+    let recorded = input.edges.iter().filter(|edge| DNS_PORTS.contains(&edge.port));
+    let mut done: HashSet<_> = recorded.filter_map(|edge| workload_of(&edge.source.peer)).collect();
+    let server = Peer {
+        kind: Some("Service".into()),
+        namespace: only_namespace(&dns.pods).map(Into::into),
+        name: Some("dns".into()),
+        ..Peer::default()
+    };
+    let server = Arc::new(ObservedEndpoint { peer: server, labels: None });
+    let by_name = declared_edges(cluster).filter(|(_, edge)| {
+        let server = &edge.destination.peer;
+        server.namespace.is_some() || !server.names.is_empty()
+    });
+    let lookup = |(position, edge): (usize, ObservedEdge)| {
+        let client = workload_of(&edge.source.peer).filter(|client| done.insert(client.clone()))?;
+        let member = &cluster.members[cluster.position(&client)?];
+        let pod = member.pods.first().filter(|_| !member.is_host_network)?;
+        let at_client =
+            dns.egress_denial(cluster, pod).map(|found| certain(Direction::Egress, &found));
+        let denial = at_client
+            .or_else(|| Some(certain(Direction::Ingress, &dns.ingress_denial(cluster, pod)?)));
+        let edge = ObservedEdge {
+            destination: Arc::clone(&server),
+            protocol: Protocol::Udp,
+            port: dns.port,
+            ..edge
+        };
+        let place = input.declared[position].place.clone();
+        Some((
+            input.declared.len() + position,
+            Declared { edge, place, denial, candidates: Vec::new() },
+        ))
+    };
+    by_name.filter_map(lookup).collect()
 }
 
 /// What a declared connection has in common with a recorded one.
@@ -85,11 +149,15 @@ fn denial(verdict: &EdgeVerdict<'_>) -> Option<Denial> {
         return Some(Denial { is_certain: false, reason: doubt.to_string() });
     }
     let (direction, side) = verdict.denials().find(|(_, side)| !side.is_staged)?;
-    let reason = match &side.decision.reason {
+    Some(certain(direction, &side.decision))
+}
+
+fn certain(direction: Direction, decision: &ExplainedDecision) -> Denial {
+    let reason = match &decision.reason {
         DecisionReason::Rule(denying) => {
             format!("{} {} denies it", denying.policy, rule::path(denying, direction))
         }
         reason => format!("{}: {reason}", direction.name()),
     };
-    Some(Denial { is_certain: true, reason })
+    Denial { is_certain: true, reason }
 }

@@ -60,7 +60,7 @@ impl Cluster {
         Self::shared_with(Enforcer::default())
     }
 
-    /// The same. `enforcer` counts only if this call starts the cluster.
+    /// [`Self::shared`] with another enforcer. `enforcer` counts only if this call starts the cluster.
     ///
     /// # Panics
     /// If it cannot be started.

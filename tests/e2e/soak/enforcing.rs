@@ -17,7 +17,7 @@ kind: NetworkPolicy
 metadata: {name: steady, namespace: steady}
 spec:
   podSelector: {}
-  ingress: [{from: [{podSelector: {}}], ports: [{port: 8080}]}]";
+  ingress: [{from: [{podSelector: {matchExpressions: [{key: app, operator: NotIn, values: [intruder]}]}}], ports: [{port: 8080}]}]";
 
 #[test]
 #[ignore = "needs a cluster without an enforcer; make soak runs it"]
@@ -30,9 +30,10 @@ fn the_agents_stay_flat_under_churn() {
     kubectl("-n=kube-system delete daemonset/hubble deployment/hubble-relay");
     let steady = steady_traffic();
     cluster.apply(POLICY).unwrap();
-    start_witness(&steady);
+    start_witnesses(&steady);
 
     let agents = node_agents();
+    assert_eq!(agents.len(), 2);
     let add_agents = |sample: Sample| {
         agents.iter().fold(sample, |sample, agent| {
             let mut curl = agent.node().command("curl").unwrap();
@@ -52,12 +53,17 @@ fn the_agents_stay_flat_under_churn() {
     assert!(node_agents().iter().map(identity).eq(agents.iter().map(identity)));
     let log = steady.kubectl("logs witness");
     assert_eq!(log.matches("lost").count(), 0);
+    let attempts = steady.kubectl("logs intruder");
+    assert_eq!(attempts.matches("made").count(), 0);
     let made = benchmark::grouped(log.matches("made").count());
-    benchmark::publish(&format!("{table}\nOf {made} allowed connections, none failed.\n"));
+    let denied = benchmark::grouped(attempts.matches("lost").count());
+    benchmark::publish(&format!(
+        "{table}\nOf {made} allowed connections, none failed. Of {denied} denied ones, none passed.\n"
+    ));
 }
 
-/// Starts a client that logs each connection to a server that is never restarted.
-fn start_witness(steady: &Namespace) {
+/// Starts an allowed and a denied client, which log each connection to a server that stays.
+fn start_witnesses(steady: &Namespace) {
     steady.add_server("StatefulSet", "store", "node-1");
     steady.await_workloads();
     let target = format!("{} 8080", text(&steady.get("pod/store-0")["status"]["podIP"]));
@@ -66,6 +72,10 @@ fn start_witness(steady: &Namespace) {
     steady.add("Pod", "witness", pod("node-2", &script));
     steady.kubectl("wait pod/witness --for=condition=Ready --timeout=3m");
     wait("the witness connects", || steady.kubectl("logs witness").contains("made"));
+    let script = format!("while sleep 0.1; do {}; done", each.replace("-w 20", "-w 1"));
+    steady.add("Pod", "intruder", pod("node-2", &script));
+    steady.kubectl("wait pod/intruder --for=condition=Ready --timeout=3m");
+    wait("the intruder is blocked", || steady.kubectl("logs intruder").contains("lost"));
 }
 
 fn node_agents() -> Vec<Agent> {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use netenf_analysis::reachability::{self, Reachability, ReachabilitySnapshot};
 use netenf_learn::Workload;
-use netenf_overview::what_if::{self, Declared, Denial};
+use netenf_overview::what_if;
 use netenf_policy::{Endpoint, Policy, PolicyObject};
 
 use super::{Args, Format};
@@ -34,7 +34,7 @@ impl Args {
             cluster_state: self.evaluation.cluster_state.clone(),
             ..PolicyInput::default()
         };
-        let mut inventory = Inventory::read(&input, global, Declaring::All)?;
+        let mut inventory = Inventory::read(&input, global, Declaring::InAllNamespaces)?;
         let before = inventory.policies();
         let mut old = before.query_context(global).workloads_with_endpoints();
         let old_policies = before.in_force().to_vec();
@@ -42,6 +42,7 @@ impl Args {
         let was_declared = inventory.evaluate(&before, what_if::declared);
         let ignored_before = before.ignored().len();
         drop(before);
+        let has_namespace = inventory.check_namespace();
         inventory.apply(&self.draft)?;
         let (after, edges) = (inventory.policies(), &inventory.traffic.edges);
         let mut seen = BTreeSet::new();
@@ -69,12 +70,11 @@ impl Args {
         let verdicts =
             was_denied.into_iter().zip(what_if::denials(&after.index, after.in_force(), edges));
         let denied = edges.iter().zip(verdicts).filter_map(|(edge, (before, after))| {
-            Some((edge, after.filter(|after| is_new(before.as_ref(), after))?))
+            Some((edge, after.filter(|after| after.is_new(before.as_ref()))?))
         });
         let declared = inventory.evaluate(&after, what_if::declared).into_iter();
-        let declared = declared.filter_map(|(position, Declared { edge, place, denial })| {
-            let before = was_declared.get(&position)?.denial.as_ref();
-            Some((edge, place, denial.filter(|after| is_new(before, after))?))
+        let declared = declared.filter_map(|(position, declared)| {
+            declared.is_newly_denied(was_declared.get(&position)?).then_some(declared)
         });
         let effect = Effect {
             recorded: edges.iter().map(|edge| edge.count).sum(),
@@ -85,6 +85,7 @@ impl Args {
         if changed.is_empty() {
             report_note("this changes no policy in force");
         } else if touched.is_empty() {
+            has_namespace?;
             report("warning: the draft selects no known workload; check its namespace, or add -n");
         } else if edges.is_empty() {
             report(
@@ -111,11 +112,6 @@ impl Args {
         }
         Ok(inventory.fail_if_unread(if is_same { Exit::Done } else { Exit::Negative }))
     }
-}
-
-/// Whether a connection was allowed before a denial, or may have been and now is not.
-fn is_new(before: Option<&Denial>, after: &Denial) -> bool {
-    before.is_none_or(|before| !before.is_certain && after.is_certain)
 }
 
 /// The policies that only one side has, or that differ; of these, both versions.

@@ -41,8 +41,10 @@ const DECIDES_NOTHING: &str = "decides nothing";
 pub(crate) enum Declaring {
     /// Files, which also show the pods that operators will create.
     Files,
-    /// Files, or a cluster with its `ConfigMaps`.
+    /// Files, or a cluster with the `ConfigMaps` of the selected namespace.
     All,
+    /// The same with those of every namespace.
+    InAllNamespaces,
 }
 
 /// Objects, policies and traffic.
@@ -83,7 +85,7 @@ impl Inventory {
         );
         let mut objects = ClusterObjects::default();
         objects.origins = Some(Vec::new());
-        if declaring == Declaring::All || (declaring == Declaring::Files && cluster.is_none()) {
+        if declaring != Declaring::Files || cluster.is_none() {
             objects.declarations = Some(Declarations::new(namespace));
         }
         if let Some(cluster) = cluster {
@@ -91,7 +93,7 @@ impl Inventory {
             if objects.declarations.is_some() {
                 let declare = |list: &str| objects.declare(list.as_bytes());
                 let forbidden = cluster.list_in(
-                    global.selected_namespace(),
+                    global.selected_namespace().filter(|_| declaring == Declaring::All),
                     &[("configmaps", &["v1"])],
                     declare,
                 )?;
@@ -103,7 +105,9 @@ impl Inventory {
             }
         }
         objects.read(&input.cluster_state, "--cluster-state", namespace)?;
+        let of_state = objects.origins.as_ref().map_or(0, Vec::len);
         objects.read(&input.filename, "--filename", namespace)?;
+        notes.extend(repeated(objects.origins.iter().flatten().skip(of_state)));
         let mut diagnostics = mem::take(&mut objects.diagnostics);
         diagnostics.extend(objects.policy_diagnostics());
         let ClusterObjects { index, policies, is_incomplete, declarations, origins, .. } = objects;
@@ -197,7 +201,10 @@ impl Inventory {
             has_all_edges: self.traffic.is_complete,
             denials: &self.denials,
             declared: &self.declared.connections,
-            store_flags: flags("--dir", self.global.folder().map(PathBuf::from).as_slice()),
+            store_flags: match self.global.folder() {
+                Some(folder) => flags("--dir", &[folder.into()]),
+                None => self.global.store_flags(),
+            },
             object_flags: [
                 flags("--cluster-state", &self.input.cluster_state),
                 flags("-f", &self.input.filename),
@@ -210,7 +217,7 @@ impl Inventory {
     }
 
     /// Fails if `-n` names a namespace that no object has, since nothing would be found in it.
-    fn check_namespace(&self) -> Result<(), CommandError> {
+    pub(crate) fn check_namespace(&self) -> Result<(), CommandError> {
         let Some(wanted) = self.global.selected_namespace() else { return Ok(()) };
         let of_policies = self.files.keys().filter_map(|object| object.namespace.as_deref());
         let of_workloads = self.sources.index.workloads().map(|workload| &*workload.namespace);
@@ -250,7 +257,7 @@ impl Inventory {
 
     /// The policy of a diagnostic which says that it is not enforced, and the reason.
     fn idle_policy(&self, diagnostic: &Diagnostic) -> Option<(PolicyObject, String)> {
-        if ![DECIDES_NOTHING, "the names match nothing"]
+        if ![DECIDES_NOTHING, "the names match nothing", "because policyTypes does not contain"]
             .iter()
             .any(|effect| diagnostic.message.contains(effect))
         {
@@ -295,6 +302,16 @@ impl LoadedPolicies {
     pub(crate) fn diagnostics(&self) -> &[Diagnostic] {
         &self.diagnostics
     }
+}
+
+/// A note for each policy that is given more than once.
+fn repeated<'a>(origins: impl Iterator<Item = &'a (PolicyObject, Source)>) -> BTreeSet<String> {
+    let mut seen = BTreeSet::new();
+    let policies = origins.map(|(object, _)| object).filter(|object| &*object.kind != "Namespace");
+    let repeated = policies.filter(|object| !seen.insert(*object));
+    repeated
+        .map(|object| format!("{object} is given more than once; only the last counts"))
+        .collect()
 }
 
 /// Our policies in monitor mode, and Calico's staged ones.

@@ -9,11 +9,10 @@ use netenf_learn::ClusterLookup as _;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::Index;
 use netenf_policy::ExtendedSupport;
-use netenf_proposals::text::shell_word;
 use netenf_store::{ResourceKey, Revision, Stored};
 use netenf_workflow::{Level, ObjectResult, Plan, StoreView};
 
-use super::{OpenStore, Session, local_user};
+use super::{Session, local_user};
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
@@ -101,11 +100,7 @@ impl StoreView for Session {
     }
 
     fn flags(&self) -> String {
-        let Some(OpenStore::Folder(store)) = &self.store else { return String::new() };
-        if std::env::var_os("NETENF_DIR").is_some_and(|folder| folder == store.folder()) {
-            return String::new();
-        }
-        format!(" --dir {}", shell_word(&store.folder().to_string_lossy()))
+        self.flags.clone()
     }
 
     fn is_dry_run(&self) -> bool {

@@ -47,6 +47,15 @@ fn calico(rules: &str) -> String {
     object("projectcalico.org/v3", "NetworkPolicy", &format!("selector: app == 'api', {rules}"))
 }
 
+/// A Service whose port has another name than that of the pods.
+fn named_service(app: &str) -> String {
+    object(
+        "v1",
+        "Service",
+        &format!("selector: {{app: {app}}}, ports: [{{name: front, port: 8080}}]"),
+    )
+}
+
 fn host_pods() -> String {
     FLANNEL
         .replace("kube-flannel-ds, namespace: kube-flannel", "agent, namespace: shop")
@@ -70,6 +79,15 @@ fn host_pods() -> String {
 #[case::two_peers_that_are_meant(ingress("api", &[&format!("{{from: [{{{MONITORING}}}, {{{}}}]}}", pods("web"))]), &[])]
 #[case::service_port_at_the_server(ingress("api", &[&from("web", 80)]), &["high service-port api spec.ingress[0]"])]
 #[case::service_port_at_the_client(egress("web", &[DNS, &to("api", 80)]), &["high service-port web spec.egress[1]"])]
+#[case::the_name_of_a_service_port(ingress("api", &[&from("web", 1).replace('1', "front")]) + &named_service("api"), &["high service-port api spec.ingress[0]"])]
+#[case::a_name_that_no_service_has(ingress("api", &[&from("web", 1).replace('1', "sidecar")]) + &named_service("api"), &[])]
+#[case::rules_without_their_type(policy("web", &format!("policyTypes: [Ingress], egress: [{DNS}]")), &["high not-enforced web"])]
+#[case::a_guardrail_without_dns(
+    "{apiVersion: policy.networking.k8s.io/v1alpha1, kind: AdminNetworkPolicy, metadata: {name: inside},
+      spec: {priority: 1, subject: {namespaces: {}}, egress: [
+        {action: Allow, to: [{namespaces: {matchLabels: {kubernetes.io/metadata.name: shop}}}]}, {action: Deny, to: [{namespaces: {}}]}]}}".to_owned(),
+    &["high no-dns inside"]
+)]
 #[case::both_ports(ingress("api", &[&from("web", 80), &from("web", 8080)]), &[])]
 #[case::everything_in(ingress("api", &["{}"]), &["high allows-everything api spec.ingress[0]"])]
 #[case::the_internet_in(ingress("api", &["{from: [{ipBlock: {cidr: 0.0.0.0/0, except: [10.0.0.0/8]}}]}"]), &["high allows-everything api spec.ingress[0]"])]
@@ -153,11 +171,14 @@ fn a_selector_is_judged_only_if_its_pods_would_be_known(
 #[rstest]
 #[case::right("principals: [cluster.local/ns/shop/sa/mail-sender]", ["", ""])]
 #[case::patterns("principals: ['*', 'cluster.local/ns/shop/*', '*/sa/web', 'cluster.local/ns/shop/sa/m*']", ["", ""])]
-#[case::another_mesh("principals: [cluster.local/ns/shop/sa/mail-sender, partner.example/ns/a/sa/b]", ["", ""])]
+#[case::another_mesh("principals: [cluster.local/ns/shop/sa/mail-sender, partner.example/ns/a/sa/b, partner.example/payments]", ["", ""])]
 #[case::excluded("notPrincipals: [cluster.local/ns/shop/sa/gone], notNamespaces: [gone]", ["", ""])]
 #[case::scheme("principals: ['spiffe://cluster.local/ns/shop/sa/mail-sender']", ["without spiffe://"; 2])]
 #[case::only_a_name("principals: [mail-sender]", ["TRUST-DOMAIN/ns"; 2])]
 #[case::inner_wildcard("principals: ['cluster.local/ns/*/sa/mail-sender']", ["at the start or at the end"; 2])]
+#[case::two_wildcards("principals: ['*/ns/shop/sa/*']", ["use one wildcard"; 2])]
+#[case::another_version("serviceAccounts: [mail-sender2]", ["mail-sender?", ""])]
+#[case::two_other_letters("serviceAccounts: [mail-reader]", ["in another cluster", ""])]
 #[case::the_workload("principals: [cluster.local/ns/shop/sa/mailer]", ["runs as mail-sender"; 2])]
 #[case::mistyped_account("serviceAccounts: [mail-sendr]", ["did you mean the service account mail-sender?"; 2])]
 #[case::unknown_account("principals: [cluster.local/ns/shop/sa/gateway-istio]", ["in another cluster", ""])]
@@ -176,4 +197,24 @@ fn the_sources_of_istio_must_match_a_pod(#[case] source: &str, #[case] fixes: [&
         assert_eq!(found.len(), usize::from(!fix.is_empty()), "{line}: {report:#}");
         assert!(found.iter().all(|found| found["fix"].to_string().contains(fix)), "{report:#}");
     }
+}
+
+#[rstest]
+#[case::dns_in_the_wrong_namespace(
+    egress("web", &[&DNS.replace("namespaceSelector: {}, ", "")]),
+    "high  no-dns  NetworkPolicy shop/web"
+)]
+#[case::a_label_that_the_namespace_lacks(
+    ingress("api", &["{from: [{namespaceSelector: {matchLabels: {name: other}}}]}"]) + "---\n{apiVersion: v1, kind: Namespace, metadata: {name: other}}",
+    "there are no pods in namespaces name=other"
+)]
+#[case::a_selector_that_is_not_judged(egress("web", &[DNS]), "missing from the objects: pods k8s-app=kube-dns")]
+#[case::given_twice(ingress("api", &["{}"]) + &ingress("api", &[]), "shop/api is given more than once")]
+#[case::an_unknown_check(
+    ingress("api", &[]).replace("shop}", "shop, annotations: {networkenforcer.kubewarden.io/accept-nodns: x}}"),
+    "accepts nodns, and no check has that name"
+)]
+fn manifests_are_enough_for_these_remarks(#[case] objects: String, #[case] expected: &str) {
+    let text = with_policy(&objects).run_ok("audit -f manifests -f policy.yaml -n shop");
+    assert!(text.contains(expected), "{text}");
 }

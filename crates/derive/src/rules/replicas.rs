@@ -23,7 +23,7 @@ pub(super) fn add<'a>(compiler: &mut Compiler<'a, '_>, workload: &Workload<'a>) 
     }
     let service = spec.text("serviceName").and_then(|name| inventory.service(namespace, name));
     let note =
-        if spec["replicas"].as_u64().unwrap_or(1) > 1 { "" } else { "(in case it is scaled up)" };
+        if spec["replicas"].as_u64().unwrap_or(1) > 1 { "" } else { crate::edge::IF_SCALED_UP };
     let evidence = Evidence::new(Rule::Replicas, workload.document, "spec.replicas").matching(note);
     for port in ports(workload, service) {
         compiler.add(&own, &own, Some(port), &evidence);

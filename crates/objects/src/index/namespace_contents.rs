@@ -37,6 +37,16 @@ impl Index {
         ports.filter(|port| port.protocol == protocol).map(|port| port.port).collect()
     }
 
+    /// The ports of a Service that have a name.
+    pub fn named_ports_of_service(
+        &self,
+        (namespace, name): (&str, &str),
+    ) -> impl Iterator<Item = (&Arc<str>, (Protocol, u16))> {
+        let service = self.services.get(&(namespace.into(), name.into()));
+        let ports = service.into_iter().flat_map(|service| &service.ports);
+        ports.filter_map(|port| Some((port.name.as_ref()?, (port.protocol, port.port))))
+    }
+
     /// Whether the address is in a range from which a node gives addresses to pods.
     pub fn is_in_pod_range(&self, address: IpAddr) -> bool {
         self.nodes.values().flat_map(|node| &node.pod_ranges).any(|range| range.contains(&address))

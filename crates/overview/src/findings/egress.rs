@@ -3,29 +3,20 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 
-use netenf_learn::ClusterLookup as _;
 use netenf_learn::wording::pluralize;
 use netenf_policy::{
-    Action, DecisionReason, Direction, Endpoint, ExplainedDecision, Layer, NamedPort, Peer,
-    PodEndpoint, PodSet, Policy, PolicyObject, Protocol, Rule, Selector,
+    DecisionReason, Direction, Endpoint, ExplainedDecision, Layer, Peer, PodEndpoint, Policy,
+    PolicyObject, Protocol,
 };
 
 use super::Audit;
-use crate::cluster::{Cluster, Compiled, Verdict, only_namespace};
+use crate::cluster::{Compiled, Verdict, only_namespace};
+use crate::dns::{Dns, accepting};
 use crate::report::{Check, Severity};
-use crate::rule::{self, Breadth, DNS_PORTS, WrittenRule, has_dns_port};
+use crate::rule::{self, Breadth, WrittenRule, has_dns_port};
 
 /// Where AWS, Azure, Google Cloud and others give out the credentials of a node.
 const METADATA: IpAddr = IpAddr::V4(Ipv4Addr::new(169, 254, 169, 254));
-
-/// The cluster's DNS.
-struct Dns {
-    pods: PodSet,
-    server: Compiled,
-    port: u16,
-    /// Whether the objects show it. Otherwise it is taken to be the usual kube-dns.
-    is_known: bool,
-}
 
 pub(super) fn check(audit: &mut Audit<'_>) {
     let cluster = audit.cluster;
@@ -60,7 +51,7 @@ fn stand_ins(audit: &Audit<'_>) -> Vec<Compiled> {
 
 fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
     let cluster = audit.cluster;
-    let dns = find_dns(cluster);
+    let dns = Dns::find(cluster);
     // A pod that stands in may have more labels, by which another policy allows DNS.
     let allowing = audit
         .policies()
@@ -75,34 +66,23 @@ fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
                 .selecting(Direction::Egress, &pod.rules)
                 .filter(|policy| !policy.is_staged)
         };
-        // Pods that may not connect anywhere need no names.
-        let Some(policy) =
-            selecting().find(|policy| policy.tier.isolates() && accepting(policy).next().is_some())
-        else {
-            continue;
-        };
+        let mut allowing_some = selecting().filter(|policy| accepting(policy).next().is_some());
         let own = pod.endpoint.as_pod();
-        let is_server = own.is_some_and(|pod| dns.pods.contains(pod.selectable()));
         let has_other = position.is_none()
             && (allowing.contains(&None) || allowing.contains(&own.map(|pod| &*pod.namespace)));
-        let may_allow =
-            selecting().flat_map(|policy| accepting(policy)).any(|rule| may_allow_dns(rule, &dns));
-        let verdict =
-            || cluster.decide(Direction::Egress, (pod, &dns.server), (Protocol::Udp, dns.port));
-        // The companion of our policy allows the lookups that its names need.
-        let has_companion = cluster.index.is_for_cilium()
-            && selecting().filter(|policy| &*policy.object.kind == "WorkloadNetworkPolicy").any(
-                |policy| {
-                    policy.all_peers().any(|peer| matches!(peer, netenf_policy::Peer::Domains(_)))
-                },
-            );
-        if !is_server
-            && !has_companion
-            && !has_other
-            && !may_allow
-            && matches!(verdict(), Verdict::Denied(_))
-        {
-            found.entry(policy.object.whole()).or_default().extend(position);
+        // Pods that may not connect anywhere need no names.
+        if has_other || selecting().all(|policy| accepting(policy).next().is_none()) {
+            continue;
+        }
+        let object = match dns.egress_denial(cluster, pod).map(|denial| denial.reason) {
+            Some(DecisionReason::Rule(rule)) => Some(rule.policy.whole()),
+            Some(_) => allowing_some
+                .find(|policy| policy.tier.isolates())
+                .map(|policy| policy.object.whole()),
+            None => None,
+        };
+        if let Some(object) = object {
+            found.entry(object).or_default().extend(position);
         }
     }
     for (object, workloads) in found {
@@ -117,7 +97,7 @@ fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
             (
                 Severity::High,
                 format!(
-                    "it restricts egress, and no policy allows DNS for {names}, so name lookups fail"
+                    "it restricts egress, and DNS is not allowed for {names}, so name lookups fail"
                 ),
             )
         };
@@ -134,52 +114,6 @@ fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
             ));
         }
     }
-}
-
-fn accepting(policy: &Policy) -> impl Iterator<Item = &Rule> {
-    policy.egress.iter().flatten().filter(|rule| rule.action == Action::Accept)
-}
-
-/// Whether a rule may allow a DNS server that the objects do not show: a cache on the nodes, a
-/// server outside, or the cluster's own if that is unknown.
-fn may_allow_dns(rule: &Rule, dns: &Dns) -> bool {
-    let may_be_server = |peer: &Peer| match peer {
-        Peer::Pods(pods) => {
-            let is_elsewhere = only_namespace(pods)
-                .is_none_or(|name| name.contains("dns") || name == "kube-system");
-            let is_cache = pods.pods.labels.iter().any(|(_, value)| value.contains("local-dns"));
-            is_cache || (!dns.is_known && (rule.ports.is_some() || is_elsewhere))
-        }
-        Peer::Domains(_) => false,
-        _ => {
-            peer.listed_names().next().is_none()
-                && (rule.ports.is_some()
-                    || peer.blocks().next().is_some() && dns.server.endpoint.addresses().is_empty())
-        }
-    };
-    has_dns_port(rule) && rule.peers.iter().any(may_be_server)
-}
-
-fn find_dns(cluster: &Cluster<'_>) -> Dns {
-    let target = cluster.index.dns();
-    let usual = || Selector::of_labels([("k8s-app", "kube-dns")].into_iter().collect());
-    let namespace =
-        target.as_ref().map_or_else(|| "kube-system".into(), |target| target.namespace.clone());
-    let port = target.as_ref().map_or(DNS_PORTS[0], |target| target.port);
-    let pods =
-        PodSet::in_namespace(&namespace, target.map_or_else(usual, |target| target.selector));
-    let known = cluster.pods(&pods).next().map(|(_, pod)| pod.endpoint.clone());
-    let is_known = known.is_some() && cluster.knows(&namespace);
-    let endpoint = known.unwrap_or_else(|| {
-        let ports = vec![NamedPort { name: "dns".into(), protocol: Protocol::Udp, number: port }];
-        let pod = PodEndpoint {
-            labels: pods.pods.labels.clone(),
-            ports,
-            ..cluster.index.pod_in(&namespace)
-        };
-        Endpoint::Pod(cluster.index.with_traits(pod, None))
-    });
-    Dns { pods, server: cluster.compile(endpoint), port, is_known }
 }
 
 fn check_metadata(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {

@@ -23,7 +23,11 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     for (object, why) in
         input.idle.iter().filter(|(object, _)| input.reports(object.namespace.as_deref()))
     {
-        let fix = "correct it, or write it in a kind that the cluster's network plugin enforces";
+        let fix = if &*object.kind == "NetworkPolicy" {
+            "correct it"
+        } else {
+            "correct it, or write it in a kind that the cluster's network plugin enforces"
+        };
         audit.add(NOT_ENFORCED, object, (why.clone(), fix.to_owned()));
     }
     for policy in audit.policies().filter(|policy| !policy.is_staged) {

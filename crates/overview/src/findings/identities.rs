@@ -17,7 +17,8 @@ use crate::report::{Check, Severity};
 /// In a principal, this also stands for the trust domain of the mesh.
 const DEFAULT_TRUST_DOMAIN: &str = "cluster.local";
 
-const FIX: &str = "correct it, or accept the finding if the client is in another cluster";
+const FIX: &str =
+    "correct it, or accept the finding if the client is in another cluster or on a virtual machine";
 
 /// A client as a rule names it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,9 +33,14 @@ pub(super) fn check(audit: &mut Audit<'_>) {
         let mut clients = BTreeSet::new();
         for peer in rule.peers() {
             match peer {
-                Peer::Principal(Principal(text)) => clients.extend([Client::Principal(text)]),
+                Peer::Principal(Principal(text)) => drop(clients.insert(Client::Principal(text))),
                 Peer::Matching(condition) => add_clients(condition, &mut clients),
-                _ => {}
+                Peer::Pods(_)
+                | Peer::Nodes(_)
+                | Peer::Networks { .. }
+                | Peer::Domains(_)
+                | Peer::Entity(_)
+                | Peer::Unknown => {}
             }
         }
         for client in clients {
@@ -48,17 +54,19 @@ pub(super) fn check(audit: &mut Audit<'_>) {
             };
             match outcome {
                 Outcome::Selects => {}
-                Outcome::Unchecked => unchecked.extend([client]),
+                Outcome::Unchecked => drop(unchecked.insert(client)),
                 Outcome::Empty(fix) => {
                     let message = format!("a source matches nothing: no pod {subject}");
-                    audit.add_for_rule((Check::EmptyPeer, Severity::Medium), rule, (message, fix));
+                    // A denial may be meant for a client that comes later.
+                    let severity = if rule.accepts() { Severity::Medium } else { Severity::Low };
+                    audit.add_for_rule((Check::EmptyPeer, severity), rule, (message, fix));
                 }
             }
         }
     }
     if !unchecked.is_empty() {
         audit.notes.push(format!(
-            "not checked: {} of Istio's rules without a match, since pods may be missing from the objects",
+            "not checked: {} of Istio's rules without a match, whose clients may be missing from the objects",
             pluralize(unchecked.len(), "source")
         ));
     }
@@ -66,15 +74,15 @@ pub(super) fn check(audit: &mut Audit<'_>) {
 
 /// Adds the clients that a condition asks for. Those that it excludes need not exist.
 fn add_clients<'a>(condition: &'a Condition, clients: &mut BTreeSet<Client<'a>>) {
-    match condition {
-        Condition::All(parts) | Condition::Any(parts) => {
-            parts.iter().for_each(|part| add_clients(part, clients));
+    if let Condition::All(parts) | Condition::Any(parts) = condition {
+        for part in parts {
+            add_clients(part, clients);
         }
-        Condition::Identity(Principal(text)) => clients.extend([Client::Principal(text)]),
-        Condition::Property(Property::IdentityNamespace, ValueTest::In(names)) => {
-            clients.extend(names.iter().map(|name| Client::Namespace(name)));
-        }
-        _ => {}
+    } else if let Condition::Identity(Principal(text)) = condition {
+        clients.insert(Client::Principal(text));
+    } else if let Condition::Property(Property::IdentityNamespace, ValueTest::In(names)) = condition
+    {
+        clients.extend(names.iter().map(|name| Client::Namespace(name)));
     }
 }
 
@@ -82,21 +90,20 @@ fn judge_principal(cluster: &Cluster<'_>, text: &str) -> Outcome {
     if let Some(meant) = text.strip_prefix("spiffe://") {
         return Outcome::Empty(format!("write it without spiffe://, as {meant}"));
     }
-    let parts: Vec<&str> = text.split('/').collect();
-    let [domain, "ns", namespace, "sa", account] = parts[..] else {
-        return if text.contains('*') {
-            Outcome::Selects
-        } else {
-            Outcome::Empty("write it as TRUST-DOMAIN/ns/NAMESPACE/sa/ACCOUNT".to_owned())
-        };
-    };
-    if text.trim_matches('*').contains('*') {
-        return Outcome::Empty("put the wildcard at the start or at the end".to_owned());
+    let literal = text.strip_prefix('*').or(text.strip_suffix('*')).unwrap_or(text);
+    if literal.contains('*') {
+        return Outcome::Empty("use one wildcard, at the start or at the end".to_owned());
     }
     let own = cluster.input.context.trust_domain.unwrap_or(DEFAULT_TRUST_DOMAIN);
-    if ![own, DEFAULT_TRUST_DOMAIN, "*"].contains(&domain) {
-        return Outcome::Unchecked;
-    }
+    let is_own = |domain| [own, DEFAULT_TRUST_DOMAIN, "*"].contains(&domain);
+    let (namespace, account) = match text.split('/').collect::<Vec<_>>()[..] {
+        [domain, "ns", namespace, "sa", account] if is_own(domain) => (namespace, account),
+        _ if literal != text => return Outcome::Selects,
+        // Another trust domain may use any path.
+        [domain, _, ..] if domain.contains('.') && !is_own(domain) => return Outcome::Unchecked,
+        [_, "ns", _, "sa", _] => return Outcome::Unchecked,
+        _ => return Outcome::Empty("write it as TRUST-DOMAIN/ns/NAMESPACE/sa/ACCOUNT".to_owned()),
+    };
     if account.ends_with('*') || cluster.in_namespace(namespace).is_empty() {
         return match judge_namespace(cluster, namespace) {
             Outcome::Selects if !account.ends_with('*') => Outcome::Unchecked,
@@ -121,7 +128,8 @@ fn judge_account(cluster: &Cluster<'_>, namespace: &str, wanted: &str) -> Outcom
     }
     let namesake =
         accounts.iter().find(|(position, _)| *cluster.members[*position].id.name == *wanted);
-    let similar = mistyped(wanted, accounts.iter().map(|(_, account)| &**account));
+    let similar = mistyped(wanted, accounts.iter().map(|(_, account)| &**account))
+        .filter(|account| is_whole(cluster) || is_slip(wanted, account));
     match (namesake, similar) {
         _ if !are_all_known => Outcome::Unchecked,
         (Some((position, account)), _) => Outcome::Empty(format!(
@@ -134,6 +142,20 @@ fn judge_account(cluster: &Cluster<'_>, namespace: &str, wanted: &str) -> Outcom
         (None, None) if is_whole(cluster) => Outcome::Empty(FIX.to_owned()),
         (None, None) => Outcome::Unchecked,
     }
+}
+
+/// Whether two names differ by one letter. Short names and versions often do so on purpose.
+fn is_slip(wanted: &str, known: &str) -> bool {
+    let start = wanted.bytes().zip(known.bytes()).take_while(|(own, other)| own == other).count();
+    let [own, other] = [wanted, known].map(|name| &name.as_bytes()[start..]);
+    let end =
+        own.iter().rev().zip(other.iter().rev()).take_while(|(own, other)| own == other).count();
+    let is_small = |rest: &[u8]| match rest[..rest.len() - end] {
+        [] => true,
+        [letter] => !letter.is_ascii_digit() && (end > 0 || own.len() != other.len()),
+        _ => false,
+    };
+    wanted.len() >= 5 && is_small(own) && is_small(other)
 }
 
 fn judge_namespace(cluster: &Cluster<'_>, name: &str) -> Outcome {

@@ -5,9 +5,11 @@
 use std::collections::BTreeSet;
 
 use netenf_analysis::suggestion::similar_names;
-use netenf_learn::wording::pluralize;
+use netenf_learn::wording::{list_some, pluralize};
 use netenf_objects::NAMESPACE_NAME;
-use netenf_policy::{Condition, Namespaces, Operator, Peer, PodSet, Policy, Selector};
+use netenf_policy::{
+    Condition, Namespaces, Operator, Peer, PodSet, Policy, PolicyObject, Selector,
+};
 
 use super::Audit;
 use crate::cluster::{Cluster, only_namespace};
@@ -46,8 +48,9 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     }
     if !unchecked.is_empty() {
         audit.notes.push(format!(
-            "not checked: {} without a match, since pods may be missing from the objects",
-            pluralize(unchecked.len(), "selector")
+            "not checked: {} without a match, since pods may be missing from the objects: {}",
+            pluralize(unchecked.len(), "selector"),
+            list_some(unchecked.iter().map(|pods| describe(cluster, pods)), 3)
         ));
     }
 }
@@ -146,7 +149,7 @@ fn pods_of(peer: &Peer) -> Option<&PodSet> {
 fn describe(cluster: &Cluster<'_>, pods: &PodSet) -> String {
     let text = (cluster.input.describe)(&Peer::Pods(pods.clone()));
     text.strip_prefix("all ")
-        .filter(|_| cluster.select(pods).is_empty() && !pods.pods.is_empty())
+        .filter(|_| cluster.select(pods).is_empty())
         .unwrap_or(&text)
         .to_owned()
 }
@@ -174,7 +177,11 @@ fn judge(cluster: &Cluster<'_>, pods: &PodSet) -> Outcome {
         (Some(name), Completeness::WithOperator) => {
             cluster.knows(name) && (similar.is_some() || !on_hosts.is_empty())
         }
-        (None, Completeness::Namespaces | Completeness::WithOperator) => false,
+        (None, Completeness::Namespaces | Completeness::WithOperator) => {
+            let object = |name| PolicyObject::cluster_wide("Namespace", name);
+            named_by_other_label(cluster, pods)
+                .is_some_and(|name| cluster.input.sources.contains_key(&object(name)))
+        }
     };
     if !is_known {
         return Outcome::Unchecked;
@@ -186,7 +193,14 @@ fn judge(cluster: &Cluster<'_>, pods: &PodSet) -> Outcome {
         ),
         (Some(label), _) => format!("did you mean {label}? Correct the selector, or remove it"),
         (None, Some(name)) => format!("select the namespace by the label {NAMESPACE_NAME}={name}"),
-        (None, None) => "correct the selector, or remove it if the pods are gone".to_owned(),
+        (None, None) => {
+            let anywhere = cluster.select(&PodSet { pods: pods.pods.clone(), ..PodSet::default() });
+            if anywhere.is_empty() || pods.pods.is_empty() {
+                "correct the selector, or remove it if the pods are gone".to_owned()
+            } else {
+                format!("these labels are on {}; check the namespace", cluster.names(&anywhere))
+            }
+        }
     })
 }
 

@@ -11,7 +11,7 @@ use crate::cluster::Cluster;
 use crate::report::{Check, Severity};
 use crate::rule::WrittenRule;
 
-/// A port of a Service that leads to another port of a workload's pods.
+/// The port of a workload's pods to which a port of a Service leads.
 struct Translation {
     service: String,
     workload: usize,
@@ -22,6 +22,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     if audit.rules().next().is_none() {
         return;
     }
+    check_names(audit);
     let translations = translations(audit.cluster);
     let ports: BTreeSet<(Protocol, u16)> = translations.keys().map(|(_, port)| *port).collect();
     for rule in audit.rules().filter(|rule| rule.accepts()) {
@@ -44,6 +45,32 @@ pub(super) fn check(audit: &mut Audit<'_>) {
                 let fix = format!(
                     "allow port {target}: policies see a connection after the Service has translated it"
                 );
+                audit.add_for_rule((Check::ServicePort, Severity::High), rule, (message, fix));
+            }
+        }
+    }
+}
+
+/// Reports a name that a port of the Service has, and no port of its pods.
+fn check_names(audit: &mut Audit<'_>) {
+    let cluster = audit.cluster;
+    let mut of_services = None;
+    for rule in audit.rules().filter(|rule| rule.accepts()) {
+        let listed = rule.parts.iter().flat_map(|part| part.ports.iter().flatten());
+        for name in listed.filter_map(name) {
+            let servers = servers(cluster, rule);
+            let mut pods = servers.iter().flat_map(|server| &cluster.members[*server].pods);
+            if pods.any(|pod| pod.endpoint.named_ports().iter().any(|port| *port.name == *name)) {
+                continue;
+            }
+            let known: &HashMap<_, _> = of_services.get_or_insert_with(|| named_ports(cluster));
+            let found = servers.iter().find_map(|server| known.get(&(*server, name)));
+            if let Some(Translation { service, workload, target }) = found {
+                let message = format!(
+                    "{name} is a port of Service {service}; the pods of {} have no port of that name",
+                    cluster.names(&[*workload])
+                );
+                let fix = format!("allow port {target}, or use the name of the container's port");
                 audit.add_for_rule((Check::ServicePort, Severity::High), rule, (message, fix));
             }
         }
@@ -92,29 +119,56 @@ fn number(port: &Port) -> Option<(Protocol, u16)> {
     (first == last).then_some((*protocol, *first))
 }
 
+fn name(port: &Port) -> Option<&str> {
+    match port {
+        Port::Protocol(PortMatch { range: PortRange::Named(name), .. }) | Port::Named(name) => {
+            Some(name)
+        }
+        Port::Protocol(_) | Port::Other(_) | Port::Unknown => None,
+    }
+}
+
+/// Where the ports of Services lead, by workload and name of the port.
+fn named_ports<'c>(cluster: &Cluster<'c>) -> HashMap<(usize, &'c str), Translation> {
+    let mut found = HashMap::default();
+    for service in cluster.index.services() {
+        for (name, port) in cluster.index.named_ports_of_service(service) {
+            for target in targets(cluster, service, port) {
+                found.entry((target.workload, &**name)).or_insert(target);
+            }
+        }
+    }
+    found
+}
+
 /// The translations by workload and port of the Service.
 fn translations(cluster: &Cluster<'_>) -> HashMap<(usize, (Protocol, u16)), Translation> {
     let mut found = HashMap::default();
-    for service @ (namespace, name) in cluster.index.services() {
+    for service in cluster.index.services() {
         for protocol in Protocol::ALL {
             for port in cluster.index.ports_of_service(service, protocol) {
-                let route = cluster.index.route_to_service(service, (protocol, port));
-                let servers =
-                    route.and_then(Result::ok).into_iter().flat_map(|route| route.servers);
-                for server in servers.filter(|server| server.port != port) {
-                    let Some(workload) =
-                        server.workload.and_then(|workload| cluster.position(&workload))
-                    else {
-                        continue;
-                    };
-                    found.entry((workload, (protocol, port))).or_insert_with(|| Translation {
-                        service: format!("{namespace}/{name}"),
-                        workload,
-                        target: server.port,
-                    });
+                let all = targets(cluster, service, (protocol, port)).into_iter();
+                for translation in all.filter(|translation| translation.target != port) {
+                    found.entry((translation.workload, (protocol, port))).or_insert(translation);
                 }
             }
         }
     }
     found
+}
+
+/// The workloads behind a port of a Service.
+fn targets(
+    cluster: &Cluster<'_>,
+    service: (&str, &str),
+    port: (Protocol, u16),
+) -> Vec<Translation> {
+    let route = cluster.index.route_to_service(service, port);
+    let servers = route.and_then(Result::ok).into_iter().flat_map(|route| route.servers);
+    let translations = servers.filter_map(|server| {
+        let workload = cluster.position(&server.workload?)?;
+        let service = format!("{}/{}", service.0, service.1);
+        Some(Translation { service, workload, target: server.port })
+    });
+    translations.collect()
 }

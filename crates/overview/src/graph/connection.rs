@@ -13,7 +13,7 @@ use crate::cluster::Cluster;
 use crate::command::command;
 use crate::report::{Connection, Decision, EdgeState};
 use crate::rule::{self, DNS_PORTS};
-use crate::traffic::{Link, doubt_about_address};
+use crate::traffic::{Link, unknown_address};
 
 /// The most addresses and nodes that a connection lists.
 const MAX_PEERS: usize = 5;
@@ -109,10 +109,11 @@ fn state(cluster: &Cluster<'_>, link: &Link<'_>) -> (EdgeState, Option<String>) 
             EdgeState::Denied
         }
         (_, Some(doubt)) => return (EdgeState::Unknown, Some(doubt.to_string())),
-        (Some(_), None) if !link.is_seen() => {
-            let doubt = doubt_about_address(cluster, &link.edge, verdict);
-            let state = if doubt.is_some() { EdgeState::Unknown } else { EdgeState::WouldDeny };
-            return (state, doubt.map(str::to_owned));
+        (Some(denial), None)
+            if !link.is_seen()
+                && !unknown_address::candidates(cluster, &link.edge, denial).is_empty() =>
+        {
+            return (EdgeState::Unknown, Some(unknown_address::DOUBT.to_owned()));
         }
         (Some(_), None) => EdgeState::WouldDeny,
         (None, None) if link.is_seen() => EdgeState::Allowed,

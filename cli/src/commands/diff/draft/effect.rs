@@ -2,7 +2,7 @@
 
 use netenf_analysis::reachability::ReachabilityChange;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
-use netenf_overview::what_if::Denial;
+use netenf_overview::what_if::{Declared, Denial};
 use netenf_proposals::render;
 use serde_json::{Value, json};
 
@@ -16,8 +16,8 @@ pub(super) struct Effect<'a> {
     pub(super) recorded: u64,
     /// The recorded connections that are allowed now, and would not be.
     pub(super) denied: Vec<(&'a ObservedEdge, Denial)>,
-    /// The same of those that are only declared, each with the field that declares it.
-    pub(super) declared: Vec<(ObservedEdge, String, Denial)>,
+    /// The same of those that are only declared.
+    pub(super) declared: Vec<Declared>,
     /// The pairs between which more would be allowed.
     pub(super) allowed: Vec<ReachabilityChange>,
 }
@@ -33,7 +33,9 @@ impl Effect<'_> {
     pub(super) fn text(&self) -> String {
         let section = |Section { titles, rows, summary }| {
             let mut table = Table::new(&titles);
-            rows.into_iter().for_each(|row| table.row(row));
+            for row in rows {
+                table.row(row);
+            }
             if table.is_empty() { summary } else { table.text(true) + &summary }
         };
         let denied: String = self.sections().map(section).collect();
@@ -78,9 +80,15 @@ impl Effect<'_> {
         let denied = self.denied.iter().map(|(edge, denial)| {
             item(edge, &edge.destination.peer, denial, ("count", json!(edge.count)))
         });
-        let declared = self.declared.iter().map(|(edge, place, denial)| {
-            item(edge, &declared_peer(&edge.destination), denial, ("declaredBy", json!(place)))
-        });
+        let declared =
+            self.declared.iter().filter_map(|Declared { edge, place, denial, .. }| {
+                Some(item(
+                    edge,
+                    &declared_peer(&edge.destination),
+                    denial.as_ref()?,
+                    ("declaredBy", json!(place)),
+                ))
+            });
         output::json(&json!({
             "recorded": self.recorded,
             "denied": denied.collect::<Vec<Value>>(),
@@ -111,8 +119,8 @@ impl Effect<'_> {
                 self.recorded
             ),
         };
-        let rows = self.declared.iter().map(|(edge, place, denial)| {
-            row(edge, &declared_peer(&edge.destination), place.clone(), denial)
+        let rows = self.declared.iter().filter_map(|Declared { edge, place, denial, .. }| {
+            Some(row(edge, &declared_peer(&edge.destination), place.clone(), denial.as_ref()?))
         });
         let declared = Section {
             titles: ["FROM", "TO", "PORT", "DECLARED BY", "REASON"],

@@ -14,6 +14,7 @@ use netenf_policy::PolicyObject;
 use super::Inventory;
 use crate::error::CommandError;
 use crate::wiring::cluster_state::ClusterObjects;
+use crate::wiring::declared::Declarations;
 use crate::wiring::object_source::origin;
 
 /// kubectl's short names of the kinds of policies.
@@ -76,7 +77,12 @@ impl Inventory {
         }
         let mut objects = ClusterObjects::default();
         objects.index = std::mem::take(index);
+        objects.declarations = Some(Declarations::new(namespace));
         objects.read(&draft.draft, "--draft", namespace)?;
+        if objects.declarations.as_ref().is_some_and(Declarations::has_workloads) {
+            let text = "left out: the connections that the draft's own workloads declare; derive --against compares those";
+            self.notes.push(text.to_owned());
+        }
         for object in &mut objects.policies {
             match object {
                 Object::Policy(policy) => policy.spec.mode = Mode::Protect,

@@ -1,0 +1,46 @@
+//! The objects declare a connection, but do not show the address of one end. A rule for addresses
+//! may then allow it.
+
+use netenf_analysis::monitor::SideVerdict;
+use netenf_learn::ClusterLookup as _;
+use netenf_learn::proposal::ObservedEdge;
+use netenf_policy::{Action, Condition, Direction, Peer, Transport};
+
+use crate::cluster::{Cluster, workload_of};
+
+/// Why a denial with [`candidates`] is not certain.
+pub(crate) const DOUBT: &str =
+    "a rule has addresses, and the objects do not show that of the other end";
+
+/// The peers of rules that may have the address, at the end that denies a declared connection.
+pub(crate) fn candidates<'c>(
+    cluster: &'c Cluster<'_>,
+    edge: &ObservedEdge,
+    (direction, side): (Direction, &SideVerdict),
+) -> Vec<&'c Peer> {
+    let (own, other) = direction.subject_and_peer(&edge.source.peer, &edge.destination.peer);
+    let is_api_server = other.kind.as_deref() == Some("ApiServer");
+    let has_address = match other.kind.as_deref() {
+        Some("ApiServer") => cluster.index.api_server().is_some(),
+        Some("Network") => false,
+        _ => other.names.is_empty(),
+    };
+    let position = workload_of(own).and_then(|workload| cluster.position(&workload));
+    let Some(position) = position.filter(|_| !has_address) else { return Vec::new() };
+    let port = Transport::Port(edge.protocol, edge.port);
+    let rules = cluster.members[position].pods.iter().flat_map(|pod| {
+        let policies = cluster.engine().selecting(direction, &pod.rules);
+        let policies = policies.filter(|policy| side.is_staged || !policy.is_staged);
+        // Without its objects, the port of the API server is not known either.
+        policies.filter_map(|policy| policy.rules(direction)).flatten().filter(|rule| {
+            rule.action != Action::Deny
+                && (is_api_server || rule.transports(pod.endpoint.named_ports()).contains(port))
+        })
+    });
+    let has_addresses = |peer: &&Peer| {
+        let has_nodes = matches!(peer, Peer::Nodes(_))
+            || peer.conditions().any(|leaf| matches!(leaf, Condition::Nodes(_)));
+        peer.blocks().next().is_some() || (is_api_server && has_nodes)
+    };
+    rules.flat_map(|rule| &rule.peers).filter(has_addresses).collect()
+}
