@@ -1,5 +1,6 @@
 //! Checks whether a policy is safe to enforce, and shows what it would block.
 
+use netenf_learn::cluster_lookup::DnsTarget;
 use netenf_objects::Index;
 use netenf_objects::enforcer::Enforcer;
 use netenf_policy::{Layer, Policy};
@@ -22,6 +23,7 @@ mod stale;
 mod traffic;
 mod unseen;
 mod window;
+mod workload;
 
 pub use check_name::CheckName;
 pub use cluster::ClusterChecks;
@@ -76,6 +78,8 @@ pub struct PreflightInput<'a> {
     pub is_recorded: bool,
     /// The cluster's objects.
     pub index: &'a Index,
+    /// The DNS servers among them. Finding them reads every Service, so the caller does it once.
+    pub dns: Option<&'a DnsTarget>,
     /// The values of `--cluster-state`, which hints repeat.
     pub cluster_state: &'a [String],
     /// Whether an agent learned the traffic, so that hints do not ask for recordings.

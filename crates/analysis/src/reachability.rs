@@ -164,12 +164,7 @@ impl Reachability {
         let (sources, destinations) =
             (self.equivalence_classes(sources), self.equivalence_classes(destinations));
         let pairs: Vec<_> = representative_pairs(&sources, &destinations).collect();
-        let is_denied = |pair: &&EndpointPair<'_>| {
-            let mut rules = pair.rules(&self.engine);
-            !rules.all(|rules| {
-                rules.allows(Transport::Port(protocol, port), pair.destination.named_ports())
-            })
-        };
+        let is_denied = |pair: &&EndpointPair<'_>| !pair.allows(&self.engine, (protocol, port));
         let denied: Vec<_> = pairs.iter().filter(is_denied).collect();
         let interpret = |pair: &EndpointPair<'_>| {
             let (source, destination) = (pair.source.clone(), pair.destination.clone());
@@ -195,6 +190,14 @@ impl Reachability {
             pairs: pairs.len(),
             denied: denied.len(),
         })
+    }
+
+    /// Whether [`check`](Self::check) denies no pair. Without an explanation, the time does not
+    /// grow with the rules that do not match.
+    pub(crate) fn allows(&self, ends: [&[Endpoint]; 2], transport: (Protocol, u16)) -> bool {
+        let [sources, destinations] = ends.map(|endpoints| self.equivalence_classes(endpoints));
+        representative_pairs(&sources, &destinations)
+            .all(|pair| pair.allows(&self.engine, transport))
     }
 
     /// Whether the network layer allows one direction of a connection.

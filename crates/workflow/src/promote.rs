@@ -1,6 +1,9 @@
 //! Turns proposals into policies, and switches policies to protect mode.
 
+use std::collections::BTreeMap;
+
 use netenf_analysis::denied_traffic::find_denied;
+use netenf_analysis::monitor::DeniedTraffic;
 use netenf_analysis::preflight::{
     self, Check, CheckName, CheckResult, ClusterChecks, Outlook, PreflightInput, RecordedWorkloads,
     Requirements,
@@ -8,6 +11,7 @@ use netenf_analysis::preflight::{
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::root_policy::find_reach;
 use netenf_api::Mode;
+use netenf_learn::ClusterLookup as _;
 use netenf_proposals::lifecycle::{
     self, DenyAll, Refusal, RefusalReason, Resource, Selection, Stored, Verb, is_id_match,
 };
@@ -195,12 +199,15 @@ impl PromoteRequest {
             promotions.iter().map(|promotion| promotion.policy.clone()).collect();
         let policies: Vec<&Resource> = policies.iter().collect();
         let (denied, conflicts) = find_denied(store.objects(), &policies, traffic);
+        let mut denied_by: BTreeMap<(String, String), Vec<DeniedTraffic>> = BTreeMap::new();
+        for traffic in denied {
+            denied_by.entry(traffic.policy.clone()).or_default().push(traffic);
+        }
+        let dns = index.dns();
         let outlook = Outlook::new(store.objects(), &policies, index, (edges, &traffic.declared));
         for Promotion { object, policy, checks, .. } in promotions {
             let key = policy.key();
-            let name = (key.namespace, key.name);
-            let denied: Vec<_> =
-                denied.iter().filter(|denied| denied.policy == name).cloned().collect();
+            let denied = denied_by.remove(&(key.namespace, key.name)).unwrap_or_default();
             let reach = find_reach(index, policy, edges);
             let input = PreflightInput {
                 object,
@@ -209,6 +216,7 @@ impl PromoteRequest {
                 // A full folder does not know the connections of all workloads.
                 is_recorded: !traffic.is_complete || workloads.contain(object),
                 index,
+                dns: dns.as_ref(),
                 cluster_state: &self.cluster_state,
                 is_live: store.is_cluster(),
                 enforcer: index.enforcer(None, object.backend()),

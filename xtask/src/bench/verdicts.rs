@@ -4,7 +4,7 @@
 use std::fs;
 
 use netenf_testkit::benchmark::{at_most, grouped, scaled, table, targets};
-use netenf_testkit::generate::{Traffic, unmatched_cluster_policy};
+use netenf_testkit::generate::{Traffic, unmatched_cluster_policy, with_policies};
 use serde_json::{Value, json};
 
 use super::{Setup, measure, output};
@@ -17,15 +17,15 @@ const WORKLOADS: [usize; 2] = [1_000, 10_000];
 /// The files of `ClusterNetworkPolicy` objects that are compared, with the number of objects.
 const POLICIES: [(&str, usize); 2] = [("few.json", 10), ("many.json", 1_000)];
 
-/// The commands. The first only reads the cluster-wide policies.
-const COMMANDS: [(&str, &str); 3] = [
-    ("reading the policies", "learn --input-file one-flow.jsonl"),
-    ("`violations`", "violations -A --dir folder --input-file flows.jsonl"),
-    (
-        "preflight",
-        "promote --all -A --protect --dry-run --dir folder \
-         --accept window,quiet,enforcer,dns,traffic --accept-uncovered all",
-    ),
+const PREFLIGHT: &str = "promote --all -A --protect --dry-run \
+    --accept window,quiet,enforcer,dns,traffic --accept-uncovered all";
+
+/// The commands, in two parts. The first command only reads the cluster-wide policies.
+const COMMANDS: [(&str, [&str; 2]); 4] = [
+    ("reading the policies", ["learn", "--input-file one-flow.jsonl"]),
+    ("`violations`", ["violations -A", "--dir folder --input-file flows.jsonl"]),
+    ("preflight", [PREFLIGHT, "--dir folder"]),
+    ("preflight with objects", [PREFLIGHT, "--dir with-objects --cluster-state state.json"]),
 ];
 
 pub(super) fn run(setup: &Setup) -> anyhow::Result<String> {
@@ -36,15 +36,17 @@ pub(super) fn run(setup: &Setup) -> anyhow::Result<String> {
         let list = json!({"apiVersion": "v1", "kind": "List", "items": items});
         fs::write(setup.work.join(file), list.to_string())?;
     }
-    let commands = COMMANDS.iter().flat_map(|(_, words)| {
-        POLICIES.map(|(file, _)| setup.plugin(&format!("{words} --cluster-state {file}")))
+    let commands = COMMANDS.iter().flat_map(|(_, [verb, input])| {
+        POLICIES.map(|(file, _)| setup.plugin(&format!("{verb} {input} --cluster-state {file}")))
     });
     let commands: Vec<_> = commands.collect();
     let (mut rows, mut target_rows) = (Vec::new(), Vec::new());
     for workloads in WORKLOADS.map(scaled) {
+        write_folder_with_objects(setup, workloads)?;
         write_folder(setup, workloads)?;
         let medians = measure::in_turn(RUNS, &commands)?;
         fs::remove_dir_all(setup.work.join("folder"))?;
+        fs::remove_dir_all(setup.work.join("with-objects"))?;
         let (reading, workloads) = (&medians[..2], grouped(workloads));
         for ((name, _), pair) in COMMANDS.iter().zip(medians.chunks(2)).skip(1) {
             let [few, many] = [0, 1].map(|side| pair[side].cpu - reading[side].cpu);
@@ -65,5 +67,16 @@ pub(super) fn write_folder(setup: &Setup, workloads: usize) -> anyhow::Result<()
     setup.write_file("flows.jsonl", setup.generate_flows(&traffic))?;
     output(&mut setup.plugin("learn -A --dir folder --input-file flows.jsonl"))?;
     output(&mut setup.plugin("promote --all -A --monitor --yes --dir folder"))?;
+    Ok(())
+}
+
+/// Writes the objects of a cluster that has NetworkPolicies, and a folder with monitored policies
+/// for it.
+fn write_folder_with_objects(setup: &Setup, workloads: usize) -> anyhow::Result<()> {
+    fs::write(setup.work.join("state.json"), with_policies::objects(workloads))?;
+    fs::write(setup.work.join("flows.jsonl"), with_policies::flows(workloads))?;
+    let learn = "learn -A --dir with-objects --input-file flows.jsonl --cluster-state state.json";
+    output(&mut setup.plugin(learn))?;
+    output(&mut setup.plugin("promote --all -A --monitor --yes --dir with-objects"))?;
     Ok(())
 }

@@ -15,13 +15,11 @@ use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::text::NextStep;
 
 use super::selectors::{find_missed_pods, target};
+use super::workload::{KnownWorkload, Workloads};
 use super::{Check, CheckName, CheckResult, network_policy};
 
 mod linkerd;
 mod waypoint;
-mod workload;
-
-use workload::{KnownWorkload, Workloads};
 
 /// How many details of a warning are listed.
 pub(super) const MAX_DETAILS: usize = 10;
@@ -262,11 +260,8 @@ fn unmatched_addresses(index: &Index) -> Vec<(IpAddr, &'static str)> {
 
 /// The names of the workloads, if all of them are on the host's network.
 fn only_on_hosts<'w>(workloads: impl Iterator<Item = &'w KnownWorkload<'w>>) -> Vec<String> {
-    let workloads: Vec<&KnownWorkload<'_>> = workloads.collect();
-    if !workloads.iter().all(|own| own.is_on_host_network) {
-        return Vec::new();
-    }
-    workloads.into_iter().map(KnownWorkload::name).collect()
+    let names = workloads.map(|own| own.is_on_host_network.then(|| own.name()));
+    names.collect::<Option<_>>().unwrap_or_default()
 }
 
 /// The pods among a rule's peers.

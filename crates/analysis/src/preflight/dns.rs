@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use netenf_api::{Direction, Protocol, RuleEvidence};
 use netenf_learn as learn;
-use netenf_learn::ClusterLookup as _;
 use netenf_learn::cluster_lookup::DnsTarget;
 use netenf_objects::{Index, NAMESPACE_NAME, translation};
 use netenf_policy::{
@@ -21,11 +20,10 @@ const UDP: netenf_policy::Protocol = netenf_policy::Protocol::Udp;
 pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
     let egress = input.object.direction() == Some(Direction::Egress);
     let policy = network_policy(input.object).filter(|_| egress)?;
-    let servers = input.index.dns();
-    if allows_dns(input, &policy, servers.as_ref()) {
+    if allows_dns(input, &policy, input.dns) {
         return Some(item(CheckName::Dns, CheckResult::Pass, "DNS is allowed".to_owned()));
     }
-    let next = match &servers {
+    let next = match input.dns {
         Some(servers) => format!(
             "allow UDP and TCP port {} to the DNS pods in the namespace {}",
             servers.port, servers.namespace
@@ -94,12 +92,10 @@ fn allows_pods(policy: &Policy, rule: &RuleEvidence) -> bool {
 
 /// The cluster's DNS pods.
 fn dns_pods(index: &Index, servers: &DnsTarget) -> Vec<Endpoint> {
-    let workloads = index.top_workloads().filter(|workload| {
-        workload.namespace == servers.namespace
-            && index.labels(workload).is_some_and(|labels| servers.selector.matches(&labels))
-    });
+    let workloads = index.workload_labels(&servers.namespace);
+    let workloads = workloads.filter(|(_, labels)| servers.selector.matches(labels));
     let pods: Vec<Endpoint> =
-        workloads.filter_map(|workload| index.endpoints_of(workload)).flatten().collect();
+        workloads.filter_map(|(workload, _)| index.endpoints_of(workload)).flatten().collect();
     if !pods.is_empty() {
         return pods;
     }

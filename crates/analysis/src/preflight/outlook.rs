@@ -17,8 +17,9 @@ use serde_json::{Value, json};
 
 use super::cluster::{MAX_DETAILS, warning};
 use super::expected::{self, Cause, ConnectionKey, DeclaredConnection, ExpectedConnection, Party};
+use super::open::OtherPolicies;
 use super::unseen::RecordedEnds;
-use super::{Check, CheckName, CheckResult, find_missed_pods, open, stale};
+use super::{Check, CheckName, CheckResult, find_missed_pods, stale};
 use crate::monitor::DeniedTraffic;
 use crate::query::waypoint::Route;
 use crate::query::{NoRecordedSelectors, QueryContext, trust_domain};
@@ -32,7 +33,7 @@ pub struct Outlook<'a> {
     /// The policies that are promoted, by namespace.
     promoted: BTreeMap<String, Vec<Arc<Policy>>>,
     /// The policies that decide beside them.
-    others: Reachability,
+    others: OtherPolicies<'a>,
     recorded: RecordedEnds<'a>,
     /// What each promoted policy has to do with denied connections, by its namespace and name.
     findings: BTreeMap<(String, String), Vec<Finding>>,
@@ -71,10 +72,11 @@ impl<'a> Outlook<'a> {
         let ours: Vec<Arc<Policy>> = protecting.filter_map(model).chain(new.clone()).collect();
         let all = index.policies_with(&ours);
         let is_new: HashSet<_> = new.iter().map(|policy| &policy.object).collect();
+        let others = all.iter().filter(|policy| !is_new.contains(&policy.object));
         let mut outlook = Self {
             index,
             promoted: BTreeMap::new(),
-            others: Reachability::new(all.iter().filter(|policy| !is_new.contains(&policy.object))),
+            others: OtherPolicies::new(index, others),
             recorded: RecordedEnds::new(index, traffic.0),
             findings: BTreeMap::new(),
         };
@@ -141,7 +143,7 @@ impl<'a> Outlook<'a> {
             self.recorded.unseen(policy),
             self.recorded.unattributed(policy),
             stale::check(self.index, object),
-            open::check(self.index, &self.others, policy),
+            self.others.check(policy),
         ];
         denials.chain(others).flatten().collect()
     }
@@ -336,12 +338,7 @@ impl<'a> Side<'a> {
         let service =
             self.context.trust_domain.and_then(|_| connection.service(self.context.index));
         let route = Route { clients, servers, service: service.as_deref(), transport: *transport };
-        route.check(&self.context, &self.reach).filter(|answer| {
-            if client.is_any || server.is_any {
-                answer.denied == answer.pairs
-            } else {
-                answer.denied > 0
-            }
-        })
+        let denial = route.denial(&self.context, &self.reach);
+        denial.filter(|answer| !(client.is_any || server.is_any) || answer.denied == answer.pairs)
     }
 }

@@ -4,13 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use netenf_learn::{Workload, label};
-use netenf_objects::{Index, NAMESPACE_NAME, translation};
-use netenf_policy::{
-    Direction, Labels, Namespaces, Peer, PodEndpoint, PodSet, Policy, Selector, Transport,
-};
+use netenf_objects::{Index, translation};
+use netenf_policy::{Direction, Labels, Peer, PodEndpoint, PodSet, Policy, Selector, Transport};
 use netenf_proposals::lifecycle::{MatchedEvidence, Resource, rules_with_evidence};
 
 use super::cluster::warning;
+use super::workload::single_namespace;
 use super::{Check, CheckName, expected, find_missed_pods, network_policy};
 use crate::query::qualified_name;
 
@@ -76,7 +75,7 @@ fn without_pods(index: &Index, object: &Resource, policy: &Policy) -> Vec<String
     let own =
         ("the policy", &policy.subject, target.is_some_and(|kind| SHORT_LIVED.contains(&kind)));
     let found = [own].into_iter().chain(peers).filter_map(|(what, set, is_short_lived)| {
-        let (namespace, selector) = (single_namespace(set)?, &set.pods);
+        let (namespace, selector) = (Arc::from(single_namespace(set)?), &set.pods);
         // The objects may be of other namespaces only.
         index.workload_labels(&namespace).next()?;
         if selector.is_empty()
@@ -99,13 +98,6 @@ fn without_pods(index: &Index, object: &Resource, policy: &Policy) -> Vec<String
         Some(format!("{what} selects no pod with {} in {namespace}{ending}", pairs.join(",")))
     });
     found.collect()
-}
-
-fn single_namespace(set: &PodSet) -> Option<Arc<str>> {
-    match &set.namespaces {
-        Namespaces::Named(name) => Some(name.clone()),
-        Namespaces::Labels(selector) => selector.labels.value(NAMESPACE_NAME).map(Arc::from),
-    }
 }
 
 /// A running workload that looks like the next revision of pods with the `old` labels, and that the

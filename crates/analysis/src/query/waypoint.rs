@@ -27,6 +27,19 @@ impl Route<'_> {
             .then_some(waypoint)
     }
 
+    /// The answer if it denies a pair.
+    pub(crate) fn denial(
+        &self,
+        context: &QueryContext<'_>,
+        reach: &Reachability,
+    ) -> Option<Answer> {
+        let is_direct = self.waypoint(context).is_none();
+        if is_direct && reach.allows([self.clients, self.servers], self.transport) {
+            return None;
+        }
+        self.check(context, reach).filter(|answer| answer.denied > 0)
+    }
+
     /// The answer for all clients; `None` if no pair has addresses of the same family.
     pub(crate) fn check(&self, context: &QueryContext<'_>, reach: &Reachability) -> Option<Answer> {
         let Self { clients, servers, transport, .. } = *self;

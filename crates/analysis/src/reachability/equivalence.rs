@@ -15,7 +15,7 @@ use netenf_policy::dns::DomainName;
 use netenf_policy::endpoint::unrestricted_reason;
 use netenf_policy::{
     CompiledEndpoint, Condition, Direction, Endpoint, Engine, Labels, NamedPort, PairRules, Peer,
-    PodEndpoint, PodTraits, Policy, Selector,
+    PodEndpoint, PodTraits, Policy, Protocol, Selector, Transport,
 };
 
 use super::Reachability;
@@ -99,6 +99,13 @@ pub(super) fn representative_pairs<'a>(
 }
 
 impl EndpointPair<'_> {
+    /// Whether both directions allow the port.
+    pub(super) fn allows(&self, engine: &Engine, (protocol, port): (Protocol, u16)) -> bool {
+        let (transport, named_ports) =
+            (Transport::Port(protocol, port), self.destination.named_ports());
+        self.rules(engine).all(|rules| rules.allows(transport, named_ports))
+    }
+
     /// The rules of each direction in which policies apply to the pair.
     pub(super) fn rules<'s>(&'s self, engine: &'s Engine) -> impl Iterator<Item = PairRules<'s>> {
         let [from, to] = self.classes;

@@ -1,4 +1,5 @@
 use netenf_api::WorkloadNetworkPolicyProposal;
+use netenf_learn::ClusterLookup as _;
 use netenf_objects::enforcer::Enforcer;
 use netenf_objects::object::parse_objects;
 use rstest::rstest;
@@ -51,12 +52,14 @@ fn a_rule_must_reach_the_clusters_dns(#[case] rule: String, #[case] is_allowed: 
         "status": {"rules": [{"peer": {"kind": "Dns", "namespace": "kube-system"}, "port": 53, "protocol": "UDP", "provenance": "infrastructure"}]},
     }))
     .unwrap();
+    let index = Index::of(objects);
     let found = check(&PreflightInput {
         object: &object.into(),
         recorded: &RecordedTime::default(),
         denied: None,
         is_recorded: true,
-        index: &Index::of(objects),
+        index: &index,
+        dns: index.dns().as_ref(),
         cluster_state: &["state.yaml".to_owned()],
         is_live: false,
         enforcer: Enforcer::Unknown,

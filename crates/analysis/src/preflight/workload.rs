@@ -1,20 +1,21 @@
 //! The workloads that selectors match, by namespace.
 
 use std::collections::BTreeMap;
+use std::ops::Bound::{Included, Unbounded};
 use std::sync::Arc;
 
 use netenf_learn::{ClusterLookup as _, Workload};
-use netenf_objects::Index;
+use netenf_objects::{Index, NAMESPACE_NAME};
 use netenf_policy::{Labels, Namespaces, PodSet};
 
 /// All workloads, by namespace, with the labels of the namespace.
 #[derive(Debug)]
-pub(super) struct Workloads<'a>(BTreeMap<&'a str, (Labels, Vec<KnownWorkload<'a>>)>);
+pub(super) struct Workloads<'a>(BTreeMap<Arc<str>, (Labels, Vec<KnownWorkload<'a>>)>);
 
 /// A workload with what decides which rules match its pods.
 #[derive(Debug)]
 pub(super) struct KnownWorkload<'a> {
-    workload: &'a Workload,
+    pub(super) workload: &'a Workload,
     /// Labels of its pods.
     pub(super) labels: Labels,
     pub(super) is_on_host_network: bool,
@@ -24,16 +25,24 @@ pub(super) struct KnownWorkload<'a> {
     pub(super) linkerd: Option<Arc<str>>,
 }
 
+/// The name of the only namespace that `set` can have pods of.
+pub(super) fn single_namespace(set: &PodSet) -> Option<&str> {
+    match &set.namespaces {
+        Namespaces::Named(name) => Some(name),
+        Namespaces::Labels(selector) => selector.labels.value(NAMESPACE_NAME),
+    }
+}
+
 impl<'a> Workloads<'a> {
     pub(super) fn new(index: &'a Index) -> Self {
-        let mut namespaces: BTreeMap<&str, (Labels, Vec<KnownWorkload<'_>>)> = BTreeMap::new();
+        let mut namespaces: BTreeMap<Arc<str>, (Labels, Vec<KnownWorkload<'_>>)> = BTreeMap::new();
         for workload in index.top_workloads() {
             let Some(labels) = index.labels(workload) else { continue };
             let namespace = &*workload.namespace;
             let is_on_host_network = index.is_host_network(workload);
             let is_ambient = index.is_ambient(namespace, &labels) == Some(true);
             let (_, workloads) = namespaces
-                .entry(namespace)
+                .entry(Arc::clone(&workload.namespace))
                 .or_insert_with(|| (index.namespace_labels(namespace), Vec::new()));
             workloads.push(KnownWorkload {
                 workload,
@@ -53,8 +62,10 @@ impl<'a> Workloads<'a> {
 
     /// The workloads that would be in `set` if none was on the host's network.
     pub(super) fn selected(&self, set: &PodSet) -> impl Iterator<Item = &KnownWorkload<'a>> {
-        let namespaces = self.0.iter().filter(move |(name, (labels, _))| match &set.namespaces {
-            Namespaces::Named(own) => ***name == **own,
+        let only = single_namespace(set).map_or(Unbounded, Included);
+        let namespaces = self.0.range::<str, _>((only, only));
+        let namespaces = namespaces.filter(move |(_, (labels, _))| match &set.namespaces {
+            Namespaces::Named(_) => true,
             Namespaces::Labels(selector) => selector.matches(labels),
         });
         let workloads = namespaces.flat_map(|(_, (_, workloads))| workloads);
