@@ -100,13 +100,14 @@ pub(crate) struct KubeArgs {
 // === impl KubeArgs ===
 
 impl KubeArgs {
-    /// The given flags that choose the cluster in a kubeconfig.
+    /// The given flags that choose the cluster. Credentials are left out.
     pub(crate) fn cluster_flags(&self) -> Vec<String> {
         let file = self.kubeconfig.as_ref().map(|file| file.display().to_string());
         let flags = [
             ("--kubeconfig", file),
             ("--context", self.context.clone()),
             ("--cluster", self.cluster.clone()),
+            ("--server", self.server.as_deref().map(without_user)),
         ];
         flags
             .into_iter()
@@ -235,6 +236,13 @@ impl std::fmt::Debug for KubeArgs {
     }
 }
 
+/// The URL without its user and password.
+fn without_user(url: &str) -> String {
+    let Some((start, rest)) = url.rsplit_once('@') else { return url.to_owned() };
+    let scheme = start.split_once("://").map(|(scheme, _)| format!("{scheme}://"));
+    scheme.unwrap_or_default() + rest
+}
+
 /// Parses seconds, or a duration with units.
 fn parse_timeout(text: &str) -> Result<Duration, &'static str> {
     let with_units = || netenf_objects::time::parse_duration(text);
@@ -245,4 +253,25 @@ fn parse_timeout(text: &str) -> Result<Duration, &'static str> {
 fn parse_extra(text: &str) -> Result<(String, String), &'static str> {
     let (key, value) = text.split_once('=').ok_or("write KEY=VALUE")?;
     Ok((key.to_owned(), value.to_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use rstest::rstest;
+
+    use super::*;
+
+    #[rstest]
+    #[case::plain("https://other:6443", "https://other:6443")]
+    #[case::with_a_password("https://me:se@cret@other:6443", "https://other:6443")]
+    #[case::without_a_scheme("me:secret@other", "other")]
+    fn a_suggested_command_names_the_same_cluster(#[case] server: &str, #[case] shown: &str) {
+        let flags = KubeArgs {
+            context: Some("staging".to_owned()),
+            server: Some(server.to_owned()),
+            token: Some("secret".to_owned()),
+            ..KubeArgs::default()
+        };
+        assert_eq!(flags.cluster_flags(), ["--context", "staging", "--server", shown]);
+    }
 }
