@@ -142,6 +142,9 @@ fn says_that_the_workloads_of_a_draft_are_not_searched() {
 #[case::it_may_have_one_of_the_addresses("", &to_block("203.0.113.0/24", 443), &["unknown"])]
 #[case::allowed("", &to_block("0.0.0.0/0", 443), &[])]
 #[case::a_block_is_gone(&to_blocks("203.0.113.0/24"), &to_block("10.0.0.0/24", 443), &["unknown"])]
+#[case::the_block_grows(&to_blocks("10.0.0.0/24"), &to_block("10.0.0.0/16", 443), &[])]
+#[case::the_block_shrinks(&to_blocks("10.0.0.0/16"), &to_block("10.0.0.0/24", 443), &["unknown"])]
+#[case::the_block_gets_a_gap(&to_blocks("10.0.0.0/24"), &to_block("10.0.0.0/16, except: [10.0.0.0/25]", 443), &["unknown"])]
 #[case::the_block_stays(&to_blocks("10.0.0.0/24"), &to_block("10.0.0.0/24", 443), &[])]
 #[case::beside_a_staged_policy(
     &to_blocks("10.0.0.0/24")
@@ -164,7 +167,8 @@ fn a_declared_connection_counts_without_traffic(
     let result: Value = serde_json::from_str(&run.stdout).unwrap();
     let declared = result["declared"].as_array().unwrap();
     assert_eq!(declared.iter().map(|item| item["verdict"].clone()).collect::<Vec<_>>(), verdicts);
-    assert_eq!(run.code, i32::from(!verdicts.is_empty()), "{run}");
+    let allows_more = result["allowed"] != json!([]);
+    assert_eq!(run.code, i32::from(allows_more || !verdicts.is_empty()), "{run}");
     for format in ["text", "markdown", "json"] {
         let text = environment.run(&format!("{line} -o {format}")).stdout;
         assert_eq!(text.contains("api.mailgun.net"), !verdicts.is_empty(), "{text}");

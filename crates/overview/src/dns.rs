@@ -2,8 +2,8 @@
 
 use netenf_learn::ClusterLookup as _;
 use netenf_policy::{
-    Action, Direction, Endpoint, ExplainedDecision, NamedPort, Peer, PodEndpoint, PodSet, Policy,
-    Protocol, Rule, Selector,
+    Action, DecisionReason, Direction, Endpoint, Entity, ExplainedDecision, NamedPort, Peer,
+    PodEndpoint, PodSet, Policy, Protocol, Rule, Selector,
 };
 
 use crate::cluster::{Cluster, Compiled, Verdict, only_namespace};
@@ -17,6 +17,8 @@ pub(crate) struct Dns {
     server: Compiled,
     /// Whether the objects show it. Otherwise it is taken to be the usual kube-dns.
     is_known: bool,
+    /// Whether the objects show a cache on the nodes.
+    has_cache: bool,
 }
 
 impl Dns {
@@ -40,7 +42,10 @@ impl Dns {
             };
             Endpoint::Pod(cluster.index.with_traits(pod, None))
         });
-        Self { pods, server: cluster.compile(endpoint), port, is_known }
+        let mut workloads = cluster.index.workloads();
+        let has_cache =
+            workloads.any(|workload| workload.name.replace('-', "").contains("localdns"));
+        Self { pods, server: cluster.compile(endpoint), port, is_known, has_cache }
     }
 
     /// The decision by which the policies of `pod` certainly keep it from every DNS server.
@@ -62,11 +67,17 @@ impl Dns {
             && selecting()
                 .filter(|policy| &*policy.object.kind == "WorkloadNetworkPolicy")
                 .any(|policy| policy.all_peers().any(|peer| matches!(peer, Peer::Domains(_))));
-        let mut rules = selecting().flat_map(|policy| accepting(policy));
-        if is_server || has_companion || rules.any(|rule| may_allow(cluster, rule, self)) {
+        if is_server || has_companion {
             return None;
         }
-        self.denial(cluster, Direction::Egress, (pod, &self.server))
+        let denial = self.denial(cluster, Direction::Egress, (pod, &self.server))?;
+        // A rule for every peer names no other server, so it does not make up for a rule that denies.
+        let is_cut_off =
+            self.is_known && !self.has_cache && matches!(denial.reason, DecisionReason::Rule(_));
+        let rules = selecting().flat_map(|policy| accepting(policy));
+        let mut rules =
+            rules.filter(|rule| !is_cut_off || rule.peers != [Peer::Entity(Entity::All)]);
+        (!rules.any(|rule| may_allow(cluster, rule, self))).then_some(denial)
     }
 
     /// The decision by which the policies of the DNS pods deny `pod`, if these pods are known.
@@ -111,7 +122,12 @@ fn may_allow(cluster: &Cluster<'_>, rule: &Rule, dns: &Dns) -> bool {
             is_cache || (!dns.is_known && !is_absent && (rule.ports.is_some() || is_elsewhere))
         }
         Peer::Domains(_) => false,
-        _ => {
+        Peer::Nodes(_)
+        | Peer::Networks { .. }
+        | Peer::Principal(_)
+        | Peer::Entity(_)
+        | Peer::Matching(_)
+        | Peer::Unknown => {
             peer.listed_names().next().is_none()
                 && (rule.ports.is_some()
                     || peer.blocks().next().is_some() && dns.server.endpoint.addresses().is_empty())

@@ -47,7 +47,8 @@ impl Denial {
 impl Declared {
     /// Whether its denial is new, or a rule is gone that may have allowed it `before`.
     pub fn is_newly_denied(&self, before: &Self) -> bool {
-        let has_lost_rule = before.candidates.iter().any(|peer| !self.candidates.contains(peer));
+        let is_kept = |old| self.candidates.iter().any(|new| unknown_address::covers(new, old));
+        let has_lost_rule = !before.candidates.iter().all(is_kept);
         self.denial.as_ref().is_some_and(|own| own.is_new(before.denial.as_ref()) || has_lost_rule)
     }
 }

@@ -80,6 +80,14 @@ fn host_pods() -> String {
 #[case::service_port_at_the_server(ingress("api", &[&from("web", 80)]), &["high service-port api spec.ingress[0]"])]
 #[case::service_port_at_the_client(egress("web", &[DNS, &to("api", 80)]), &["high service-port web spec.egress[1]"])]
 #[case::the_name_of_a_service_port(ingress("api", &[&from("web", 1).replace('1', "front")]) + &named_service("api"), &["high service-port api spec.ingress[0]"])]
+#[case::the_name_and_the_number(ingress("api", &[&from("web", 1).replace('1', "front}, {port: 8080")]) + &named_service("api"), &[])]
+#[case::a_guardrail_beside_a_rule_for_dns(
+    egress("web", &["{ports: [{port: 53, protocol: UDP}]}"])
+        + "---\n{apiVersion: policy.networking.k8s.io/v1alpha1, kind: AdminNetworkPolicy, metadata: {name: system},
+           spec: {priority: 1, subject: {pods: {namespaceSelector: {}, podSelector: {matchLabels: {app: web}}}},
+             egress: [{action: Deny, to: [{namespaces: {matchLabels: {kubernetes.io/metadata.name: kube-system}}}]}]}}",
+    &["high no-dns system"]
+)]
 #[case::a_name_that_no_service_has(ingress("api", &[&from("web", 1).replace('1', "sidecar")]) + &named_service("api"), &[])]
 #[case::rules_without_their_type(policy("web", &format!("policyTypes: [Ingress], egress: [{DNS}]")), &["high not-enforced web"])]
 #[case::a_guardrail_without_dns(

@@ -33,7 +33,9 @@ pub(super) fn check(audit: &mut Audit<'_>) {
         let mut clients = BTreeSet::new();
         for peer in rule.peers() {
             match peer {
-                Peer::Principal(Principal(text)) => drop(clients.insert(Client::Principal(text))),
+                Peer::Principal(Principal(text)) => {
+                    clients.insert(Client::Principal(text));
+                }
                 Peer::Matching(condition) => add_clients(condition, &mut clients),
                 Peer::Pods(_)
                 | Peer::Nodes(_)
@@ -54,7 +56,9 @@ pub(super) fn check(audit: &mut Audit<'_>) {
             };
             match outcome {
                 Outcome::Selects => {}
-                Outcome::Unchecked => drop(unchecked.insert(client)),
+                Outcome::Unchecked => {
+                    unchecked.insert(client);
+                }
                 Outcome::Empty(fix) => {
                     let message = format!("a source matches nothing: no pod {subject}");
                     // A denial may be meant for a client that comes later.

@@ -15,6 +15,7 @@ use crate::rule::WrittenRule;
 struct Translation {
     service: String,
     workload: usize,
+    protocol: Protocol,
     target: u16,
 }
 
@@ -35,7 +36,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
             if let Some(translation) =
                 found.filter(|found| is_mistake(audit, rule, &servers, port, found))
             {
-                let (Translation { service, workload, target }, (protocol, port)) =
+                let (Translation { service, workload, protocol, target }, (_, port)) =
                     (translation, port);
                 let message = format!(
                     "{port}/{} is the port of Service {service}; the pods of {} listen on {target}",
@@ -65,7 +66,8 @@ fn check_names(audit: &mut Audit<'_>) {
             }
             let known: &HashMap<_, _> = of_services.get_or_insert_with(|| named_ports(cluster));
             let found = servers.iter().find_map(|server| known.get(&(*server, name)));
-            if let Some(Translation { service, workload, target }) = found {
+            let found = found.filter(|found| !allows_target(cluster, rule, found));
+            if let Some(Translation { service, workload, target, .. }) = found {
                 let message = format!(
                     "{name} is a port of Service {service}; the pods of {} have no port of that name",
                     cluster.names(&[*workload])
@@ -90,13 +92,18 @@ fn is_mistake(
         .iter()
         .any(|server| cluster.index.declares_port(&cluster.members[*server].id, port, protocol));
     let is_used = audit.traffic.using(rule).any(|link| link.is_seen() && link.edge.port == port);
+    !is_declared && !is_used && !allows_target(cluster, rule, translation)
+}
+
+/// Whether the policy allows the Service's target for a peer of the rule.
+fn allows_target(cluster: &Cluster<'_>, rule: &WrittenRule<'_>, translation: &Translation) -> bool {
     let named = cluster.members[translation.workload].pods[0].endpoint.named_ports();
-    let target = Transport::Port(protocol, translation.target);
+    let target = Transport::Port(translation.protocol, translation.target);
     let mut related = rule.policy.rules(rule.direction).into_iter().flatten().filter(|other| {
         other.action == Action::Accept
             && other.peers.iter().any(|peer| rule.peers().any(|own| own == peer))
     });
-    !is_declared && !is_used && !related.any(|other| other.transports(named).contains(target))
+    related.any(|other| other.transports(named).contains(target))
 }
 
 /// The workloads that accept the connections of a rule; none if others may too.
@@ -168,7 +175,7 @@ fn targets(
     let translations = servers.filter_map(|server| {
         let workload = cluster.position(&server.workload?)?;
         let service = format!("{}/{}", service.0, service.1);
-        Some(Translation { service, workload, target: server.port })
+        Some(Translation { service, workload, protocol: port.0, target: server.port })
     });
     translations.collect()
 }

@@ -44,3 +44,17 @@ pub(crate) fn candidates<'c>(
     };
     rules.flat_map(|rule| &rule.peers).filter(has_addresses).collect()
 }
+
+/// Whether `new` certainly has all addresses of `old`.
+pub(crate) fn covers(new: &Peer, old: &Peer) -> bool {
+    let (Peer::Networks { blocks, except }, Peer::Networks { blocks: former, except: excepted }) =
+        (new, old)
+    else {
+        return new == old;
+    };
+    former.iter().all(|former| {
+        let mut gaps = except.iter().filter(|gap| gap.contains(former) || former.contains(*gap));
+        blocks.iter().any(|block| block.contains(former))
+            && gaps.all(|gap| excepted.iter().any(|known| known.contains(gap)))
+    })
+}
