@@ -12,8 +12,8 @@ use std::sync::{Arc, LazyLock};
 use netenf_objects::Index;
 use netenf_policy::peer::PodLabels;
 use netenf_policy::{
-    Action, Direction, Endpoint, Layer, Peer, PodEndpoint, PodSet, Policy, PolicyObject,
-    TransportSet,
+    Action, Condition, Direction, Endpoint, Layer, Peer, PodEndpoint, PodSet, Policy, PolicyObject,
+    Selector, TransportSet,
 };
 use netenf_proposals::text::transports_text;
 
@@ -24,6 +24,10 @@ use crate::reachability::{Reachability, in_direction};
 
 /// Stands for the internet. It is reserved for documentation, so no cluster has it.
 const PUBLIC_ADDRESS: IpAddr = IpAddr::V4(Ipv4Addr::new(198, 51, 100, 201));
+
+/// Names that no node can have.
+const OTHER_NODE: &str = "-other";
+const OWN_NODE: &str = "-own";
 
 /// The policies beside the promoted ones, without those that only deny.
 #[derive(Debug)]
@@ -44,6 +48,8 @@ struct Candidates {
     /// Whether a rule accepts. One that passes can only allow more within its own tier.
     accepts: bool,
     addresses: Vec<IpAddr>,
+    /// A node for each selector of nodes.
+    nodes: Vec<Endpoint>,
     /// The namespaces in which it names a workload.
     namespaces: BTreeSet<Arc<str>>,
 }
@@ -83,6 +89,11 @@ impl<'a> OtherPolicies<'a> {
         if pods.is_empty() {
             let labels = policy.subject.pods.labels.clone();
             pods.push(Endpoint::Pod(PodEndpoint { labels, ..index.any_pod_in(namespace) }));
+        }
+        for pod in &mut pods {
+            if let Endpoint::Pod(pod) = pod {
+                pod.node.get_or_insert_with(|| OWN_NODE.into());
+            }
         }
         let mut details = Vec::new();
         for direction in Direction::BOTH {
@@ -130,7 +141,16 @@ impl<'a> OtherPolicies<'a> {
         }
         let rules = policy.rules(direction).unwrap_or_default();
         let accepts = rules.iter().any(|rule| rule.action == Action::Accept);
-        Candidates { policy, direction, accepts, addresses, namespaces }
+        let nodes = allowed_peers(&policy, direction).flat_map(node_selectors);
+        let nodes = nodes.map(|selector| self.other_node(selector)).collect();
+        Candidates { policy, direction, accepts, addresses, nodes, namespaces }
+    }
+
+    /// A node that `selector` may select, and on which no pod runs.
+    fn other_node(&self, selector: &Selector) -> Endpoint {
+        let mut known = self.index.nodes().map(|node| &node.labels);
+        let labels = known.find(|labels| selector.matches(labels)).unwrap_or(&selector.labels);
+        Endpoint::Node { name: OTHER_NODE.into(), labels: labels.clone(), addresses: Vec::new() }
     }
 
     /// Names the first peer for which `other` allows more than `own`, which `alone` has compiled.
@@ -141,7 +161,7 @@ impl<'a> OtherPolicies<'a> {
         other: &Candidates,
         pods: &[Endpoint],
     ) -> Option<String> {
-        let Candidates { policy: other, direction, addresses, namespaces, .. } = other;
+        let Candidates { policy: other, direction, addresses, nodes, namespaces, .. } = other;
         let together = Reachability::new([own, other]);
         let added = |peers: &[Endpoint]| -> TransportSet {
             let (sources, destinations) = direction.subject_and_peer(pods, peers);
@@ -172,6 +192,7 @@ impl<'a> OtherPolicies<'a> {
             .filter_map(|known| Some((known.name(), self.index.endpoints_of(known.workload)?)));
         let (peer, transports) = outside
             .chain(workloads)
+            .chain(nodes.iter().map(|node| ("other nodes".to_owned(), vec![node.clone()])))
             .map(|(name, peers)| (name, added(&peers)))
             .find(|(_, transports)| !transports.is_empty())?;
         let preposition = if *direction == Direction::Ingress { "from" } else { "to" };
@@ -189,6 +210,13 @@ impl<'a> OtherPolicies<'a> {
 fn allowed_peers(policy: &Policy, direction: Direction) -> impl Iterator<Item = &Peer> {
     let rules = policy.rules(direction).into_iter().flatten();
     rules.filter(|rule| rule.action != Action::Deny).flat_map(|rule| &rule.peers)
+}
+
+fn node_selectors(peer: &Peer) -> impl Iterator<Item = &Selector> {
+    let own = if let Peer::Nodes(selector) = peer { Some(selector) } else { None };
+    own.into_iter().chain(peer.conditions().filter_map(|leaf| {
+        if let Condition::Nodes(selector) = leaf { Some(selector) } else { None }
+    }))
 }
 
 /// The pods that the rules name; a condition may name any. Those of denials count too: the labels of

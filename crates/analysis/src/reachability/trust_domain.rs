@@ -37,7 +37,8 @@ pub fn trust_domain<'a>(policies: impl IntoIterator<Item = &'a Arc<Policy>>) -> 
 fn count_domains<'a>(principals: impl Iterator<Item = &'a Principal>) -> BTreeMap<&'a str, usize> {
     let mut counts = BTreeMap::new();
     let domains = principals.filter_map(|principal| Some(principal.0.split_once("/ns/")?.0));
-    for domain in domains.filter(|domain| !domain.contains('*')) {
+    // A pattern is no domain, and neither is the start of a URL.
+    for domain in domains.filter(|domain| !domain.contains(['*', '/'])) {
         *counts.entry(domain).or_default() += 1;
     }
     counts

@@ -87,3 +87,20 @@ fn a_rule_that_passes_allows_more_in_the_same_tier() {
     let check = OtherPolicies::new(&index, others).check(own[0]).unwrap();
     assert!(check.details[0].contains("from addresses outside the cluster"), "{check:?}");
 }
+
+#[rstest]
+#[case::other_nodes("remote-node", true)]
+#[case::all_nodes("host, remote-node", true)]
+#[case::its_own_node("host", false)]
+fn a_rule_for_other_nodes_allows_more(#[case] entities: &str, #[case] is_more: bool) {
+    let index = index(&format!(
+        "{{apiVersion: cilium.io/v2, kind: CiliumNetworkPolicy, metadata: {{name: other, namespace: shop}}, \
+         spec: {{endpointSelector: {{}}, ingress: [{{fromEntities: [{entities}]}}]}}}}"
+    ));
+    let policies = index.policies_with([]);
+    let (own, others): (Vec<_>, Vec<_>) =
+        policies.iter().partition(|policy| &*policy.object.name == "own");
+    let check = OtherPolicies::new(&index, others).check(own[0]);
+    let found = check.map(|check| check.details[0].contains("from other nodes"));
+    assert_eq!(found, is_more.then_some(true));
+}

@@ -8,6 +8,7 @@ use super::*;
 #[case::no_policy(&[], None)]
 #[case::no_principal(&[""], Some("cluster.local"))]
 #[case::only_patterns(&["* */ns/a/sa/b"], Some("cluster.local"))]
+#[case::a_url(&["spiffe://cluster.local/ns/a/sa/b"], Some("cluster.local"))]
 #[case::another_domain(&["example.org/ns/a/sa/b"], Some("example.org"))]
 #[case::a_foreign_client_first(&["a.org/ns/a/sa/b z.org/ns/a/*", "z.org/ns/c/sa/d"], Some("z.org"))]
 #[case::as_often_as_the_default(&["a.org/ns/a/sa/b", "cluster.local/ns/a/sa/b"], Some("cluster.local"))]
