@@ -91,15 +91,28 @@ const FLANNEL: &str = "---
  template: {metadata: {labels: {app: flannel}}, spec: {hostNetwork: true, containers: [{name: flannel, image: flannel}]}}}}
 ";
 
+/// A policy that denies and does not isolate.
+fn denial(rule: &str) -> String {
+    format!(
+        "{{apiVersion: cilium.io/v2, kind: CiliumNetworkPolicy, metadata: {{name: deny, namespace: shop}},
+          spec: {{endpointSelector: {{}}, enableDefaultDeny: {{ingress: false}}, ingressDeny: [{{{rule}}}]}}}}"
+    )
+}
+
 #[rstest]
 #[case::isolated(&policy("db", "policyTypes: [Ingress]"), 1)]
 #[case::a_public_port(&policy("db", "ingress: [{ports: [{port: 80}]}]"), 1)]
 #[case::everything_allowed(&policy("db", "ingress: [{}]"), 0)]
 #[case::not_enforced(&(policy("db", "policyTypes: [Ingress]") + FLANNEL), 0)]
-#[case::a_guardrail(
+#[case::a_guardrail_that_leaves_the_outside(
     "{apiVersion: policy.networking.k8s.io/v1alpha1, kind: BaselineAdminNetworkPolicy, metadata: {name: default},
       spec: {subject: {namespaces: {}}, ingress: [{action: Deny, from: [{namespaces: {}}]}]}}",
-    5
+    0
+)]
+#[case::everyone_denied(&denial("fromEntities: [all]"), 5)]
+#[case::all_denied_but_its_namespace(
+    &denial("fromEntities: [world]}, {fromEndpoints: [{matchExpressions: [{key: io.kubernetes.pod.namespace, operator: NotIn, values: [shop]}]}]"),
+    0
 )]
 #[case::undecided(
     "{apiVersion: cilium.io/v2, kind: CiliumNetworkPolicy, metadata: {name: db, namespace: shop},

@@ -1,12 +1,14 @@
 //! The cluster's DNS, and whether a pod may use it.
 
 use netenf_learn::ClusterLookup as _;
+use netenf_learn::proposal::ObservedEdge;
+use netenf_policy::dns::DomainName;
 use netenf_policy::{
     Action, DecisionReason, Direction, Endpoint, Entity, ExplainedDecision, NamedPort, Peer,
     PodEndpoint, PodSet, Policy, Protocol, Rule, Selector,
 };
 
-use crate::cluster::{Cluster, Compiled, Verdict, only_namespace};
+use crate::cluster::{Cluster, Compiled, Verdict, only_namespace, workload_of};
 use crate::input::Completeness;
 use crate::rule::{DNS_PORTS, has_dns_port};
 
@@ -100,6 +102,29 @@ impl Dns {
             Verdict::Allowed(_) | Verdict::Unknown => None,
         }
     }
+}
+
+/// The name of an edge's server, if the client has DNS rules of Cilium and none matches it. A rule
+/// without names may still allow the lookup, and a cluster may have another domain.
+pub(crate) fn unlisted_name(cluster: &Cluster<'_>, edge: &ObservedEdge) -> Option<String> {
+    let client = &cluster.members[cluster.position(&workload_of(&edge.source.peer)?)?];
+    let pod = client.pods.first().filter(|_| !client.is_host_network)?;
+    let allowed = cluster.index.allowed_lookups(&pod.endpoint);
+    if allowed.is_empty() || allowed.iter().any(|glob| glob.matches_all()) {
+        return None;
+    }
+    let is_allowed = |name: &str| {
+        DomainName::parse(name).is_some_and(|name| allowed.iter().any(|glob| glob.matches(&name)))
+    };
+    let server = &edge.destination.peer;
+    let Some(namespace) = server.namespace.as_deref() else {
+        return server.names.iter().find(|name| !is_allowed(name)).map(ToString::to_string);
+    };
+    // The edge does not say which Service the client calls.
+    let domain = format!("{namespace}.svc.cluster.local");
+    let mut services = cluster.index.services().filter(|(own, _)| *own == namespace);
+    let has_service = services.any(|(_, name)| is_allowed(&format!("{name}.{domain}")));
+    (!has_service).then(|| format!("names in {domain}"))
 }
 
 /// The egress rules of a policy that allow.

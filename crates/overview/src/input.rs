@@ -44,7 +44,7 @@ pub struct Input<'a> {
     pub declared: &'a [DeclaredConnection],
     /// The flags that name the store in a suggested command.
     pub store_flags: Vec<String>,
-    /// The flags that name the files of objects in a suggested command.
+    /// The flags that name the files of objects in a suggested command, each followed by its file.
     pub object_flags: Vec<String>,
     /// Describes a peer of a rule.
     pub describe: fn(&Peer) -> String,

@@ -1,10 +1,12 @@
 //! How each workload is protected, and what to do next about it.
 //!
 //! That a policy selects a pod says little, since a rule may allow everything. So the engine is asked
-//! about two strangers on an unusual port: a pod of another namespace, and a public address.
+//! about two strangers on an unusual port: a pod of another namespace, and a public address. Where only
+//! denials keep these out, it is also asked about a pod of the same namespace.
 
 use std::cmp::Reverse;
 use std::net::{IpAddr, Ipv4Addr};
+use std::sync::Arc;
 
 use netenf_api::{Backend, Mode};
 use netenf_learn::ClusterLookup as _;
@@ -18,6 +20,7 @@ use netenf_proposals::render;
 
 use crate::cluster::{Cluster, Compiled, Member, Verdict};
 use crate::command::command;
+use crate::input::Input;
 use crate::report::{Counts, NamespaceSummary, NextStep, Posture, Postures};
 use crate::traffic::Traffic;
 
@@ -41,7 +44,8 @@ pub(crate) struct Status {
 
 /// The status of each workload.
 pub(crate) fn statuses(cluster: &Cluster<'_>, traffic: &Traffic<'_>) -> Vec<Status> {
-    let strangers = strangers(cluster);
+    let strangers =
+        [unknown_pod(cluster, &"-".into()), cluster.compile(Endpoint::Address(STRANGER))];
     let mut clients = vec![0; cluster.members.len()];
     for server in traffic.links.iter().filter_map(|link| link.members[1]) {
         clients[server] += 1;
@@ -107,21 +111,21 @@ fn count(postures: impl Iterator<Item = Posture>) -> Counts {
     counts
 }
 
-/// A pod in the mesh that no selector names, and an address outside the cluster.
-fn strangers(cluster: &Cluster<'_>) -> [Compiled; 2] {
+/// A pod in the mesh that no selector of pods names.
+fn unknown_pod(cluster: &Cluster<'_>, namespace: &Arc<str>) -> Compiled {
     let domain = cluster.input.context.trust_domain.unwrap_or("cluster.local");
     let pod = PodEndpoint {
         addresses: if cluster.index.is_for_cilium() { Vec::new() } else { vec![STRANGER] },
-        identity: Some(format!("{domain}/ns/-/sa/-").into()),
+        identity: Some(format!("{domain}/ns/{namespace}/sa/-").into()),
         traits: PodTraits {
             account: Some("-".into()),
             account_labels: Some(Labels::default()),
             mesh: Some(MeshMode::Sidecar),
             ..PodTraits::default()
         },
-        ..cluster.index.pod_in(&"-".into())
+        ..cluster.index.pod_in(namespace)
     };
-    [Endpoint::Pod(pod), Endpoint::Address(STRANGER)].map(|endpoint| cluster.compile(endpoint))
+    cluster.compile(Endpoint::Pod(pod))
 }
 
 fn posture(
@@ -139,9 +143,18 @@ fn posture(
         strangers.each_ref().map(|peer| cluster.decide(direction, (pod, peer), UNUSUAL_PORT));
     let is_enforced =
         cluster.no_enforcer.is_none() || in_force().any(|policy| policy.tier.layer == Layer::Mesh);
+    let is_open_in_namespace = || {
+        let neighbor = pod.endpoint.as_pod().map(|own| unknown_pod(cluster, &own.namespace));
+        let verdict = neighbor.map(|peer| cluster.decide(direction, (pod, &peer), UNUSUAL_PORT));
+        matches!(verdict, Some(Verdict::Allowed(inside)) if inside.reason == DecisionReason::Default)
+    };
     let enforced = match &verdicts {
         _ if !is_enforced => Posture::Open,
         [_, Verdict::Allowed(outside)] if matches!(outside.reason, DecisionReason::Rule(_)) => {
+            Posture::Open
+        }
+        [Verdict::Denied(_), Verdict::Allowed(_)] => Posture::Open,
+        [Verdict::Denied(_), _] if in_force().next().is_none() && is_open_in_namespace() => {
             Posture::Open
         }
         [Verdict::Denied(_), _] => Posture::Protected,
@@ -172,7 +185,10 @@ fn next_step(
     let resource: Option<&&Resource> = resources.max_by_key(|resource| resource.mode().is_some());
     let stored = |verb: &str, more: &[&str]| {
         let words = [&[verb, &workload, "-n", namespace, "--direction", side], more].concat();
-        command(&words, &[&input.store_flags])
+        // Without the objects, the preflight would leave out the checks that need them.
+        let state =
+            if verb == "promote" { object_flags(input, "--cluster-state") } else { Vec::new() };
+        command(&words, &[&input.store_flags, &state])
     };
     let is_selected = || {
         cluster
@@ -209,8 +225,7 @@ fn next_step(
             (WITHOUT_PROPOSAL + 1, format!("{side} has policies that leave it open"), command)
         }
         Some((Some(Mode::Protect), _)) | None => {
-            let as_manifests = |flag: &String| flag.replace("--cluster-state", "-f");
-            let mut flags: Vec<String> = input.object_flags.iter().map(as_manifests).collect();
+            let mut flags = object_flags(input, "-f");
             if flags.is_empty() {
                 flags.clone_from(&input.store_flags);
             } else if cluster.index.enforcer(None, Backend::Kubernetes) == Enforcer::Unknown {
@@ -225,4 +240,10 @@ fn next_step(
         }
     };
     Some(NextStep { workload, reason, command, rank })
+}
+
+/// The files of objects, each after `flag`.
+fn object_flags(input: &Input<'_>, flag: &str) -> Vec<String> {
+    let files = input.object_flags.iter().skip(1).step_by(2);
+    files.flat_map(|file| [flag.to_owned(), file.clone()]).collect()
 }

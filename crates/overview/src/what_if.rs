@@ -10,7 +10,7 @@ use netenf_objects::Index;
 use netenf_policy::{DecisionReason, Direction, ExplainedDecision, Policy, Protocol};
 
 use crate::cluster::{Cluster, only_namespace, workload_of};
-use crate::dns::Dns;
+use crate::dns::{Dns, unlisted_name};
 use crate::input::Input;
 use crate::rule::{self, DNS_PORTS};
 use crate::traffic::{declared_edges, unknown_address};
@@ -24,7 +24,7 @@ pub struct Denial {
     pub reason: String,
 }
 
-/// A connection that the objects declare, and that was not recorded.
+/// A connection that the objects declare.
 #[derive(Debug, Clone)]
 pub struct Declared {
     /// Its ends and its port. An address beside a domain name only stands in for the real one.
@@ -66,17 +66,16 @@ pub fn denials(
     monitor.verdicts(index, &edges.iter().collect::<Vec<_>>()).iter().map(denial).collect()
 }
 
-/// The declared connections without a recorded one, and the lookups that they need. The numbers
-/// depend only on [`Input::declared`].
+/// The declared connections, and the lookups that they need. Of one that was recorded, only the name
+/// is judged. The numbers depend only on [`Input::declared`].
 pub fn declared(input: &Input<'_>) -> BTreeMap<usize, Declared> {
     if input.declared.is_empty() {
         return BTreeMap::new();
     }
     let cluster = Cluster::new(input);
     let recorded: HashSet<_> = input.edges.iter().flat_map(keys).collect();
-    let edges: Vec<(usize, ObservedEdge)> = declared_edges(&cluster)
-        .filter(|(_, edge)| !keys(edge).any(|key| recorded.contains(&key)))
-        .collect();
+    let (seen, edges): (Vec<_>, Vec<_>) = declared_edges(&cluster)
+        .partition(|(_, edge)| keys(edge).any(|key| recorded.contains(&key)));
     let borrowed: Vec<&ObservedEdge> = edges.iter().map(|(_, edge)| edge).collect();
     let verdicts = cluster.monitor.verdicts(cluster.index, &borrowed);
     let judged = edges.into_iter().zip(verdicts).map(|((position, edge), verdict)| {
@@ -88,10 +87,21 @@ pub fn declared(input: &Input<'_>) -> BTreeMap<usize, Declared> {
         } else {
             Some(Denial { is_certain: false, reason: unknown_address::DOUBT.to_owned() })
         };
+        (position, edge, denial, candidates)
+    });
+    let seen = seen.into_iter().map(|(position, edge)| (position, edge, None, Vec::new()));
+    let all = judged.chain(seen).map(|(position, edge, denial, candidates)| {
+        let denial = denial.or_else(|| {
+            let reason = format!(
+                "no DNS rule of Cilium allows looking up {}",
+                unlisted_name(&cluster, &edge)?
+            );
+            Some(Denial { is_certain: false, reason })
+        });
         let place = input.declared[position].place.clone();
         (position, Declared { edge, place, denial, candidates })
     });
-    judged.chain(lookups(&cluster)).collect()
+    all.chain(lookups(&cluster)).collect()
 }
 
 /// A lookup for each client of a declared connection, unless its lookups were recorded. They are

@@ -41,6 +41,7 @@ impl Args {
         let was_denied = what_if::denials(&before.index, &old_policies, &inventory.traffic.edges);
         let was_declared = inventory.evaluate(&before, what_if::declared);
         let ignored_before = before.ignored().len();
+        let problems_before = before.diagnostics().to_vec();
         drop(before);
         let has_namespace = inventory.check_namespace();
         inventory.apply(&self.draft)?;
@@ -104,9 +105,11 @@ impl Args {
         })?;
         let is_same =
             effect.denied.is_empty() && effect.declared.is_empty() && effect.allowed.is_empty();
-        if is_same && after.ignored().len() > ignored_before {
+        let has_new_problem = after.ignored().len() > ignored_before
+            || after.diagnostics().iter().any(|problem| !problems_before.contains(problem));
+        if is_same && has_new_problem {
             return Err(CommandError::failed(
-                "a policy of the draft is not evaluated in full, so it may deny more",
+                "the draft is not evaluated as it is written, so the result may be wrong",
             )
             .with_hint("see the warning about it above"));
         }

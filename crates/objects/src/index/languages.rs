@@ -8,7 +8,9 @@ use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
 
 use netenf_learn::ClusterLookup as _;
-use netenf_policy::{Condition, Labels, Policy, Port, PortMatch, PortRange, Property};
+use netenf_policy::{
+    Condition, Endpoint, Labels, NameGlob, Policy, Port, PortMatch, PortRange, Property,
+};
 use serde_json::Value;
 
 use super::apply::object_key;
@@ -86,6 +88,11 @@ impl Index {
     /// pod, so that a pod can stand for a node.
     pub fn node_policies(&self) -> &[(Condition, Arc<Policy>)] {
         &self.translation().node_policies
+    }
+
+    /// The names that Cilium's DNS rules let a pod look up; none if it has no such rules.
+    pub fn allowed_lookups(&self, pod: &Endpoint) -> Vec<&NameGlob> {
+        self.translation().dns_rules.names_of(pod)
     }
 
     /// Whether a policy is for waypoints.

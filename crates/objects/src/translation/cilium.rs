@@ -23,7 +23,7 @@ mod rule;
 mod selector;
 mod settings;
 
-use dns::DnsRules;
+pub(super) use dns::DnsRules;
 pub(super) use settings::Settings;
 
 /// Denials, and then permissions that do not isolate.
@@ -91,6 +91,9 @@ pub(super) fn translate(
     output.diagnostics.extend(settings.diagnostics());
     for document in policies.into_iter().filter(|_| settings.is_enforcing()) {
         output.add(document, |findings| read(document, &context, findings));
+    }
+    if settings.is_enforcing() {
+        output.dns_rules = context.dns;
     }
     add_defaults(&settings, output);
     output.dialect = Dialect::Cilium(settings);

@@ -34,6 +34,7 @@ pub(crate) struct Translation {
     pub(crate) unevaluated: Vec<UnsupportedPolicy>,
     /// The pods whose policies also decide about connections from their own nodes.
     pub(crate) restricting_own_node: Vec<Condition>,
+    pub(crate) dns_rules: cilium::DnsRules,
     /// Whether a policy is for waypoints.
     pub(crate) has_waypoint_policies: bool,
     pub(crate) answers: Answers,

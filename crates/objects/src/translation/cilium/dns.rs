@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use netenf_policy::{Condition, NameGlob, Peer};
+use netenf_policy::{Condition, Endpoint, NameGlob, Peer, Truth};
 
 use super::peer::Peers;
 use super::{Settings, Translator, selector, specs};
@@ -12,8 +12,8 @@ use crate::translation::field::{Field, Problem};
 use crate::translation::{PolicyDocument, condition};
 
 /// The pods that have DNS rules: by the namespace of the policy, and by the sorted names that they allow.
-#[derive(Default)]
-pub(super) struct DnsRules(BTreeMap<Option<Arc<str>>, PodsByNames>);
+#[derive(Debug, Default)]
+pub(crate) struct DnsRules(BTreeMap<Option<Arc<str>>, PodsByNames>);
 
 type PodsByNames = BTreeMap<Vec<NameGlob>, Vec<Condition>>;
 
@@ -39,6 +39,13 @@ impl DnsRules {
                     .push(subject);
             }
         }
+    }
+
+    /// The names that a pod's DNS rules allow; none if it has no such rules.
+    pub(crate) fn names_of(&self, pod: &Endpoint) -> Vec<&NameGlob> {
+        let rules = self.reaching(pod.as_pod().map(|pod| &*pod.namespace));
+        let selects = |subject: &Condition| subject.evaluate(pod) == Truth::Yes;
+        rules.filter(|(_, pods)| pods.iter().any(selects)).flat_map(|(names, _)| names).collect()
     }
 
     /// The rules that may apply to the pods of a policy of this namespace.
