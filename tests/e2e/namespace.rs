@@ -1,5 +1,9 @@
 //! A namespace of one test, with workloads that make real connections.
 
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::thread::{self, ThreadId};
+
 use netenf_testkit::cluster::Cluster;
 use netenf_testkit::cluster::image::AGNHOST;
 use serde_json::{Value, json};
@@ -42,8 +46,13 @@ pub(crate) fn connect_once(target: &str) -> String {
 // === impl Namespace ===
 
 impl Namespace {
-    /// Creates a namespace, after an earlier one of that name is gone.
+    /// Creates a namespace, after an earlier one of that name is gone. No other test may use the
+    /// name, since a flow source that starts later still reports the earlier connections.
     pub(crate) fn create(name: &str) -> Self {
+        static OWNERS: Mutex<BTreeMap<String, ThreadId>> = Mutex::new(BTreeMap::new());
+        let test = thread::current().id();
+        let owner = *OWNERS.lock().unwrap().entry(name.to_owned()).or_insert(test);
+        assert_eq!(owner, test, "another test uses the namespace {name}");
         kubectl(&format!("delete namespace {name} --ignore-not-found --timeout=3m"));
         kubectl(&format!("create namespace {name}"));
         let namespace = Self { name: name.to_owned() };

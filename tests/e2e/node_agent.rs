@@ -56,9 +56,9 @@ fn the_chart_runs_the_whole_loop_with_the_provider_node() {
     let capabilities = items(&agents["items"]).map(|it| Agent::of(it).process_status("CapEff"));
     assert_eq!(capabilities.collect::<Vec<_>>(), ["0000000000001000"; 2], "only NET_ADMIN");
 
-    let shop = Namespace::create("node");
+    let shop = Namespace::create("provider");
     make_traffic(&shop);
-    await_equal(|| shop.proposals(), &expected("node"));
+    await_equal(|| shop.proposals(), &expected("provider"));
     shop.promote(POLICY);
     Background::start(Cluster::shared().admin().plugin("violations"))
         .ends(0, &["do not see what protect mode blocks"]);
