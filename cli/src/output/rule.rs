@@ -1,12 +1,9 @@
 //! Peers and ports of policy rules as text.
 
 use netenf_policy::{
-    Condition, Entity, MeshMode, Namespaces, Operator, Peer, PodSet, Port, PortMatch, PortRange,
-    Property, Rule, Selector, ValueTest,
+    Condition, Entity, MeshMode, NAMESPACE_NAME, Namespaces, Operator, Peer, PodSet, Port,
+    PortMatch, PortRange, Property, Rule, Selector, ValueTest,
 };
-
-/// The label with the name of a namespace.
-const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";
 
 const UNKNOWN: &str = "unsupported";
 

@@ -22,5 +22,6 @@ pub mod translation;
 pub use enforcer::Enforcer;
 pub use index::{EngineFeed, Index, ObjectNames};
 pub use netenf_policy::ExtendedSupport;
-pub use object::{Diagnostic, NAMESPACE_NAME, Object};
+pub use netenf_policy::NAMESPACE_NAME;
+pub use object::{Diagnostic, Object};
 pub use plugin::{Language, Plugin};

@@ -22,9 +22,6 @@ pub use reader::{
     Detail, Entry, MAX_OBJECT, RawEntry, from_block_yaml, read_documents, read_objects,
 };
 
-/// The label that Kubernetes sets on every namespace; its value is the namespace's name.
-pub const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";
-
 /// An object of a cluster.
 #[derive(Debug, Clone, PartialEq)]
 #[expect(

@@ -11,7 +11,7 @@ use netenf_analysis::query::qualified_name;
 use netenf_api::Backend;
 use netenf_learn::proposal::Peer;
 use netenf_learn::{ClusterLookup as _, Workload, label};
-use netenf_objects::{Enforcer, Index, NAMESPACE_NAME};
+use netenf_objects::{Enforcer, Index};
 use netenf_policy::{
     CompiledEndpoint, Connection, Direction, DomainCache, Endpoint, Engine, ExplainedDecision,
     Layer, Namespaces, PodEndpoint, PodSet, Policies, Policy, Protocol, Selector, Transport,
@@ -67,14 +67,6 @@ pub(crate) enum Verdict {
 /// The workload of a recorded peer.
 pub(crate) fn workload_of(peer: &Peer) -> Option<Workload> {
     Some(Workload::new(peer.namespace.clone()?, peer.kind.clone()?, peer.name.clone()?))
-}
-
-/// The one namespace that a set of pods can be in, if it names one.
-pub(crate) fn only_namespace(pods: &PodSet) -> Option<&str> {
-    match &pods.namespaces {
-        Namespaces::Named(name) => Some(name),
-        Namespaces::Labels(selector) => selector.labels.value(NAMESPACE_NAME),
-    }
 }
 
 impl<'a> Cluster<'a> {
@@ -142,7 +134,7 @@ impl<'a> Cluster<'a> {
         let by_label = pods.pods.labels.iter().map(|(key, value)| {
             self.by_label.get(&(key.to_owned(), value.to_owned())).map_or(&[][..], Vec::as_slice)
         });
-        let lists = by_label.chain(only_namespace(pods).map(|name| self.in_namespace(name)));
+        let lists = by_label.chain(pods.only_namespace().map(|name| self.in_namespace(name)));
         let matches = |position: &usize| {
             self.members[*position].selectable().any(|pod| pods.contains(pod.selectable()))
         };

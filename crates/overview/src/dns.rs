@@ -8,7 +8,7 @@ use netenf_policy::{
     PodEndpoint, PodSet, Policy, Protocol, Rule, Selector,
 };
 
-use crate::cluster::{Cluster, Compiled, Verdict, only_namespace, workload_of};
+use crate::cluster::{Cluster, Compiled, Verdict, workload_of};
 use crate::input::Completeness;
 use crate::rule::{DNS_PORTS, has_dns_port};
 
@@ -122,8 +122,8 @@ pub(crate) fn unlisted_name(cluster: &Cluster<'_>, edge: &ObservedEdge) -> Optio
     };
     // The edge does not say which Service the client calls.
     let domain = format!("{namespace}.svc.cluster.local");
-    let mut services = cluster.index.services().filter(|(own, _)| *own == namespace);
-    let has_service = services.any(|(_, name)| is_allowed(&format!("{name}.{domain}")));
+    let mut services = cluster.index.services_in(namespace);
+    let has_service = services.any(|name| is_allowed(&format!("{name}.{domain}")));
     (!has_service).then(|| format!("names in {domain}"))
 }
 
@@ -137,12 +137,13 @@ pub(crate) fn accepting(policy: &Policy) -> impl Iterator<Item = &Rule> {
 fn may_allow(cluster: &Cluster<'_>, rule: &Rule, dns: &Dns) -> bool {
     let may_be_server = |peer: &Peer| match peer {
         Peer::Pods(pods) => {
-            let is_elsewhere = only_namespace(pods)
+            let is_elsewhere = pods
+                .only_namespace()
                 .is_none_or(|name| name.contains("dns") || name == "kube-system");
             let is_cache = pods.pods.labels.iter().any(|(_, value)| value.contains("local-dns"));
             let is_absent = !is_elsewhere
                 && cluster.input.completeness != Completeness::WithOperator
-                && only_namespace(pods).is_some_and(|name| cluster.knows(name))
+                && pods.only_namespace().is_some_and(|name| cluster.knows(name))
                 && cluster.select(pods).is_empty();
             is_cache || (!dns.is_known && !is_absent && (rule.ports.is_some() || is_elsewhere))
         }

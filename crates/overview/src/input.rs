@@ -44,10 +44,18 @@ pub struct Input<'a> {
     pub declared: &'a [DeclaredConnection],
     /// The flags that name the store in a suggested command.
     pub store_flags: Vec<String>,
-    /// The flags that name the files of objects in a suggested command, each followed by its file.
-    pub object_flags: Vec<String>,
+    /// The files of objects, each with the flag that names it in a suggested command.
+    pub object_files: Vec<(&'static str, String)>,
     /// Describes a peer of a rule.
     pub describe: fn(&Peer) -> String,
+}
+
+impl Input<'_> {
+    /// The files of objects for a suggested command, each after `flag` or else after its own.
+    pub(crate) fn object_flags(&self, flag: Option<&str>) -> Vec<String> {
+        let words = self.object_files.iter().flat_map(|(own, file)| [flag.unwrap_or(own), file]);
+        words.map(str::to_owned).collect()
+    }
 }
 
 /// How much of a cluster is known, and so whether a selector without a match is a fault.

@@ -13,7 +13,8 @@ use netenf_learn::ClusterLookup as _;
 use netenf_learn::wording::pluralize;
 use netenf_objects::Enforcer;
 use netenf_policy::{
-    DecisionReason, Direction, Endpoint, Labels, Layer, MeshMode, PodEndpoint, PodTraits, Protocol,
+    DEFAULT_TRUST_DOMAIN, DecisionReason, Direction, Endpoint, Labels, Layer, MeshMode,
+    PodEndpoint, PodTraits, Protocol,
 };
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::render;
@@ -95,7 +96,7 @@ pub(crate) fn explain_command(cluster: &Cluster<'_>, member: &Member<'_>) -> Str
     let verb: &[&str] = if is_operand { &["audit"] } else { &["explain", &workload] };
     command(
         &[verb, &["-n", &member.id.namespace]].concat(),
-        &[&input.store_flags, &input.object_flags],
+        &[&input.store_flags, &input.object_flags(None)],
     )
 }
 
@@ -113,7 +114,7 @@ fn count(postures: impl Iterator<Item = Posture>) -> Counts {
 
 /// A pod in the mesh that no selector of pods names.
 fn unknown_pod(cluster: &Cluster<'_>, namespace: &Arc<str>) -> Compiled {
-    let domain = cluster.input.context.trust_domain.unwrap_or("cluster.local");
+    let domain = cluster.input.context.trust_domain.unwrap_or(DEFAULT_TRUST_DOMAIN);
     let pod = PodEndpoint {
         addresses: if cluster.index.is_for_cilium() { Vec::new() } else { vec![STRANGER] },
         identity: Some(format!("{domain}/ns/{namespace}/sa/-").into()),
@@ -186,8 +187,11 @@ fn next_step(
     let stored = |verb: &str, more: &[&str]| {
         let words = [&[verb, &workload, "-n", namespace, "--direction", side], more].concat();
         // Without the objects, the preflight would leave out the checks that need them.
-        let state =
-            if verb == "promote" { object_flags(input, "--cluster-state") } else { Vec::new() };
+        let state = if verb == "promote" {
+            input.object_flags(Some("--cluster-state"))
+        } else {
+            Vec::new()
+        };
         command(&words, &[&input.store_flags, &state])
     };
     let is_selected = || {
@@ -225,7 +229,7 @@ fn next_step(
             (WITHOUT_PROPOSAL + 1, format!("{side} has policies that leave it open"), command)
         }
         Some((Some(Mode::Protect), _)) | None => {
-            let mut flags = object_flags(input, "-f");
+            let mut flags = input.object_flags(Some("-f"));
             if flags.is_empty() {
                 flags.clone_from(&input.store_flags);
             } else if cluster.index.enforcer(None, Backend::Kubernetes) == Enforcer::Unknown {
@@ -240,10 +244,4 @@ fn next_step(
         }
     };
     Some(NextStep { workload, reason, command, rank })
-}
-
-/// The files of objects, each after `flag`.
-fn object_flags(input: &Input<'_>, flag: &str) -> Vec<String> {
-    let files = input.object_flags.iter().skip(1).step_by(2);
-    files.flat_map(|file| [flag.to_owned(), file.clone()]).collect()
 }

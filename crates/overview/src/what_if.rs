@@ -9,7 +9,7 @@ use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
 use netenf_objects::Index;
 use netenf_policy::{DecisionReason, Direction, ExplainedDecision, Policy, Protocol};
 
-use crate::cluster::{Cluster, only_namespace, workload_of};
+use crate::cluster::{Cluster, workload_of};
 use crate::dns::{Dns, unlisted_name};
 use crate::input::Input;
 use crate::rule::{self, DNS_PORTS};
@@ -112,7 +112,7 @@ fn lookups(cluster: &Cluster<'_>) -> Vec<(usize, Declared)> {
     let mut done: HashSet<_> = recorded.filter_map(|edge| workload_of(&edge.source.peer)).collect();
     let server = Peer {
         kind: Some("Service".into()),
-        namespace: only_namespace(&dns.pods).map(Into::into),
+        namespace: dns.pods.only_namespace().map(Into::into),
         name: Some("dns".into()),
         ..Peer::default()
     };

@@ -108,5 +108,5 @@ impl Cluster {
 
 /// The label that the API server adds to every namespace.
 fn default_labels(namespace: &str) -> Labels {
-    [("kubernetes.io/metadata.name", namespace)].into_iter().collect()
+    [(crate::NAMESPACE_NAME, namespace)].into_iter().collect()
 }

@@ -2,6 +2,9 @@
 
 use std::sync::Arc;
 
+/// The trust domain of a mesh that has no other. In a principal, it also stands for the mesh's own.
+pub const DEFAULT_TRUST_DOMAIN: &str = "cluster.local";
+
 /// A SPIFFE identity without `spiffe://`, or a pattern of them: `prefix*`, `*suffix` or `*`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Principal(pub Arc<str>);

@@ -67,6 +67,14 @@ impl Peer {
         lists.into_iter().flatten().chain(in_condition).copied()
     }
 
+    /// The selectors of nodes that it has, also in its condition.
+    pub fn node_selectors(&self) -> impl Iterator<Item = &Selector> {
+        let own = if let Self::Nodes(selector) = self { Some(selector) } else { None };
+        own.into_iter().chain(self.conditions().filter_map(|leaf| {
+            if let Condition::Nodes(selector) = leaf { Some(selector) } else { None }
+        }))
+    }
+
     /// The parts of its condition, if it has one.
     pub fn conditions(&self) -> impl Iterator<Item = &Condition> {
         let condition = if let Self::Matching(condition) = self { Some(condition) } else { None };

@@ -5,6 +5,9 @@ use std::sync::Arc;
 use crate::label::Labels;
 use crate::selector::Selector;
 
+/// The label that Kubernetes sets on every namespace; its value is the namespace's name.
+pub const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";
+
 /// Selects pods by their namespace and labels. Host-network pods are never selected.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct PodSet {
@@ -43,6 +46,14 @@ impl PodSet {
     /// The pods that `pods` selects, in the namespaces that `namespaces` selects.
     pub fn by_labels(namespaces: Selector, pods: Selector) -> Self {
         Self { namespaces: Namespaces::Labels(namespaces), pods }
+    }
+
+    /// The only namespace that its pods can be in, if it names one.
+    pub fn only_namespace(&self) -> Option<&str> {
+        match &self.namespaces {
+            Namespaces::Named(name) => Some(name),
+            Namespaces::Labels(selector) => selector.labels.value(NAMESPACE_NAME),
+        }
     }
 
     /// Whether the set contains a pod.

@@ -41,18 +41,13 @@ impl Args {
         let was_denied = what_if::denials(&before.index, &old_policies, &inventory.traffic.edges);
         let was_declared = inventory.evaluate(&before, what_if::declared);
         let ignored_before = before.ignored().len();
-        let problems_before = before.diagnostics().to_vec();
+        let problems_before: BTreeSet<_> = before.diagnostics().iter().cloned().collect();
         drop(before);
         let has_namespace = inventory.check_namespace();
         inventory.apply(&self.draft)?;
         let (after, edges) = (inventory.policies(), &inventory.traffic.edges);
         let mut seen = BTreeSet::new();
-        report_diagnostics(
-            after
-                .diagnostics()
-                .iter()
-                .filter(|problem| seen.insert((&problem.location, &problem.message))),
-        );
+        report_diagnostics(after.diagnostics().iter().filter(|problem| seen.insert(*problem)));
         inventory.warnings().for_each(|text| report(&escaped(&format!("warning: {text}"))));
         let mut new: BTreeMap<_, _> = old.iter().cloned().collect();
         new.extend(after.query_context(global).workloads_with_endpoints());

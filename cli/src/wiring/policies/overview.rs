@@ -202,14 +202,18 @@ impl Inventory {
             denials: &self.denials,
             declared: &self.declared.connections,
             store_flags: match self.global.folder() {
-                Some(folder) => flags("--dir", &[folder.into()]),
+                Some(folder) => vec!["--dir".to_owned(), folder.display().to_string()],
                 None => self.global.store_flags(),
             },
-            object_flags: [
-                flags("--cluster-state", &self.input.cluster_state),
-                flags("-f", &self.input.filename),
+            object_files: [
+                ("--cluster-state", &self.input.cluster_state),
+                ("-f", &self.input.filename),
             ]
-            .concat(),
+            .into_iter()
+            .flat_map(|(flag, paths)| {
+                paths.iter().map(move |path| (flag, path.display().to_string()))
+            })
+            .collect(),
             describe: |peer: &Peer| {
                 output::peers(&Rule::accept(Some(vec![peer.clone()]), None)).concat()
             },
@@ -344,8 +348,4 @@ fn may_create_pods(object: &Object) -> bool {
             && has(&rule["resources"], &resources)
             && has(&rule["apiGroups"], &["", "apps", "batch"])
     })
-}
-
-fn flags(flag: &str, paths: &[PathBuf]) -> Vec<String> {
-    paths.iter().flat_map(|path| [flag.to_owned(), path.display().to_string()]).collect()
 }

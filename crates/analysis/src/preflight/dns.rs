@@ -122,10 +122,7 @@ fn dns_pod(namespace: Arc<str>, labels: netenf_policy::Labels, port: u16) -> End
 /// Whether a rule allows the UDP port to all pods of that namespace, or singles out that port for
 /// some of them. Which pods are DNS servers is not known.
 fn names_namespace(policy: &Policy, namespace: &str, port: u16) -> bool {
-    let is_named = |pods: &PodSet| match &pods.namespaces {
-        Namespaces::Named(name) => **name == *namespace,
-        Namespaces::Labels(selector) => selector.labels.value(NAMESPACE_NAME) == Some(namespace),
-    };
+    let is_named = |pods: &PodSet| pods.only_namespace() == Some(namespace);
     policy.egress.iter().flatten().any(|rule| {
         let allows = |port| rule.transports(&[]).contains(Transport::Port(UDP, port));
         let is_singled_out = !allows(port.wrapping_sub(1)) && !allows(port.wrapping_add(1));

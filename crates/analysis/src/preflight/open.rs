@@ -12,8 +12,8 @@ use std::sync::{Arc, LazyLock};
 use netenf_objects::Index;
 use netenf_policy::peer::PodLabels;
 use netenf_policy::{
-    Action, Condition, Direction, Endpoint, Layer, Peer, PodEndpoint, PodSet, Policy, PolicyObject,
-    Selector, TransportSet,
+    Action, Direction, Endpoint, Layer, Peer, PodEndpoint, PodSet, Policy, PolicyObject, Selector,
+    TransportSet,
 };
 use netenf_proposals::text::transports_text;
 
@@ -141,7 +141,7 @@ impl<'a> OtherPolicies<'a> {
         }
         let rules = policy.rules(direction).unwrap_or_default();
         let accepts = rules.iter().any(|rule| rule.action == Action::Accept);
-        let nodes = allowed_peers(&policy, direction).flat_map(node_selectors);
+        let nodes = allowed_peers(&policy, direction).flat_map(Peer::node_selectors);
         let nodes = nodes.map(|selector| self.other_node(selector)).collect();
         Candidates { policy, direction, accepts, addresses, nodes, namespaces }
     }
@@ -210,13 +210,6 @@ impl<'a> OtherPolicies<'a> {
 fn allowed_peers(policy: &Policy, direction: Direction) -> impl Iterator<Item = &Peer> {
     let rules = policy.rules(direction).into_iter().flatten();
     rules.filter(|rule| rule.action != Action::Deny).flat_map(|rule| &rule.peers)
-}
-
-fn node_selectors(peer: &Peer) -> impl Iterator<Item = &Selector> {
-    let own = if let Peer::Nodes(selector) = peer { Some(selector) } else { None };
-    own.into_iter().chain(peer.conditions().filter_map(|leaf| {
-        if let Condition::Nodes(selector) = leaf { Some(selector) } else { None }
-    }))
 }
 
 /// The pods that the rules name; a condition may name any. Those of denials count too: the labels of

@@ -9,7 +9,6 @@ use netenf_policy::{Direction, Labels, Peer, PodEndpoint, PodSet, Policy, Select
 use netenf_proposals::lifecycle::{MatchedEvidence, Resource, rules_with_evidence};
 
 use super::cluster::warning;
-use super::workload::single_namespace;
 use super::{Check, CheckName, expected, find_missed_pods, network_policy};
 use crate::query::qualified_name;
 
@@ -75,7 +74,7 @@ fn without_pods(index: &Index, object: &Resource, policy: &Policy) -> Vec<String
     let own =
         ("the policy", &policy.subject, target.is_some_and(|kind| SHORT_LIVED.contains(&kind)));
     let found = [own].into_iter().chain(peers).filter_map(|(what, set, is_short_lived)| {
-        let (namespace, selector) = (Arc::from(single_namespace(set)?), &set.pods);
+        let (namespace, selector) = (Arc::from(set.only_namespace()?), &set.pods);
         // The objects may be of other namespaces only.
         index.workload_labels(&namespace).next()?;
         if selector.is_empty()

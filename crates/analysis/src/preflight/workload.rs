@@ -5,7 +5,7 @@ use std::ops::Bound::{Included, Unbounded};
 use std::sync::Arc;
 
 use netenf_learn::{ClusterLookup as _, Workload};
-use netenf_objects::{Index, NAMESPACE_NAME};
+use netenf_objects::Index;
 use netenf_policy::{Labels, Namespaces, PodSet};
 
 /// All workloads, by namespace, with the labels of the namespace.
@@ -23,14 +23,6 @@ pub(super) struct KnownWorkload<'a> {
     pub(super) is_ambient: bool,
     /// The namespace of Linkerd's control plane, if its pods have the proxy.
     pub(super) linkerd: Option<Arc<str>>,
-}
-
-/// The name of the only namespace that `set` can have pods of.
-pub(super) fn single_namespace(set: &PodSet) -> Option<&str> {
-    match &set.namespaces {
-        Namespaces::Named(name) => Some(name),
-        Namespaces::Labels(selector) => selector.labels.value(NAMESPACE_NAME),
-    }
 }
 
 impl<'a> Workloads<'a> {
@@ -62,7 +54,7 @@ impl<'a> Workloads<'a> {
 
     /// The workloads that would be in `set` if none was on the host's network.
     pub(super) fn selected(&self, set: &PodSet) -> impl Iterator<Item = &KnownWorkload<'a>> {
-        let only = single_namespace(set).map_or(Unbounded, Included);
+        let only = set.only_namespace().map_or(Unbounded, Included);
         let namespaces = self.0.range::<str, _>((only, only));
         let namespaces = namespaces.filter(move |(_, (labels, _))| match &set.namespaces {
             Namespaces::Named(_) => true,

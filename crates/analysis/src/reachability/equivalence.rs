@@ -73,13 +73,7 @@ enum Relation<'e> {
 /// All node selectors in the policies.
 pub(super) fn node_selectors(policies: &[Arc<Policy>]) -> BTreeSet<Selector> {
     let peers = policies.iter().flat_map(|policy| policy.all_peers());
-    let selectors = peers
-        .filter_map(|peer| if let Peer::Nodes(selector) = peer { Some(selector) } else { None });
-    let leaves = policies.iter().flat_map(|policy| policy.conditions());
-    let in_conditions = leaves.filter_map(|leaf| {
-        if let Condition::Nodes(selector) = leaf { Some(selector) } else { None }
-    });
-    selectors.chain(in_conditions).cloned().collect()
+    peers.flat_map(Peer::node_selectors).cloned().collect()
 }
 
 /// Pairs of endpoints that represent all others.

@@ -4,10 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use netenf_policy::{Condition, Layer, Peer, Policy, Principal};
-
-/// The trust domain of a mesh that has no other.
-const DEFAULT_TRUST_DOMAIN: &str = "cluster.local";
+use netenf_policy::{Condition, DEFAULT_TRUST_DOMAIN, Layer, Peer, Policy, Principal};
 
 /// The trust domain of the mesh; `None` if none of the policies is for a mesh.
 ///

@@ -106,6 +106,12 @@ impl Index {
         self.services.keys().map(|(namespace, name)| (&**namespace, &**name))
     }
 
+    /// The names of the services of a namespace, sorted.
+    pub fn services_in(&self, namespace: &str) -> impl Iterator<Item = &str> {
+        let keys = self.services.range((Arc::from(namespace), Arc::from(""))..).map(|(key, _)| key);
+        keys.take_while(move |(own, _)| **own == *namespace).map(|(_, name)| &**name)
+    }
+
     /// The addresses of a service in the cluster.
     pub fn service_addresses(&self, namespace: &str, name: &str) -> Vec<IpAddr> {
         let service = self.services.get(&(namespace.into(), name.into()));

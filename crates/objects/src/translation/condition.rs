@@ -4,12 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use netenf_policy::{
-    Condition, Entity, Namespaces, Operator, Peer, PodSet, Policy, PolicyObject, Port, PortMatch,
-    PortRange, Property, Protocol, Requirement, Selector, Tier, TransportSet, ValueTest,
+    Condition, Entity, NAMESPACE_NAME, Namespaces, Operator, Peer, PodSet, Policy, PolicyObject,
+    Port, PortMatch, PortRange, Property, Protocol, Requirement, Selector, Tier, TransportSet,
+    ValueTest,
 };
-
-/// The label with the name of a namespace.
-const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";
 
 /// Holds for every pod.
 pub(super) fn any_pod() -> Condition {

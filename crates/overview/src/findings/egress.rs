@@ -10,7 +10,7 @@ use netenf_policy::{
 };
 
 use super::Audit;
-use crate::cluster::{Compiled, Verdict, only_namespace};
+use crate::cluster::{Compiled, Verdict};
 use crate::dns::{Dns, accepting};
 use crate::report::{Check, Severity};
 use crate::rule::{self, Breadth, WrittenRule, has_dns_port};
@@ -36,7 +36,7 @@ fn stand_ins(audit: &Audit<'_>) -> Vec<Compiled> {
     let cluster = audit.cluster;
     let stand_in = |policy: &Policy| {
         let namespace =
-            only_namespace(&policy.subject).filter(|name| cluster.in_namespace(name).is_empty())?;
+            policy.subject.only_namespace().filter(|name| cluster.in_namespace(name).is_empty())?;
         let labels = policy.subject.pods.labels.clone();
         let pod = PodEndpoint { labels, ..cluster.index.pod_in(&namespace.into()) };
         Some(cluster.compile(Endpoint::Pod(cluster.index.with_traits(pod, None))))
@@ -101,7 +101,7 @@ fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
                 ),
             )
         };
-        let namespace = only_namespace(&dns.pods).unwrap_or_default();
+        let namespace = dns.pods.only_namespace().unwrap_or_default();
         let peer = rule::pods_peer(object.namespace.as_deref(), namespace, &dns.pods.pods);
         let ports = [Protocol::Udp, Protocol::Tcp].map(|protocol| (protocol, dns.port));
         let fix = format!("allow UDP and TCP port {} to the DNS pods in {namespace}", dns.port);

@@ -6,16 +6,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use netenf_learn::wording::pluralize;
-use netenf_policy::{Condition, Layer, Peer, Principal, Property, ValueTest};
+use netenf_policy::{Condition, DEFAULT_TRUST_DOMAIN, Layer, Peer, Principal, Property, ValueTest};
 
 use super::Audit;
 use super::selectors::{Outcome, mistyped};
 use crate::cluster::Cluster;
 use crate::input::Completeness;
 use crate::report::{Check, Severity};
-
-/// In a principal, this also stands for the trust domain of the mesh.
-const DEFAULT_TRUST_DOMAIN: &str = "cluster.local";
 
 const FIX: &str =
     "correct it, or accept the finding if the client is in another cluster or on a virtual machine";

@@ -12,7 +12,7 @@ use netenf_policy::{
 };
 
 use super::Audit;
-use crate::cluster::{Cluster, only_namespace};
+use crate::cluster::Cluster;
 use crate::input::Completeness;
 use crate::report::{Check, Severity};
 use crate::rule::WrittenRule;
@@ -59,7 +59,9 @@ pub(super) fn check(audit: &mut Audit<'_>) {
 pub(super) fn judge_subject(cluster: &Cluster<'_>, policy: &Policy) -> Outcome {
     // A policy for all pods of a namespace is also for those that come later.
     let is_for_later = policy.subject.pods.is_empty()
-        && only_namespace(&policy.subject)
+        && policy
+            .subject
+            .only_namespace()
             .is_some_and(|name| Some(name) == policy.object.namespace.as_deref());
     if is_for_later
         || policy.subject == PodSet::default()
@@ -158,7 +160,7 @@ fn judge(cluster: &Cluster<'_>, pods: &PodSet) -> Outcome {
     if !cluster.select(pods).is_empty() {
         return Outcome::Selects;
     }
-    let namespace = only_namespace(pods);
+    let namespace = pods.only_namespace();
     let is_whole = cluster.input.completeness == Completeness::Cluster;
     // All pods of a namespace that exists are also those that come later.
     let is_for_later = pods.pods.is_empty()

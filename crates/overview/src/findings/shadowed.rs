@@ -10,7 +10,7 @@ use netenf_policy::{
 };
 
 use super::Audit;
-use crate::cluster::{Cluster, only_namespace};
+use crate::cluster::Cluster;
 use crate::report::{Check, Severity};
 use crate::rule::{WrittenRule, breadth, is_for_dns, path};
 
@@ -70,7 +70,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
 impl<'a> Applying<'a> {
     fn new(cluster: &'a Cluster<'a>, rule: &WrittenRule<'a>) -> Self {
         let own = rule.policy;
-        let namespace = only_namespace(&own.subject).unwrap_or_default().into();
+        let namespace = own.subject.only_namespace().unwrap_or_default().into();
         let pod = PodEndpoint {
             labels: own.subject.pods.labels.clone(),
             ..cluster.index.pod_in(&namespace)

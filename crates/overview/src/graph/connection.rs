@@ -179,7 +179,7 @@ fn commands(cluster: &Cluster<'_>, link: &Link<'_>) -> Vec<String> {
         if !link.verdict.is_denied() {
             words.push("--assume-protect");
         }
-        commands.push(command(&words, &[&input.store_flags, &input.object_flags]));
+        commands.push(command(&words, &[&input.store_flags, &input.object_flags(None)]));
     }
     commands
 }
