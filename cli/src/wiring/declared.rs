@@ -1,13 +1,15 @@
 //! The connections that the cluster's objects declare, as `derive` finds them.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use netenf_analysis::endpoint::EndpointPattern;
-use netenf_analysis::preflight::DeclaredConnection;
+use netenf_analysis::preflight::{DeclaredConnection, Host};
 use netenf_derive::{Document, Documents, Edge, EdgeEnd, Options, Origin, Plugin, Rule, Symbol};
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_objects::object::{Detail, RawEntry, read_documents, take_items};
+use netenf_policy::dns::DomainName;
 use netenf_policy::{NamedPort, PodEndpoint, Protocol};
 use serde_json::Value;
 
@@ -125,8 +127,19 @@ fn connection(edge: &Edge) -> Option<DeclaredConnection> {
         client: pattern(&edge.source)?,
         server,
         transport: edge.port.map(|port| (port.protocol, port.first)).or(usual)?,
+        host: host(edge),
         place: edge.evidence.first()?.field(),
     })
+}
+
+fn host(edge: &Edge) -> Host {
+    let is_address = |host: &str| host.parse::<IpAddr>().is_ok();
+    match edge.hosts().min_by_key(|host| is_address(host)) {
+        Some(host) if is_address(host) => Host::Address,
+        Some(host) if DomainName::parse(host).is_some() => Host::Name(host.to_ascii_lowercase()),
+        None if edge.evidence.iter().all(|evidence| evidence.rule == Rule::Scrape) => Host::Address,
+        Some(_) | None => Host::Unknown,
+    }
 }
 
 fn pattern(end: &EdgeEnd) -> Option<EndpointPattern> {

@@ -1,5 +1,7 @@
 //! `audit`: the namespaces, the formats, the exit codes and the findings that need traffic.
 
+use std::collections::BTreeSet;
+
 use rstest::rstest;
 use serde_json::{Value, json};
 
@@ -112,6 +114,14 @@ fn denial(rule: &str) -> String {
 #[case::everyone_denied(&denial("fromEntities: [all]"), 5)]
 #[case::all_denied_but_its_namespace(
     &denial("fromEntities: [world]}, {fromEndpoints: [{matchExpressions: [{key: io.kubernetes.pod.namespace, operator: NotIn, values: [shop]}]}]"),
+    0
+)]
+#[case::all_denied_but_another_namespace(
+    &denial("fromEntities: [world]}, {fromEndpoints: [{matchExpressions: [{key: io.kubernetes.pod.namespace, operator: NotIn, values: [monitoring]}]}]"),
+    0
+)]
+#[case::all_denied_but_pods_with_a_label(
+    &denial("fromEntities: [world]}, {fromEndpoints: [{matchExpressions: [{key: io.kubernetes.pod.namespace, operator: Exists}, {key: app, operator: DoesNotExist}]}]"),
     0
 )]
 #[case::undecided(
@@ -269,9 +279,39 @@ fn the_suggested_commands_work(
     {
         let command = namespace["next"]["command"].as_str().unwrap();
         let policies = environment.run_ok(command.strip_prefix("kubectl netenf ").unwrap());
+        let written = policies.lines().filter_map(|line| line.strip_prefix("  namespace: "));
+        let expected = namespace["name"].as_str().unwrap();
+        assert_eq!(written.collect::<BTreeSet<_>>(), [expected].into(), "{command}");
+    }
+}
+
+#[test]
+fn the_suggested_commands_take_a_proposal_to_protect_mode() {
+    let environment = Environment::with_proposals();
+    for is_last in [false, true] {
+        let report = audit(&environment, "audit --cluster-state state.yaml --dir policies -n shop");
+        let command = report["namespaces"][0]["next"]["command"].as_str().unwrap();
         assert!(
-            policies.contains(&format!("namespace: {}", namespace["name"].as_str().unwrap())),
+            command.contains("promote") && command.contains("--protect") == is_last,
             "{command}"
         );
+        let run = environment.run(command.strip_prefix("kubectl netenf ").unwrap());
+        // The preflight may refuse, but it must get to run.
+        assert!(run.code == 0 || (is_last && run.code == 1), "{run}");
     }
+}
+
+#[test]
+fn a_rule_that_a_connection_may_have_used_is_not_unused() {
+    let environment = Environment::with_proposals();
+    environment.write(
+        "policy.yaml",
+        "{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {istio.io/dataplane-mode: ambient}}}
+---
+{apiVersion: security.istio.io/v1, kind: AuthorizationPolicy, metadata: {name: db, namespace: shop},
+ spec: {selector: {matchLabels: {app: db}}, rules: [{from: [{source: {principals: [cluster.local/ns/shop/sa/default]}}]}]}}",
+    );
+    let report = audit(&environment, &format!("{AUDIT} --dir policies"));
+    assert_eq!(findings(&report), [""; 0]);
+    assert!(report["notes"].to_string().contains("with an unknown verdict"), "{report}");
 }

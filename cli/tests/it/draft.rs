@@ -7,6 +7,8 @@ use crate::audit::policy;
 use crate::environment::Environment;
 use crate::map::{MAILER, to_block};
 
+mod requests;
+
 const DIFF: &str = "diff --dir policies --cluster-state state.yaml";
 
 pub(crate) const WALL: &str = "{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: default-deny}, spec: {podSelector: {}}}";
@@ -38,7 +40,8 @@ fn effect(environment: &Environment, flags: &str) -> Vec<String> {
     let all: Vec<String> = denied
         .chain(allowed.map(|item| format!("allow {} > {}", name(&item["from"]), name(&item["to"]))))
         .collect();
-    let is_same = all.is_empty() && result["declared"] == json!([]);
+    let is_same =
+        all.is_empty() && result["declared"] == json!([]) && result["httpPolicies"] == json!([]);
     assert_eq!(run.code, i32::from(!is_same), "{run}");
     all
 }
@@ -206,47 +209,30 @@ fn a_mistyped_namespace_is_an_error() {
 }
 
 #[rstest]
-#[case::every_name(&["*"], &[])]
-#[case::only_outside(&["*.mailgun.net"], &["names in shop.svc.cluster.local"])]
-#[case::only_inside(&["*.*.svc.cluster.local"], &["api.mailgun.net"])]
-#[case::both(&["*.mailgun.net", "smtp.shop.svc.cluster.local"], &[])]
-fn a_name_that_the_dns_rules_leave_out_is_listed(
-    #[case] patterns: &[&str],
-    #[case] names: &[&str],
-) {
-    let environment = Environment::new();
-    let client = MAILER.replace("env: [", "env: [{name: RELAY_URL, value: 'http://smtp:25'}, ");
-    let server = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: relay, namespace: shop}, spec: {selector: {matchLabels: {app: relay}},
-        template: {metadata: {labels: {app: relay}}, spec: {containers: [{name: relay, image: relay}]}}}}";
-    let service = "{apiVersion: v1, kind: Service, metadata: {name: smtp, namespace: shop}, spec: {selector: {app: relay}, ports: [{port: 25}]}}";
-    environment.write("mailer.yaml", [&client, server, service].join("\n---\n"));
-    let rules: Value = patterns.iter().map(|pattern| json!({"matchPattern": pattern})).collect();
-    let egress = json!([
-        {"toEntities": ["all"], "toPorts": [{"ports": [{"port": "25"}, {"port": "443"}]}]},
-        {"toEntities": ["cluster"], "toPorts": [{"ports": [{"port": "53"}], "rules": {"dns": rules}}]},
-    ]);
-    let draft = json!({
-        "apiVersion": "cilium.io/v2", "kind": "CiliumNetworkPolicy",
-        "metadata": {"name": "mailer", "namespace": "shop"},
-        "spec": {"endpointSelector": {"matchLabels": {"app": "mailer"}}, "egress": egress},
-    });
-    environment.write("draft.yaml", draft.to_string());
-    let run = environment.run("diff --cluster-state mailer.yaml --draft draft.yaml");
-    let listed = run.stdout.lines().filter_map(|line| Some(line.split_once("looking up ")?.1));
-    assert_eq!(listed.collect::<Vec<_>>(), names, "{run}");
-    assert_eq!(run.code, i32::from(!names.is_empty()), "{run}");
-}
-
-#[rstest]
 #[case::no_cidr(policy("api", "ingress: [{}, {from: [{ipBlock: {cidr: 10.0.0.0/33}}]}]"))]
 #[case::a_misspelled_field(policy("api", "ingress: [{form: [{podSelector: {}}]}]"))]
 #[case::refused(
     "{apiVersion: projectcalico.org/v3, kind: NetworkPolicy, metadata: {name: api, namespace: shop}, spec: {selector: app is api}}".to_owned()
 )]
-fn a_draft_with_a_fault_does_not_pass(#[case] draft: String) {
+fn a_draft_with_a_fault_does_not_pass(
+    #[case] draft: String,
+    #[values("", "--cluster-state draft.yaml")] in_force: &str,
+) {
     let environment = Environment::new();
     environment.write("draft.yaml", draft);
-    let run = environment.run("diff --cluster-state state.yaml --draft draft.yaml");
+    let run = environment
+        .run(format!("diff --cluster-state state.yaml --draft draft.yaml {in_force}").trim_end());
     assert_eq!(run.code, 3, "{run}");
     assert!(run.stderr.contains("not evaluated as it is written"), "{run}");
+}
+
+#[test]
+fn a_draft_that_corrects_a_fault_passes() {
+    let environment = Environment::new();
+    let faulty = policy("api", "ingress: [{}, {from: [{ipBlock: {cidr: 10.0.0.0/33}}]}]");
+    environment.write("draft.yaml", faulty.replace("/33", "/32"));
+    environment.write("faulty.yaml", faulty);
+    let run = environment
+        .run("diff --cluster-state state.yaml --cluster-state faulty.yaml --draft draft.yaml");
+    assert!(run.code == 0 && !run.stderr.contains("/33"), "{run}");
 }

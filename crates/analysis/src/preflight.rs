@@ -27,7 +27,7 @@ mod workload;
 
 pub use check_name::CheckName;
 pub use cluster::ClusterChecks;
-pub use expected::DeclaredConnection;
+pub use expected::{DeclaredConnection, Host};
 pub use outlook::Outlook;
 pub use recorded_time::RecordedTime;
 pub use recorded_workloads::RecordedWorkloads;

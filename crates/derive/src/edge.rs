@@ -121,6 +121,18 @@ impl Edge {
         self.evidence.iter().all(|evidence| evidence.matched == IF_SCALED_UP)
     }
 
+    /// The names and IP addresses by which the client's settings call the server.
+    pub fn hosts(&self) -> impl Iterator<Item = &str> {
+        let addresses = self.evidence.iter().filter(|evidence| evidence.rule == Rule::Address);
+        addresses.filter_map(|Evidence { matched, .. }| {
+            let rest = matched.split_once("://").map_or(&**matched, |(_, rest)| rest);
+            match rest.strip_prefix('[') {
+                Some(ipv6) => ipv6.split(']').next(),
+                None => rest.split(':').next(),
+            }
+        })
+    }
+
     /// Whether `rule` found it.
     pub fn has_rule(&self, rule: Rule) -> bool {
         self.evidence.iter().any(|evidence| evidence.rule == rule)

@@ -158,6 +158,7 @@ struct Pod {
     /// The direct controller, or the pod itself.
     owner: Workload,
     host_network: bool,
+    has_own_resolver: bool,
     node: Option<Arc<str>>,
     phase: Phase,
     addresses: Vec<IpAddr>,
@@ -222,6 +223,7 @@ struct WorkloadEntry {
     /// The service account of its pods; `None` if they have several.
     account: Option<Arc<str>>,
     host_network: bool,
+    has_own_resolver: bool,
     origin: Origin,
 }
 

@@ -14,8 +14,7 @@ use netenf_learn::{ClusterLookup as _, Workload, label};
 use netenf_objects::{Enforcer, Index};
 use netenf_policy::{
     CompiledEndpoint, Connection, Direction, DomainCache, Endpoint, Engine, ExplainedDecision,
-    Layer, Namespaces, PodEndpoint, PodSet, Policies, Policy, Protocol, Selector, Transport,
-    TransportSet,
+    Layer, PodEndpoint, PodSet, Policies, Policy, Protocol, Selector, Transport, TransportSet,
 };
 use netenf_proposals::lifecycle::Resource;
 

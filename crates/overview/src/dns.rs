@@ -1,14 +1,13 @@
 //! The cluster's DNS, and whether a pod may use it.
 
+use ipnet::IpNet;
 use netenf_learn::ClusterLookup as _;
-use netenf_learn::proposal::ObservedEdge;
-use netenf_policy::dns::DomainName;
 use netenf_policy::{
     Action, DecisionReason, Direction, Endpoint, Entity, ExplainedDecision, NamedPort, Peer,
     PodEndpoint, PodSet, Policy, Protocol, Rule, Selector,
 };
 
-use crate::cluster::{Cluster, Compiled, Verdict, workload_of};
+use crate::cluster::{Cluster, Compiled, Verdict};
 use crate::input::Completeness;
 use crate::rule::{DNS_PORTS, has_dns_port};
 
@@ -79,7 +78,8 @@ impl Dns {
         let rules = selecting().flat_map(|policy| accepting(policy));
         let mut rules =
             rules.filter(|rule| !is_cut_off || rule.peers != [Peer::Entity(Entity::All)]);
-        (!rules.any(|rule| may_allow(cluster, rule, self))).then_some(denial)
+        let is_only_server = self.is_only_server(cluster, pod);
+        (!rules.any(|rule| may_allow(cluster, rule, self, is_only_server))).then_some(denial)
     }
 
     /// The decision by which the policies of the DNS pods deny `pod`, if these pods are known.
@@ -89,6 +89,15 @@ impl Dns {
         pod: &Compiled,
     ) -> Option<ExplainedDecision> {
         self.denial(cluster, Direction::Ingress, (&self.server, pod)).filter(|_| self.is_known)
+    }
+
+    /// Whether the DNS pods are known to be the only servers of `pod`, with the addresses that
+    /// policies see.
+    fn is_only_server(&self, cluster: &Cluster<'_>, pod: &Compiled) -> bool {
+        let is_matched =
+            cluster.index.is_for_cilium() || !self.server.endpoint.addresses().is_empty();
+        let uses_it = pod.endpoint.as_pod().is_some_and(|pod| cluster.index.uses_cluster_dns(pod));
+        self.is_known && !self.has_cache && is_matched && uses_it
     }
 
     fn denial(
@@ -104,29 +113,6 @@ impl Dns {
     }
 }
 
-/// The name of an edge's server, if the client has DNS rules of Cilium and none matches it. A rule
-/// without names may still allow the lookup, and a cluster may have another domain.
-pub(crate) fn unlisted_name(cluster: &Cluster<'_>, edge: &ObservedEdge) -> Option<String> {
-    let client = &cluster.members[cluster.position(&workload_of(&edge.source.peer)?)?];
-    let pod = client.pods.first().filter(|_| !client.is_host_network)?;
-    let allowed = cluster.index.allowed_lookups(&pod.endpoint);
-    if allowed.is_empty() || allowed.iter().any(|glob| glob.matches_all()) {
-        return None;
-    }
-    let is_allowed = |name: &str| {
-        DomainName::parse(name).is_some_and(|name| allowed.iter().any(|glob| glob.matches(&name)))
-    };
-    let server = &edge.destination.peer;
-    let Some(namespace) = server.namespace.as_deref() else {
-        return server.names.iter().find(|name| !is_allowed(name)).map(ToString::to_string);
-    };
-    // The edge does not say which Service the client calls.
-    let domain = format!("{namespace}.svc.cluster.local");
-    let mut services = cluster.index.services_in(namespace);
-    let has_service = services.any(|name| is_allowed(&format!("{name}.{domain}")));
-    (!has_service).then(|| format!("names in {domain}"))
-}
-
 /// The egress rules of a policy that allow.
 pub(crate) fn accepting(policy: &Policy) -> impl Iterator<Item = &Rule> {
     policy.egress.iter().flatten().filter(|rule| rule.action == Action::Accept)
@@ -134,7 +120,7 @@ pub(crate) fn accepting(policy: &Policy) -> impl Iterator<Item = &Rule> {
 
 /// Whether a rule may allow a DNS server that the objects do not show: a cache on the nodes, a
 /// server outside, or the cluster's own if that is unknown.
-fn may_allow(cluster: &Cluster<'_>, rule: &Rule, dns: &Dns) -> bool {
+fn may_allow(cluster: &Cluster<'_>, rule: &Rule, dns: &Dns, is_only_server: bool) -> bool {
     let may_be_server = |peer: &Peer| match peer {
         Peer::Pods(pods) => {
             let is_elsewhere = pods
@@ -154,7 +140,14 @@ fn may_allow(cluster: &Cluster<'_>, rule: &Rule, dns: &Dns) -> bool {
         | Peer::Entity(_)
         | Peer::Matching(_)
         | Peer::Unknown => {
+            // The kubelet may give pods a link-local server, which no object shows.
+            let is_link_local =
+                |block: IpNet| matches!(block, IpNet::V4(block) if block.addr().is_link_local());
+            let is_other_server = is_only_server
+                && peer.blocks().next().is_some()
+                && !peer.blocks().any(is_link_local);
             peer.listed_names().next().is_none()
+                && !is_other_server
                 && (rule.ports.is_some()
                     || peer.blocks().next().is_some() && dns.server.endpoint.addresses().is_empty())
         }

@@ -14,6 +14,7 @@ mod egress;
 mod enforcement;
 mod identities;
 mod one_sided;
+mod proxies;
 mod selectors;
 mod service_port;
 mod shadowed;

@@ -16,6 +16,7 @@ mod dns;
 mod findings;
 mod graph;
 mod input;
+mod lookups;
 mod markdown;
 mod posture;
 mod report;

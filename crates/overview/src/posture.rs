@@ -1,35 +1,23 @@
 //! How each workload is protected, and what to do next about it.
-//!
-//! That a policy selects a pod says little, since a rule may allow everything. So the engine is asked
-//! about two strangers on an unusual port: a pod of another namespace, and a public address. Where only
-//! denials keep these out, it is also asked about a pod of the same namespace.
 
 use std::cmp::Reverse;
-use std::net::{IpAddr, Ipv4Addr};
-use std::sync::Arc;
 
 use netenf_api::{Backend, Mode};
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::wording::pluralize;
 use netenf_objects::Enforcer;
-use netenf_policy::{
-    DEFAULT_TRUST_DOMAIN, DecisionReason, Direction, Endpoint, Labels, Layer, MeshMode,
-    PodEndpoint, PodTraits, Protocol,
-};
+use netenf_policy::Direction;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::render;
 
-use crate::cluster::{Cluster, Compiled, Member, Verdict};
+use crate::cluster::{Cluster, Member};
 use crate::command::command;
-use crate::input::Input;
 use crate::report::{Counts, NamespaceSummary, NextStep, Posture, Postures};
 use crate::traffic::Traffic;
 
-/// A port that no rule names.
-const UNUSUAL_PORT: (Protocol, u16) = (Protocol::Tcp, 4);
+mod probes;
 
-/// A public address that no rule names.
-const STRANGER: IpAddr = IpAddr::V4(Ipv4Addr::new(192, 88, 99, 77));
+use probes::Probes;
 
 /// The rank of a step for a workload that has no proposal.
 const WITHOUT_PROPOSAL: u8 = 4;
@@ -45,15 +33,14 @@ pub(crate) struct Status {
 
 /// The status of each workload.
 pub(crate) fn statuses(cluster: &Cluster<'_>, traffic: &Traffic<'_>) -> Vec<Status> {
-    let strangers =
-        [unknown_pod(cluster, &"-".into()), cluster.compile(Endpoint::Address(STRANGER))];
+    let mut probes = Probes::new(cluster);
     let mut clients = vec![0; cluster.members.len()];
     for server in traffic.links.iter().filter_map(|link| link.members[1]) {
         clients[server] += 1;
     }
     let status = |(member, clients): (&Member<'_>, usize)| {
         let [egress, ingress] = Direction::BOTH.map(|direction| {
-            let of_pod = |pod| posture(cluster, direction, pod, &strangers);
+            let of_pod = |pod| probes.posture(direction, pod);
             let of_pods = member.pods.iter().filter(|_| !member.is_host_network).map(of_pod);
             of_pods.min().unwrap_or(Posture::HostNetwork)
         });
@@ -112,64 +99,6 @@ fn count(postures: impl Iterator<Item = Posture>) -> Counts {
     counts
 }
 
-/// A pod in the mesh that no selector of pods names.
-fn unknown_pod(cluster: &Cluster<'_>, namespace: &Arc<str>) -> Compiled {
-    let domain = cluster.input.context.trust_domain.unwrap_or(DEFAULT_TRUST_DOMAIN);
-    let pod = PodEndpoint {
-        addresses: if cluster.index.is_for_cilium() { Vec::new() } else { vec![STRANGER] },
-        identity: Some(format!("{domain}/ns/{namespace}/sa/-").into()),
-        traits: PodTraits {
-            account: Some("-".into()),
-            account_labels: Some(Labels::default()),
-            mesh: Some(MeshMode::Sidecar),
-            ..PodTraits::default()
-        },
-        ..cluster.index.pod_in(namespace)
-    };
-    cluster.compile(Endpoint::Pod(pod))
-}
-
-fn posture(
-    cluster: &Cluster<'_>,
-    direction: Direction,
-    pod: &Compiled,
-    strangers: &[Compiled; 2],
-) -> Posture {
-    let isolating = || {
-        let selecting = cluster.engine().selecting(direction, &pod.rules);
-        selecting.filter(|policy| policy.tier.isolates())
-    };
-    let in_force = || isolating().filter(|policy| !policy.is_staged);
-    let verdicts =
-        strangers.each_ref().map(|peer| cluster.decide(direction, (pod, peer), UNUSUAL_PORT));
-    let is_enforced =
-        cluster.no_enforcer.is_none() || in_force().any(|policy| policy.tier.layer == Layer::Mesh);
-    let is_open_in_namespace = || {
-        let neighbor = pod.endpoint.as_pod().map(|own| unknown_pod(cluster, &own.namespace));
-        let verdict = neighbor.map(|peer| cluster.decide(direction, (pod, &peer), UNUSUAL_PORT));
-        matches!(verdict, Some(Verdict::Allowed(inside)) if inside.reason == DecisionReason::Default)
-    };
-    let enforced = match &verdicts {
-        _ if !is_enforced => Posture::Open,
-        [_, Verdict::Allowed(outside)] if matches!(outside.reason, DecisionReason::Rule(_)) => {
-            Posture::Open
-        }
-        [Verdict::Denied(_), Verdict::Allowed(_)] => Posture::Open,
-        [Verdict::Denied(_), _] if in_force().next().is_none() && is_open_in_namespace() => {
-            Posture::Open
-        }
-        [Verdict::Denied(_), _] => Posture::Protected,
-        [Verdict::Unknown, _] | [_, Verdict::Unknown] => Posture::Unknown,
-        // A guardrail against the internet alone does not isolate a pod, and neither does mutual TLS.
-        [Verdict::Allowed(_), Verdict::Denied(_)] if in_force().next().is_some() => {
-            Posture::Protected
-        }
-        [Verdict::Allowed(_), Verdict::Allowed(_) | Verdict::Denied(_)] => Posture::Open,
-    };
-    let is_monitored = isolating().any(|policy| policy.is_staged);
-    if enforced == Posture::Open && is_monitored { Posture::Monitored } else { enforced }
-}
-
 fn next_step(
     cluster: &Cluster<'_>,
     member: &Member<'_>,
@@ -186,8 +115,8 @@ fn next_step(
     let resource: Option<&&Resource> = resources.max_by_key(|resource| resource.mode().is_some());
     let stored = |verb: &str, more: &[&str]| {
         let words = [&[verb, &workload, "-n", namespace, "--direction", side], more].concat();
-        // Without the objects, the preflight would leave out the checks that need them.
-        let state = if verb == "promote" {
+        // Without the objects, the preflight of protect mode would leave out some of its checks.
+        let state = if more.contains(&"--protect") {
             input.object_flags(Some("--cluster-state"))
         } else {
             Vec::new()
@@ -230,13 +159,14 @@ fn next_step(
         }
         Some((Some(Mode::Protect), _)) | None => {
             let mut flags = input.object_flags(Some("-f"));
-            if flags.is_empty() {
+            let has_files = !flags.is_empty();
+            if !has_files {
                 flags.clone_from(&input.store_flags);
             } else if cluster.index.enforcer(None, Backend::Kubernetes) == Enforcer::Unknown {
                 flags.extend(["--enforcer", "other"].map(str::to_owned));
             }
-            // Without this flag, the namespaces of the system get no policies.
-            if namespace.starts_with("kube-") {
+            // Without this flag, all namespaces of the files get policies, and none of the system.
+            if has_files || namespace.starts_with("kube-") {
                 flags.extend(["--namespaces", namespace].map(str::to_owned));
             }
             let command = command(&["derive", "-n", namespace], &[&flags]);

@@ -1,17 +1,20 @@
 //! What a change of policies would deny of the recorded and the declared connections.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use foldhash::HashSet;
-use netenf_analysis::monitor::{EdgeVerdict, Monitor};
+use foldhash::{HashMap, HashSet};
+use netenf_analysis::monitor::EdgeVerdict;
+use netenf_analysis::preflight::Host;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
-use netenf_objects::Index;
-use netenf_policy::{DecisionReason, Direction, ExplainedDecision, Policy, Protocol};
+use netenf_policy::{
+    Action, DecisionReason, Direction, ExplainedDecision, PolicyObject, Protocol, RuleId,
+};
 
 use crate::cluster::{Cluster, workload_of};
-use crate::dns::{Dns, unlisted_name};
+use crate::dns::Dns;
 use crate::input::Input;
+use crate::lookups::unlisted_names;
 use crate::rule::{self, DNS_PORTS};
 use crate::traffic::{declared_edges, unknown_address};
 
@@ -24,6 +27,19 @@ pub struct Denial {
     pub reason: String,
 }
 
+/// What the policies in force do with a connection.
+#[derive(Debug, Clone, Default)]
+pub struct Outcome {
+    /// `None` if they allow it.
+    denial: Option<Denial>,
+    /// The peers of rules that may have the address of its other end, if that is not known.
+    candidates: Vec<netenf_policy::Peer>,
+    /// The names of its server that the client may not look up.
+    unlisted: Vec<String>,
+    /// The rules for its HTTP requests, if only some of these pass.
+    narrowing: Vec<RuleId>,
+}
+
 /// A connection that the objects declare.
 #[derive(Debug, Clone)]
 pub struct Declared {
@@ -31,77 +47,101 @@ pub struct Declared {
     pub edge: ObservedEdge,
     /// The object and the field that declare it.
     pub place: String,
-    /// `None` if the policies allow it.
-    pub denial: Option<Denial>,
-    /// The peers of rules that may have the address of its other end, if that is not known.
-    candidates: Vec<netenf_policy::Peer>,
-}
-
-impl Denial {
-    /// Whether the connection was allowed `before`, or may have been and now certainly is not.
-    pub fn is_new(&self, before: Option<&Self>) -> bool {
-        before.is_none_or(|before| !before.is_certain && self.is_certain)
-    }
-}
-
-impl Declared {
-    /// Whether its denial is new, or a rule is gone that may have allowed it `before`.
-    pub fn is_newly_denied(&self, before: &Self) -> bool {
-        let is_kept = |old| self.candidates.iter().any(|new| unknown_address::covers(new, old));
-        let has_lost_rule = !before.candidates.iter().all(is_kept);
-        self.denial.as_ref().is_some_and(|own| own.is_new(before.denial.as_ref()) || has_lost_rule)
-    }
+    /// What the policies do with it.
+    pub outcome: Outcome,
 }
 
 /// The kind, the namespace and the name of an end; for an outside one its domain name.
 type End<'a> = [Option<&'a str>; 3];
 
-/// For each of `edges`, why `policies` do not allow it; `None` if they do.
-pub fn denials(
-    index: &Index,
-    policies: &[Arc<Policy>],
-    edges: &[ObservedEdge],
-) -> Vec<Option<Denial>> {
-    let monitor = Monitor::of_policies(policies.iter().cloned());
-    monitor.verdicts(index, &edges.iter().collect::<Vec<_>>()).iter().map(denial).collect()
+impl Outcome {
+    /// Why the connection is or may be worse off than `before`. The content of HTTP rules is not
+    /// evaluated, so those of `changed` objects count as new.
+    pub fn new_denial(&self, before: &Self, changed: &BTreeSet<PolicyObject>) -> Option<Denial> {
+        if before.denial.as_ref().is_some_and(|old| old.is_certain) {
+            return None;
+        }
+        let is_kept = |old| self.candidates.iter().any(|new| unknown_address::covers(new, old));
+        let is_new = |own: &&Denial| {
+            own.is_certain || before.denial.is_none() || !before.candidates.iter().all(is_kept)
+        };
+        let of_name = || {
+            let name = self.unlisted.iter().find(|name| !before.unlisted.contains(name))?;
+            Some(format!("no DNS rule of Cilium allows looking up {name}"))
+        };
+        let of_requests = || {
+            let first = self.narrowing.first()?;
+            if before.narrowing.is_empty() {
+                return Some(format!(
+                    "HTTP rules of {} let only some requests pass",
+                    first.policy.whole()
+                ));
+            }
+            let allowed = before.narrowing.iter().filter(|rule| rule.action != Action::Deny);
+            let denied = self.narrowing.iter().filter(|rule| rule.action == Action::Deny);
+            let mut policies = allowed.chain(denied).map(|rule| rule.policy.whole());
+            Some(format!(
+                "the HTTP rules of {} may change",
+                policies.find(|policy| changed.contains(policy))?
+            ))
+        };
+        let doubt = || Some(Denial { is_certain: false, reason: of_name().or_else(of_requests)? });
+        self.denial.as_ref().filter(is_new).cloned().or_else(doubt)
+    }
 }
 
-/// The declared connections, and the lookups that they need. Of one that was recorded, only the name
-/// is judged. The numbers depend only on [`Input::declared`].
+/// The outcome of each of [`Input::edges`].
+pub fn recorded(input: &Input<'_>) -> Vec<Outcome> {
+    let cluster = Cluster::new(input);
+    let declared: Vec<_> = declared_edges(&cluster).collect();
+    let hosts = declared
+        .iter()
+        .flat_map(|(position, edge)| keys(edge).map(|key| (key, &input.declared[*position].host)));
+    let hosts: HashMap<_, _> = hosts.collect();
+    let host = |edge| keys(edge).find_map(|key| hosts.get(&key).copied()).unwrap_or(&Host::Unknown);
+    let edges: Vec<_> = input.edges.iter().map(|edge| (edge, host(edge))).collect();
+    outcomes(&cluster, &edges).map(|(_, outcome)| outcome).collect()
+}
+
+/// The declared connections that were not recorded, and the lookups that they need. The numbers
+/// depend only on [`Input::declared`].
 pub fn declared(input: &Input<'_>) -> BTreeMap<usize, Declared> {
     if input.declared.is_empty() {
         return BTreeMap::new();
     }
     let cluster = Cluster::new(input);
     let recorded: HashSet<_> = input.edges.iter().flat_map(keys).collect();
-    let (seen, edges): (Vec<_>, Vec<_>) = declared_edges(&cluster)
-        .partition(|(_, edge)| keys(edge).any(|key| recorded.contains(&key)));
-    let borrowed: Vec<&ObservedEdge> = edges.iter().map(|(_, edge)| edge).collect();
-    let verdicts = cluster.monitor.verdicts(cluster.index, &borrowed);
-    let judged = edges.into_iter().zip(verdicts).map(|((position, edge), verdict)| {
+    let edges: Vec<_> = declared_edges(&cluster)
+        .filter(|(_, edge)| !keys(edge).any(|key| recorded.contains(&key)))
+        .collect();
+    let with_hosts: Vec<_> =
+        edges.iter().map(|(position, edge)| (edge, &input.declared[*position].host)).collect();
+    let judged = edges.iter().zip(outcomes(&cluster, &with_hosts));
+    let all = judged.map(|((position, edge), (verdict, mut outcome))| {
         let denying = verdict.denials().find(|(_, side)| !side.is_staged);
-        let candidates = denying.map(|side| unknown_address::candidates(&cluster, &edge, side));
-        let candidates: Vec<_> = candidates.into_iter().flatten().cloned().collect();
-        let denial = if candidates.is_empty() {
-            denial(&verdict)
-        } else {
-            Some(Denial { is_certain: false, reason: unknown_address::DOUBT.to_owned() })
-        };
-        (position, edge, denial, candidates)
-    });
-    let seen = seen.into_iter().map(|(position, edge)| (position, edge, None, Vec::new()));
-    let all = judged.chain(seen).map(|(position, edge, denial, candidates)| {
-        let denial = denial.or_else(|| {
-            let reason = format!(
-                "no DNS rule of Cilium allows looking up {}",
-                unlisted_name(&cluster, &edge)?
-            );
-            Some(Denial { is_certain: false, reason })
-        });
-        let place = input.declared[position].place.clone();
-        (position, Declared { edge, place, denial, candidates })
+        let candidates = denying.map(|side| unknown_address::candidates(&cluster, edge, side));
+        outcome.candidates = candidates.into_iter().flatten().cloned().collect();
+        if !outcome.candidates.is_empty() {
+            let reason = unknown_address::DOUBT.to_owned();
+            outcome.denial = Some(Denial { is_certain: false, reason });
+        }
+        let place = input.declared[*position].place.clone();
+        (*position, Declared { edge: edge.clone(), place, outcome })
     });
     all.chain(lookups(&cluster)).collect()
+}
+
+fn outcomes<'c>(
+    cluster: &'c Cluster<'_>,
+    edges: &[(&ObservedEdge, &Host)],
+) -> impl Iterator<Item = (EdgeVerdict<'c>, Outcome)> {
+    let borrowed: Vec<&ObservedEdge> = edges.iter().map(|(edge, _)| *edge).collect();
+    let verdicts = cluster.monitor.verdicts(cluster.index, &borrowed);
+    let narrowing = cluster.monitor.narrowing_rules(cluster.index, &borrowed);
+    edges.iter().zip(verdicts).zip(narrowing).map(move |(((edge, host), verdict), narrowing)| {
+        let (denial, unlisted) = (denial(&verdict), unlisted_names(cluster, edge, host));
+        (verdict, Outcome { denial, candidates: Vec::new(), unlisted, narrowing })
+    })
 }
 
 /// A lookup for each client of a declared connection, unless its lookups were recorded. They are
@@ -117,9 +157,10 @@ fn lookups(cluster: &Cluster<'_>) -> Vec<(usize, Declared)> {
         ..Peer::default()
     };
     let server = Arc::new(ObservedEndpoint { peer: server, labels: None });
-    let by_name = declared_edges(cluster).filter(|(_, edge)| {
+    let by_name = declared_edges(cluster).filter(|(position, edge)| {
         let server = &edge.destination.peer;
-        server.namespace.is_some() || !server.names.is_empty()
+        input.declared[*position].host != Host::Address
+            && (server.namespace.is_some() || !server.names.is_empty())
     });
     let lookup = |(position, edge): (usize, ObservedEdge)| {
         let client = workload_of(&edge.source.peer).filter(|client| done.insert(client.clone()))?;
@@ -138,7 +179,7 @@ fn lookups(cluster: &Cluster<'_>) -> Vec<(usize, Declared)> {
         let place = input.declared[position].place.clone();
         Some((
             input.declared.len() + position,
-            Declared { edge, place, denial, candidates: Vec::new() },
+            Declared { edge, place, outcome: Outcome { denial, ..Outcome::default() } },
         ))
     };
     by_name.filter_map(lookup).collect()

@@ -12,6 +12,7 @@ use crate::mesh::{MeshMode, Principal};
 
 const UNKNOWN_ACCOUNT: &str = "the service account of a pod is not known";
 const UNKNOWN_ACCOUNT_LABELS: &str = "the ServiceAccount of a pod is not among the objects";
+const UNKNOWN_IDENTITY: &str = "the flows do not show the identity of a pod";
 const UNKNOWN_ADDRESS: &str = "the address of an endpoint is not known";
 const UNKNOWN_NODE: &str = "the node of a pod is not known";
 const UNKNOWN_MESH: &str =
@@ -179,6 +180,7 @@ fn has_identity(pod: &PodEndpoint, principal: &Principal) -> Truth<'static> {
     let matches = match &pod.identity {
         Some(identity) => principal.matches(identity).into(),
         None if *principal.0 == *"*" => Truth::Yes,
+        None if pod.traits.account.is_some() => Truth::Maybe(UNKNOWN_IDENTITY),
         None => Truth::Maybe(UNKNOWN_ACCOUNT),
     };
     is_in_mesh.and(matches)

@@ -91,6 +91,11 @@ impl Policy {
         on_subject.flat_map(Condition::leaves).chain(self.all_peers().flat_map(Peer::conditions))
     }
 
+    /// Whether one of its rules only concerns some HTTP requests.
+    pub fn has_request_rules(&self) -> bool {
+        self.ingress.iter().chain(&self.egress).flatten().any(Rule::is_for_requests)
+    }
+
     /// The CIDR blocks that its rules name, including exceptions.
     pub fn blocks(&self) -> impl Iterator<Item = IpNet> {
         let rules = self.ingress.iter().chain(&self.egress).flatten();

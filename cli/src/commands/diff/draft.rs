@@ -38,13 +38,13 @@ impl Args {
         let before = inventory.policies();
         let mut old = before.query_context(global).workloads_with_endpoints();
         let old_policies = before.in_force().to_vec();
-        let was_denied = what_if::denials(&before.index, &old_policies, &inventory.traffic.edges);
+        let was_recorded = inventory.evaluate(&before, what_if::recorded);
         let was_declared = inventory.evaluate(&before, what_if::declared);
         let ignored_before = before.ignored().len();
         let problems_before: BTreeSet<_> = before.diagnostics().iter().cloned().collect();
         drop(before);
         let has_namespace = inventory.check_namespace();
-        inventory.apply(&self.draft)?;
+        let drafted = inventory.apply(&self.draft)?;
         let (after, edges) = (inventory.policies(), &inventory.traffic.edges);
         let mut seen = BTreeSet::new();
         report_diagnostics(after.diagnostics().iter().filter(|problem| seen.insert(*problem)));
@@ -63,24 +63,32 @@ impl Args {
             ReachabilitySnapshot { reach: &reach_after, index: &after.index, workloads: &new },
             |workload| touched.contains(workload),
         );
-        let verdicts =
-            was_denied.into_iter().zip(what_if::denials(&after.index, after.in_force(), edges));
-        let denied = edges.iter().zip(verdicts).filter_map(|(edge, (before, after))| {
-            Some((edge, after.filter(|after| after.is_new(before.as_ref()))?))
+        let outcomes = was_recorded.iter().zip(inventory.evaluate(&after, what_if::recorded));
+        let denied = edges.iter().zip(outcomes).filter_map(|(edge, (before, after))| {
+            Some((edge, after.new_denial(before, &drafted.changed)?))
         });
         let declared = inventory.evaluate(&after, what_if::declared).into_iter();
         let declared = declared.filter_map(|(position, declared)| {
-            declared.is_newly_denied(was_declared.get(&position)?).then_some(declared)
+            let before = &was_declared.get(&position)?.outcome;
+            let denial = declared.outcome.new_denial(before, &drafted.changed)?;
+            Some((declared, denial))
         });
+        let with_requests =
+            old_policies.iter().chain(after.in_force()).filter(|policy| policy.has_request_rules());
+        let with_requests = with_requests.map(|policy| policy.object.whole());
         let effect = Effect {
+            http_policies: with_requests
+                .filter(|object| drafted.changed.contains(object))
+                .collect(),
             recorded: edges.iter().map(|edge| edge.count).sum(),
             denied: denied.collect(),
             declared: declared.collect(),
             allowed,
         };
-        if changed.is_empty() {
+        let is_same = effect.is_empty();
+        if changed.is_empty() && is_same {
             report_note("this changes no policy in force");
-        } else if touched.is_empty() {
+        } else if touched.is_empty() && is_same {
             has_namespace?;
             report("warning: the draft selects no known workload; check its namespace, or add -n");
         } else if edges.is_empty() {
@@ -98,9 +106,8 @@ impl Args {
             Format::Markdown => effect.markdown(),
             Format::Text | Format::Dot | Format::Yaml => effect.text(),
         })?;
-        let is_same =
-            effect.denied.is_empty() && effect.declared.is_empty() && effect.allowed.is_empty();
-        let has_new_problem = after.ignored().len() > ignored_before
+        let has_new_problem = drafted.has_fault
+            || after.ignored().len() > ignored_before
             || after.diagnostics().iter().any(|problem| !problems_before.contains(problem));
         if is_same && has_new_problem {
             return Err(CommandError::failed(

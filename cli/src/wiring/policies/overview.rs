@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
-use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -111,6 +110,9 @@ impl Inventory {
         let mut diagnostics = mem::take(&mut objects.diagnostics);
         diagnostics.extend(objects.policy_diagnostics());
         let ClusterObjects { index, policies, is_incomplete, declarations, origins, .. } = objects;
+        notes.extend(index.missing_owners().iter().map(|kind| {
+            format!("the objects lack the {kind} of some pods, so a workload may be listed twice")
+        }));
         let declared =
             declarations.map(|declarations| declarations.into_declared(&index)).unwrap_or_default();
         let (mut traffic, denials) = match &session {

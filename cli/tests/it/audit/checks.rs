@@ -43,6 +43,16 @@ fn cilium(rules: &str) -> String {
     )
 }
 
+const FOR_SERVICE: &str = "targetRefs: [{kind: Service, name: api}], action: DENY, rules: [{to: [{operation: {ports: ['8080']}}]}]";
+
+/// An `AuthorizationPolicy`, and its namespace with a label of Istio.
+fn istio(label: &str, spec: &str) -> String {
+    object("security.istio.io/v1", "AuthorizationPolicy", spec)
+        + &format!(
+            "---\n{{apiVersion: v1, kind: Namespace, metadata: {{name: shop, labels: {{istio.io/{label}}}}}}}\n"
+        )
+}
+
 fn calico(rules: &str) -> String {
     object("projectcalico.org/v3", "NetworkPolicy", &format!("selector: app == 'api', {rules}"))
 }
@@ -118,6 +128,40 @@ fn host_pods() -> String {
 )]
 #[case::no_dns(egress("web", &[&to("api", 8080)]), &["high no-dns web"])]
 #[case::dns_over_tcp_only(egress("web", &[&DNS.replace("UDP", "TCP")]), &["high no-dns web"])]
+#[case::dns_by_the_address_of_its_service(
+    cilium("egress: [{toCIDR: [10.96.0.10/32], toPorts: [{ports: [{port: '53'}]}]}]"),
+    &["high no-dns other"]
+)]
+#[case::dns_by_all_addresses_on_cilium(
+    cilium("egress: [{toCIDR: [0.0.0.0/0], toPorts: [{ports: [{port: '53'}]}]}]"),
+    &["high no-dns other"]
+)]
+#[case::dns_by_a_link_local_address(cilium("egress: [{toCIDR: [169.254.20.10/32], toPorts: [{ports: [{port: '53'}]}]}]"), &[])]
+#[case::dns_by_a_server_of_the_pod(
+    cilium("egress: [{toCIDR: [10.0.0.0/8], toPorts: [{ports: [{port: '53'}]}]}]").replace("app: api", "app: mailer")
+        + "---\n" + &MAILER.replace("{containers", "{dnsPolicy: None, dnsConfig: {nameservers: [10.0.0.2]}, containers"),
+    &[]
+)]
+#[case::a_name_that_no_dns_rule_allows(
+    cilium("egress: [{toFQDNs: [{matchName: example.com}]}, {toEntities: [cluster], toPorts: [{ports: [{port: '53'}], rules: {dns: [{matchPattern: '*.local'}]}}]}]"),
+    &["high not-enforced other"]
+)]
+#[case::http_fields_for_ztunnel(
+    istio("dataplane-mode: ambient", "selector: {matchLabels: {app: api}}, rules: [{to: [{operation: {methods: [GET]}}]}]"),
+    &["high not-enforced other spec.rules[0]"]
+)]
+#[case::a_denied_path_for_ztunnel(
+    istio("dataplane-mode: ambient", "action: DENY, rules: [{to: [{operation: {paths: [/admin]}}]}]"),
+    &["high not-enforced other spec.rules[0]"]
+)]
+#[case::http_fields_for_a_sidecar(istio("rev: default", "selector: {matchLabels: {app: api}}, rules: [{to: [{operation: {methods: [GET]}}]}]"), &[])]
+#[case::a_service_without_a_waypoint(istio("dataplane-mode: ambient", FOR_SERVICE), &["high not-enforced other"])]
+#[case::a_service_with_a_waypoint(istio("use-waypoint: waypoint", FOR_SERVICE), &[])]
+#[case::a_kind_that_cilium_lacks(
+    cilium("ingress: [{fromEndpoints: [{matchLabels: {app: web}}]}]")
+        + "---\n{apiVersion: policy.networking.k8s.io/v1alpha1, kind: AdminNetworkPolicy, metadata: {name: admin}, spec: {priority: 1, subject: {namespaces: {}}, ingress: [{action: Deny, from: [{namespaces: {}}]}]}}",
+    &["high not-enforced admin"]
+)]
 #[case::dns_by_another_policy(
     egress("web", &[&to("api", 8080)]) + &object("networking.k8s.io/v1", "NetworkPolicy", &format!("podSelector: {{}}, policyTypes: [Egress], egress: [{DNS}]")),
     &[]
@@ -217,6 +261,10 @@ fn the_sources_of_istio_must_match_a_pod(#[case] source: &str, #[case] fixes: [&
     "there are no pods in namespaces name=other"
 )]
 #[case::a_selector_that_is_not_judged(egress("web", &[DNS]), "missing from the objects: pods k8s-app=kube-dns")]
+#[case::a_pod_without_its_owner(
+    "{apiVersion: v1, kind: Pod, metadata: {name: a-b-c, namespace: shop, ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: a-b, uid: a, controller: true}]}}".to_owned(),
+    "the objects lack the ReplicaSet of some pods"
+)]
 #[case::given_twice(ingress("api", &["{}"]) + &ingress("api", &[]), "shop/api is given more than once")]
 #[case::an_unknown_check(
     ingress("api", &[]).replace("shop}", "shop, annotations: {networkenforcer.kubewarden.io/accept-nodns: x}}"),

@@ -7,9 +7,7 @@ use netenf_api::{Direction, Protocol, RuleEvidence};
 use netenf_learn as learn;
 use netenf_learn::cluster_lookup::DnsTarget;
 use netenf_objects::{Index, NAMESPACE_NAME, translation};
-use netenf_policy::{
-    Endpoint, NamedPort, Namespaces, Peer, PodEndpoint, PodSet, Policy, Selector, Transport,
-};
+use netenf_policy::{Endpoint, NamedPort, Peer, PodEndpoint, PodSet, Policy, Selector, Transport};
 use netenf_proposals::lifecycle::Resource;
 
 use super::{Check, CheckName, CheckResult, PreflightInput, failure, item, network_policy};

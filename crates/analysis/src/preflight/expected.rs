@@ -29,8 +29,21 @@ pub struct DeclaredConnection {
     pub server: EndpointPattern,
     /// The protocol, and the port of the server's pods.
     pub transport: (Protocol, u16),
+    /// What the client calls the server.
+    pub host: Host,
     /// The object and the field that declare it.
     pub place: String,
+}
+
+/// What a client calls a server.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Host {
+    /// An IP address, so it needs no DNS lookup.
+    Address,
+    /// This name, which may be a short one.
+    Name(String),
+    /// The objects do not say.
+    Unknown,
 }
 
 /// A connection that is expected to work.

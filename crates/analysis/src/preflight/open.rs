@@ -12,8 +12,8 @@ use std::sync::{Arc, LazyLock};
 use netenf_objects::Index;
 use netenf_policy::peer::PodLabels;
 use netenf_policy::{
-    Action, Direction, Endpoint, Layer, Peer, PodEndpoint, PodSet, Policy, PolicyObject, Selector,
-    TransportSet,
+    Action, Direction, Endpoint, Labels, Layer, Operator, Peer, PodEndpoint, PodSet, Policy,
+    PolicyObject, Requirement, Selector, TransportSet,
 };
 use netenf_proposals::text::transports_text;
 
@@ -37,6 +37,8 @@ pub(super) struct OtherPolicies<'a> {
     /// For each policy and direction, from its first use.
     candidates: HashMap<PolicyObject, [OnceCell<Candidates>; 2]>,
     workloads: Workloads<'a>,
+    /// One of each group of nodes that the policies treat alike, from its first use.
+    nodes: OnceCell<Vec<Endpoint>>,
 }
 
 /// The peers that a policy may allow in one direction.
@@ -48,8 +50,8 @@ struct Candidates {
     /// Whether a rule accepts. One that passes can only allow more within its own tier.
     accepts: bool,
     addresses: Vec<IpAddr>,
-    /// A node for each selector of nodes.
-    nodes: Vec<Endpoint>,
+    /// Nodes and the API server, each with its description.
+    nodes: Vec<(&'static str, Endpoint)>,
     /// The namespaces in which it names a workload.
     namespaces: BTreeSet<Arc<str>>,
 }
@@ -71,6 +73,7 @@ impl<'a> OtherPolicies<'a> {
             candidates: objects.map(|object| (object, Default::default())).collect(),
             reach: Reachability::new(policies),
             workloads: Workloads::new(index),
+            nodes: OnceCell::new(),
         }
     }
 
@@ -128,11 +131,12 @@ impl<'a> OtherPolicies<'a> {
 
     fn find_candidates(&self, policy: &Arc<Policy>, direction: Direction) -> Candidates {
         let policy = in_direction(policy, direction).unwrap_or_else(|| Arc::clone(policy));
-        let mut addresses = Vec::new();
+        let (mut addresses, mut nodes) = (Vec::new(), Vec::new());
         if allowed_peers(&policy, direction).any(|peer| !matches!(peer, Peer::Pods(_))) {
             addresses.push(PUBLIC_ADDRESS);
             addresses
                 .extend(policy.blocks().flat_map(|block| [block.network(), block.broadcast()]));
+            nodes = self.nodes(&policy, direction);
         }
         let mut namespaces = BTreeSet::new();
         for set in named_pods(&policy, direction) {
@@ -141,16 +145,35 @@ impl<'a> OtherPolicies<'a> {
         }
         let rules = policy.rules(direction).unwrap_or_default();
         let accepts = rules.iter().any(|rule| rule.action == Action::Accept);
-        let nodes = allowed_peers(&policy, direction).flat_map(Peer::node_selectors);
-        let nodes = nodes.map(|selector| self.other_node(selector)).collect();
         Candidates { policy, direction, accepts, addresses, nodes, namespaces }
     }
 
-    /// A node that `selector` may select, and on which no pod runs.
-    fn other_node(&self, selector: &Selector) -> Endpoint {
-        let mut known = self.index.nodes().map(|node| &node.labels);
-        let labels = known.find(|labels| selector.matches(labels)).unwrap_or(&selector.labels);
-        Endpoint::Node { name: OTHER_NODE.into(), labels: labels.clone(), addresses: Vec::new() }
+    /// The nodes to try for a policy, and the API server. Without Node objects, there is a node for
+    /// each selector. They get another name, since a pod's own node is always allowed.
+    fn nodes(&self, policy: &Policy, direction: Direction) -> Vec<(&'static str, Endpoint)> {
+        let index = self.index;
+        let other =
+            |labels, addresses| Endpoint::Node { name: OTHER_NODE.into(), labels, addresses };
+        let known = self.nodes.get_or_init(|| {
+            let groups = self.reach.node_groups(index);
+            let first = |names: &Vec<Arc<str>>| {
+                let Endpoint::Node { labels, addresses, .. } =
+                    index.endpoint_of_node(names.first()?)?
+                else {
+                    return None;
+                };
+                Some(other(labels, addresses))
+            };
+            groups.iter().filter_map(first).collect()
+        });
+        let selectors = allowed_peers(policy, direction).flat_map(Peer::node_selectors);
+        let assumed = selectors.filter(|_| known.is_empty()).map(|selector| {
+            other(matching_labels(selector), index.matched_node_addresses(&[PUBLIC_ADDRESS]))
+        });
+        let nodes = known.iter().cloned().chain(assumed).map(|node| ("other nodes", node));
+        let servers =
+            index.api_server_endpoints().into_iter().map(|server| ("the API server", server));
+        nodes.chain(servers).collect()
     }
 
     /// Names the first peer for which `other` allows more than `own`, which `alone` has compiled.
@@ -192,7 +215,7 @@ impl<'a> OtherPolicies<'a> {
             .filter_map(|known| Some((known.name(), self.index.endpoints_of(known.workload)?)));
         let (peer, transports) = outside
             .chain(workloads)
-            .chain(nodes.iter().map(|node| ("other nodes".to_owned(), vec![node.clone()])))
+            .chain(nodes.iter().map(|(name, node)| ((*name).to_owned(), vec![node.clone()])))
             .map(|(name, peers)| (name, added(&peers)))
             .find(|(_, transports)| !transports.is_empty())?;
         let preposition = if *direction == Direction::Ingress { "from" } else { "to" };
@@ -210,6 +233,17 @@ impl<'a> OtherPolicies<'a> {
 fn allowed_peers(policy: &Policy, direction: Direction) -> impl Iterator<Item = &Peer> {
     let rules = policy.rules(direction).into_iter().flatten();
     rules.filter(|rule| rule.action != Action::Deny).flat_map(|rule| &rule.peers)
+}
+
+/// Labels that `selector` selects, unless it contradicts itself.
+fn matching_labels(selector: &Selector) -> Labels {
+    let required =
+        selector.requirements.iter().filter_map(|Requirement { key, operator }| match operator {
+            Operator::In(values) => Some((&**key, &**values.first()?)),
+            Operator::Exists => Some((&**key, "")),
+            Operator::NotIn(_) | Operator::DoesNotExist => None,
+        });
+    required.chain(selector.labels.iter()).collect()
 }
 
 /// The pods that the rules name; a condition may name any. Those of denials count too: the labels of

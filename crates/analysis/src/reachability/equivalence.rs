@@ -14,8 +14,8 @@ use std::sync::Arc;
 use netenf_policy::dns::DomainName;
 use netenf_policy::endpoint::unrestricted_reason;
 use netenf_policy::{
-    CompiledEndpoint, Condition, Direction, Endpoint, Engine, Labels, NamedPort, PairRules, Peer,
-    PodEndpoint, PodTraits, Policy, Protocol, Selector, Transport,
+    CompiledEndpoint, Direction, Endpoint, Engine, Labels, NamedPort, PairRules, Peer, PodEndpoint,
+    PodTraits, Policy, Protocol, Selector, Transport,
 };
 
 use super::Reachability;

@@ -23,7 +23,7 @@ pub(super) struct NonWorkloadEndpoints {
 
 impl Reachability {
     /// All nodes, in groups that policies treat alike.
-    pub(super) fn node_groups(&self, index: &Index) -> Vec<Vec<Arc<str>>> {
+    pub(crate) fn node_groups(&self, index: &Index) -> Vec<Vec<Arc<str>>> {
         let mut groups: BTreeMap<_, Vec<Arc<str>>> = BTreeMap::new();
         for node in index.nodes() {
             let endpoint = index.endpoint_of_node(&node.name);

@@ -184,6 +184,14 @@ impl Index {
         }
     }
 
+    /// Whether the objects show that pods with these labels ask only the cluster's DNS.
+    pub fn uses_cluster_dns(&self, pod: &PodEndpoint) -> bool {
+        let workloads = self.workloads_by_labels(&pod.namespace, &pod.labels);
+        let uses_it =
+            |workload| self.workloads.get(workload).is_some_and(|entry| !entry.has_own_resolver);
+        !workloads.is_empty() && workloads.iter().all(uses_it)
+    }
+
     /// The known addresses of the API server as endpoints.
     pub fn api_server_endpoints(&self) -> Vec<Endpoint> {
         let target = self.api_server();

@@ -135,6 +135,7 @@ impl Pod {
             repeated_name: is_name_repeated.then(|| key.1.clone()),
             owner: owner(key, &pod.metadata),
             host_network: spec.host_network == Some(true),
+            has_own_resolver: has_own_resolver(&spec),
             node: spec.node_name.as_deref().map(Arc::from),
             ports: ports(&spec),
             probe_ports: ProbePorts::of(&spec),
@@ -209,6 +210,13 @@ fn addresses(status: &PodStatus) -> Vec<IpAddr> {
     addresses.dedup();
     addresses.shrink_to_fit();
     addresses
+}
+
+/// Whether a pod may ask another server than the cluster's DNS.
+pub(super) fn has_own_resolver(spec: &PodSpec) -> bool {
+    let servers = spec.dns_config.as_ref().and_then(|config| config.nameservers.as_ref());
+    matches!(spec.dns_policy.as_deref(), Some("Default" | "None"))
+        || servers.is_some_and(|servers| !servers.is_empty())
 }
 
 /// The service account of a pod.

@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1 as core;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use netenf_learn::Workload;
 use netenf_learn::cluster_lookup::ServiceTarget;
-use netenf_policy::Protocol;
+use netenf_policy::{Labels, Protocol};
 
 use super::apply::{protocol_of, remove_value};
 use super::{
@@ -106,10 +106,15 @@ impl Index {
         self.services.keys().map(|(namespace, name)| (&**namespace, &**name))
     }
 
-    /// The names of the services of a namespace, sorted.
-    pub fn services_in(&self, namespace: &str) -> impl Iterator<Item = &str> {
-        let keys = self.services.range((Arc::from(namespace), Arc::from(""))..).map(|(key, _)| key);
-        keys.take_while(move |(own, _)| **own == *namespace).map(|(_, name)| &**name)
+    /// The names of the services that select pods with these labels, sorted.
+    pub fn services_of(&self, namespace: &str, labels: &Labels) -> impl Iterator<Item = &str> {
+        let later = self.services.range((Arc::from(namespace), Arc::from(""))..);
+        later
+            .take_while(move |((own, _), _)| **own == *namespace)
+            .filter(|(_, service)| {
+                !service.selector.is_empty() && labels.contains_all(&service.selector)
+            })
+            .map(|((_, name), _)| &**name)
     }
 
     /// The addresses of a service in the cluster.

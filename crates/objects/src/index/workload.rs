@@ -88,6 +88,7 @@ impl Index {
             probe_ports,
             account,
             host_network,
+            has_own_resolver: template.spec.as_ref().is_none_or(pod::has_own_resolver),
             origin,
         };
         let owner = controller.filter(|_| operator.is_none()).map(|owner| Owner {
@@ -258,6 +259,7 @@ impl Pod {
             probe_ports: self.probe_ports.clone(),
             account: Some(self.account.clone()),
             host_network: self.host_network,
+            has_own_resolver: self.has_own_resolver,
             origin: Origin::Pods,
         }
     }
@@ -270,6 +272,7 @@ impl Pod {
             && self.probe_ports == other.probe_ports
             && self.account == other.account
             && self.host_network == other.host_network
+            && self.has_own_resolver == other.has_own_resolver
             && self.owner == other.owner
     }
 }
@@ -311,6 +314,7 @@ impl WorkloadEntry {
         // A rule for this selector would miss the pods on the host's network, so one such pod is
         // enough.
         self.host_network |= other.host_network;
+        self.has_own_resolver |= other.has_own_resolver;
         self.probe_ports.merge(other.probe_ports);
         if self.account != other.account {
             self.account = None;

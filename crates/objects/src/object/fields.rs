@@ -49,6 +49,8 @@ const PROBE: Fields = Only(&[("httpGet", PORT), ("tcpSocket", PORT), ("grpc", PO
 const POD_SPEC: Fields = Only(&[
     ("nodeName", All),
     ("hostNetwork", All),
+    ("dnsPolicy", All),
+    ("dnsConfig", Only(&[("nameservers", All)])),
     ("hostname", All),
     ("subdomain", All),
     ("serviceAccountName", All),

@@ -16,7 +16,7 @@ use crate::input::Completeness;
 use crate::report::{Check, Severity};
 use crate::rule::{Breadth, WrittenRule, breadth};
 
-const NOT_ENFORCED: (Check, Severity) = (Check::NotEnforced, Severity::High);
+pub(super) const NOT_ENFORCED: (Check, Severity) = (Check::NotEnforced, Severity::High);
 
 pub(super) fn check(audit: &mut Audit<'_>) {
     let (cluster, input) = (audit.cluster, audit.cluster.input);
@@ -32,6 +32,9 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     }
     for policy in audit.policies().filter(|policy| !policy.is_staged) {
         check_policy(audit, policy);
+    }
+    if input.completeness == Completeness::Cluster {
+        super::proxies::check(audit);
     }
     for resource in
         input.context.resources.iter().filter(|resource| resource.mode() == Some(Mode::Protect))

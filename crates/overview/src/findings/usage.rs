@@ -43,10 +43,18 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     for position in traffic.seen().flat_map(|link| link.members).flatten() {
         is_seen[position] = true;
     }
+    let doubtful = traffic.seen().filter(|link| link.verdict.doubt.is_some());
+    let ends = doubtful.flat_map(|link| Direction::BOTH.into_iter().zip(link.members));
+    let in_doubt: BTreeSet<_> = ends.collect();
+    let denied = traffic.seen().filter(|link| link.verdict.is_denied()).flat_map(|link| {
+        let sides = link.verdict.denials().map(|(direction, _)| direction);
+        sides.map(|side| (side, side.subject_and_peer(link.members[0], link.members[1]).0))
+    });
+    let with_denials: BTreeSet<_> = denied.collect();
     let resources = cluster.input.context.resources;
     let is_mesh_only = resources.iter().any(|resource| resource.backend() == Backend::Istio);
     let nodes = cluster.index.node_addresses(None);
-    let mut unchecked = 0;
+    let (mut unchecked, mut undecided) = (0, 0);
     for rule in rules
         .filter(|rule| rule.parts.iter().all(|part| is_observable(part, rule.direction, &nodes)))
     {
@@ -55,18 +63,33 @@ pub(super) fn check(audit: &mut Audit<'_>) {
             unchecked += 1;
             continue;
         };
+        // A connection with an unknown verdict may have used the rule.
+        let has_doubt = |(position, _)| in_doubt.contains(&(rule.direction, Some(position)));
+        if !in_doubt.is_empty() && cluster.subjects(rule.policy).any(has_doubt) {
+            undecided += 1;
+            continue;
+        }
         let links: Vec<&Link<'_>> = traffic.using(rule).filter(|link| link.is_seen()).collect();
         if !links.is_empty() {
             check_width(audit, rule, &links, window);
         } else if !audit.has_finding(rule) {
             let message = format!("no connection used it in {window}");
-            let fix = "remove it, unless it is for something that happens less often".to_owned();
+            let is_denied =
+                |(position, _)| with_denials.contains(&(rule.direction, Some(position)));
+            let fix = if cluster.subjects(rule.policy).any(is_denied) {
+                "correct it if it is meant for the recorded connections that are denied, or remove it"
+            } else {
+                "remove it, unless it is for something that happens less often"
+            }.to_owned();
             audit.add_for_rule((Check::UnusedRule, Severity::Low), rule, (message, fix));
         }
     }
-    if unchecked > 0 {
-        let rules = pluralize(unchecked, "rule");
-        audit.notes.push(format!("not checked: the use of {rules}, whose traffic is not recorded"));
+    let reasons = [
+        (unchecked, "whose traffic is not recorded"),
+        (undecided, "whose pods have connections with an unknown verdict"),
+    ];
+    for (count, reason) in reasons.into_iter().filter(|(count, _)| *count > 0) {
+        audit.notes.push(format!("not checked: the use of {}, {reason}", pluralize(count, "rule")));
     }
 }
 

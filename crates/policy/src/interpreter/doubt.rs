@@ -50,6 +50,19 @@ impl<'a> Policies<'a> {
         narrowing
     }
 
+    /// All rules for HTTP requests that may match the connection.
+    pub fn request_rules(&self, connection: &Connection) -> Vec<RuleId> {
+        let mut found = Vec::new();
+        for (policies, query) in self.stages(connection) {
+            let matching = rules(&policies, query.direction).filter(|(policy, _, rule)| {
+                rule.is_for_requests() && query.matches(policy, rule) != Truth::No
+            });
+            found
+                .extend(matching.map(|(policy, index, rule)| RuleId::written(policy, index, rule)));
+        }
+        found
+    }
+
     /// The policies of each direction and layer that the connection passes.
     fn stages<'q>(&'q self, connection: &'q Connection) -> Vec<(Vec<&'a Policy>, Query<'q>)> {
         let Connection { source, destination, protocol, port } = connection;

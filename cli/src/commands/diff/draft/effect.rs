@@ -1,8 +1,11 @@
 //! The effect of a draft as text, Markdown and JSON.
 
+use std::collections::BTreeSet;
+
 use netenf_analysis::reachability::ReachabilityChange;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
 use netenf_overview::what_if::{Declared, Denial};
+use netenf_policy::PolicyObject;
 use netenf_proposals::render;
 use serde_json::{Value, json};
 
@@ -17,9 +20,11 @@ pub(super) struct Effect<'a> {
     /// The recorded connections that are allowed now, and would not be.
     pub(super) denied: Vec<(&'a ObservedEdge, Denial)>,
     /// The same of those that are only declared.
-    pub(super) declared: Vec<Declared>,
+    pub(super) declared: Vec<(Declared, Denial)>,
     /// The pairs between which more would be allowed.
     pub(super) allowed: Vec<ReachabilityChange>,
+    /// The changed policies with HTTP rules, whose content is not compared.
+    pub(super) http_policies: BTreeSet<PolicyObject>,
 }
 
 /// Denied connections, and the line that counts them.
@@ -30,6 +35,13 @@ struct Section {
 }
 
 impl Effect<'_> {
+    pub(super) fn is_empty(&self) -> bool {
+        self.denied.is_empty()
+            && self.declared.is_empty()
+            && self.allowed.is_empty()
+            && self.http_policies.is_empty()
+    }
+
     pub(super) fn text(&self) -> String {
         let section = |Section { titles, rows, summary }| {
             let mut table = Table::new(&titles);
@@ -39,7 +51,8 @@ impl Effect<'_> {
             if table.is_empty() { summary } else { table.text(true) + &summary }
         };
         let denied: String = self.sections().map(section).collect();
-        format!("{denied}{}{}", connectivity::text(&self.allowed), self.allowed_summary())
+        let requests = self.requests_summary(output::escaped).unwrap_or_default();
+        format!("{denied}{}{}{requests}", connectivity::text(&self.allowed), self.allowed_summary())
     }
 
     pub(super) fn markdown(&self) -> String {
@@ -61,6 +74,7 @@ impl Effect<'_> {
         if !self.allowed.is_empty() {
             parts.push(connectivity::markdown(&self.allowed));
         }
+        parts.extend(self.requests_summary(netenf_overview::markdown_text));
         parts.join("\n")
     }
 
@@ -80,20 +94,15 @@ impl Effect<'_> {
         let denied = self.denied.iter().map(|(edge, denial)| {
             item(edge, &edge.destination.peer, denial, ("count", json!(edge.count)))
         });
-        let declared =
-            self.declared.iter().filter_map(|Declared { edge, place, denial, .. }| {
-                Some(item(
-                    edge,
-                    &declared_peer(&edge.destination),
-                    denial.as_ref()?,
-                    ("declaredBy", json!(place)),
-                ))
-            });
+        let declared = self.declared.iter().map(|(Declared { edge, place, .. }, denial)| {
+            item(edge, &declared_peer(&edge.destination), denial, ("declaredBy", json!(place)))
+        });
         output::json(&json!({
             "recorded": self.recorded,
             "denied": denied.collect::<Vec<Value>>(),
             "declared": declared.collect::<Vec<Value>>(),
             "allowed": self.allowed.iter().map(connectivity::change_json).collect::<Vec<Value>>(),
+            "httpPolicies": self.http_policies.iter().map(ToString::to_string).collect::<Vec<_>>(),
             "leftOut": left_out,
         }))
     }
@@ -119,8 +128,8 @@ impl Effect<'_> {
                 self.recorded
             ),
         };
-        let rows = self.declared.iter().filter_map(|Declared { edge, place, denial, .. }| {
-            Some(row(edge, &declared_peer(&edge.destination), place.clone(), denial.as_ref()?))
+        let rows = self.declared.iter().map(|(Declared { edge, place, .. }, denial)| {
+            row(edge, &declared_peer(&edge.destination), place.clone(), denial)
         });
         let declared = Section {
             titles: ["FROM", "TO", "PORT", "DECLARED BY", "REASON"],
@@ -131,6 +140,13 @@ impl Effect<'_> {
             ),
         };
         std::iter::once(recorded).chain(Some(declared).filter(|section| !section.rows.is_empty()))
+    }
+
+    fn requests_summary(&self, escape: fn(&str) -> String) -> Option<String> {
+        let names: Vec<String> =
+            self.http_policies.iter().map(|object| escape(&object.to_string())).collect();
+        let summary = "changed policies with HTTP rules, which may allow more or fewer requests";
+        (!names.is_empty()).then(|| format!("{summary}: {}\n", names.join(", ")))
     }
 
     fn allowed_summary(&self) -> String {

@@ -1,5 +1,6 @@
 //! Applies a draft of policies to what was loaded, without writing anything.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::rc::Rc;
 
@@ -8,8 +9,9 @@ use netenf_api::Mode;
 use netenf_learn::Timestamp;
 use netenf_objects::Object;
 use netenf_objects::index::is_written_by_us;
-use netenf_objects::object::PolicyDocument;
+use netenf_objects::object::{Diagnostic, PolicyDocument};
 use netenf_policy::PolicyObject;
+use serde_json::Value;
 
 use super::Inventory;
 use crate::error::CommandError;
@@ -43,6 +45,14 @@ pub(crate) struct Draft {
     delete: Vec<String>,
 }
 
+/// What is known about a draft after it was applied.
+pub(crate) struct Drafted {
+    /// The deleted policies, and those of Cilium, Calico and Istio whose rules differ now.
+    pub(crate) changed: BTreeSet<PolicyObject>,
+    /// Whether one of its policies is not evaluated as it is written.
+    pub(crate) has_fault: bool,
+}
+
 impl Draft {
     pub(crate) fn is_empty(&self) -> bool {
         self.draft.is_empty() && self.delete.is_empty()
@@ -51,7 +61,7 @@ impl Draft {
 
 impl Inventory {
     /// Changes the policies. No result of [`Self::policies`] may exist meanwhile.
-    pub(crate) fn apply(&mut self, draft: &Draft) -> Result<(), CommandError> {
+    pub(crate) fn apply(&mut self, draft: &Draft) -> Result<Drafted, CommandError> {
         let of_context = self.global.cluster.as_ref().map(netenf_client::Connection::namespace);
         let namespace = self.global.namespace.as_deref().or(of_context);
         let sources = &mut self.sources;
@@ -63,6 +73,7 @@ impl Inventory {
         );
         let index = Rc::get_mut(&mut sources.index)
             .ok_or_else(|| CommandError::failed("the objects are in use"))?;
+        let mut changed = BTreeSet::new();
         for text in &draft.delete {
             let wanted = find(text, namespace, &sources.policies)?;
             let is_deleted = |object: &mut Object| {
@@ -74,6 +85,7 @@ impl Inventory {
             for object in sources.policies.extract_if(.., is_deleted) {
                 index.delete(&object, Timestamp(0));
             }
+            changed.insert(wanted);
         }
         let mut objects = ClusterObjects::default();
         objects.index = std::mem::take(index);
@@ -97,12 +109,33 @@ impl Inventory {
                 _ => {}
             }
         }
+        let old: BTreeMap<_, _> = sources.policies.iter().filter_map(written_rules).collect();
+        let new = objects.policies.iter().filter_map(written_rules);
+        changed
+            .extend(new.filter(|(name, rules)| old.get(name) != Some(rules)).map(|(name, _)| name));
+        let names = objects.policies.iter().filter_map(origin);
+        let names: BTreeSet<String> = names.map(|(object, _)| object.to_string()).collect();
+        let is_of_draft =
+            |problem: &Diagnostic| problem.location.split(": ").any(|part| names.contains(part));
+        // The faults of the replaced versions are gone.
+        sources.diagnostics.retain(|problem| !is_of_draft(problem));
         sources.diagnostics.append(&mut objects.diagnostics);
         sources.diagnostics.extend(objects.policy_diagnostics());
+        let has_fault = sources.diagnostics.iter().any(is_of_draft);
         sources.policies.append(&mut objects.policies);
         *index = objects.index;
-        Ok(())
+        Ok(Drafted { changed, has_fault })
     }
+}
+
+/// A policy that is kept as a document, with the fields that hold its rules.
+fn written_rules(object: &Object) -> Option<(PolicyObject, [&Value; 2])> {
+    let (Object::PolicyDocument(PolicyDocument { document, .. }) | Object::Other(document)) =
+        object
+    else {
+        return None;
+    };
+    Some((origin(object)?.0, [&document["spec"], &document["specs"]]))
 }
 
 /// Whether a native policy was written for the `WorkloadNetworkPolicy` of its name.

@@ -4,7 +4,7 @@ use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_objects::index::Index;
 use netenf_policy::{
     Connection, Decision, Direction, Doubt, Endpoint, ExplainedDecision, Layer, Locality, Policies,
-    Rule,
+    Rule, RuleId,
 };
 
 use super::{CompiledEdge, Monitor, SideDecision, TrafficEvaluator};
@@ -51,6 +51,26 @@ impl Monitor {
             verdict
         };
         edges.iter().map(verdict).collect()
+    }
+
+    /// For each of `edges`, all rules in force for its HTTP requests, if only some of these pass.
+    pub fn narrowing_rules(&self, index: &Index, edges: &[&ObservedEdge]) -> Vec<Vec<RuleId>> {
+        if !self.engine().cluster().policies.values().any(|policy| policy.has_request_rules()) {
+            return vec![Vec::new(); edges.len()];
+        }
+        let mut evaluator = TrafficEvaluator::new(self, index);
+        let of_edge = |edge: &&ObservedEdge| {
+            let compiled = evaluator.compile(edge);
+            let found = evaluator.interpret(edge, &compiled, |policies, connection| {
+                if policies.narrowing_rules(connection).is_empty() {
+                    Vec::new()
+                } else {
+                    policies.request_rules(connection)
+                }
+            });
+            found.unwrap_or_default()
+        };
+        edges.iter().map(of_edge).collect()
     }
 }
 
@@ -103,7 +123,18 @@ impl CompiledEdge<'_> {
 }
 
 impl TrafficEvaluator<'_> {
+    #[expect(clippy::redundant_closure_for_method_calls, reason = "the method has one lifetime")]
     pub(super) fn doubt(&self, edge: &ObservedEdge, compiled: &CompiledEdge<'_>) -> Option<Doubt> {
+        self.interpret(edge, compiled, |policies, connection| policies.doubt(connection))?
+    }
+
+    /// Asks the interpreter about the edge, with the policies of its ends.
+    fn interpret<T>(
+        &self,
+        edge: &ObservedEdge,
+        compiled: &CompiledEdge<'_>,
+        ask: impl FnOnce(&Policies<'_>, &Connection) -> T,
+    ) -> Option<T> {
         let engine = self.monitor.engine();
         let egress = engine.selecting(Direction::Egress, &compiled.source.endpoints[0]);
         let ingress = engine.selecting(Direction::Ingress, &compiled.destination.endpoints[0]);
@@ -115,12 +146,8 @@ impl TrafficEvaluator<'_> {
         let policies = Policies::new(egress.chain(ingress).map(|policy| &**policy));
         let (protocol, port) = (edge.protocol, edge.port);
         let domains = super::domain_cache(Some(&edge.destination.peer));
-        policies.with_domains(&domains, std::time::Duration::ZERO).doubt(&Connection {
-            source,
-            destination,
-            protocol,
-            port,
-        })
+        let policies = policies.with_domains(&domains, std::time::Duration::ZERO);
+        Some(ask(&policies, &Connection { source, destination, protocol, port }))
     }
 
     fn first_endpoint(&self, recorded: &ObservedEndpoint) -> Option<Endpoint> {

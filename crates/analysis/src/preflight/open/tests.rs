@@ -104,3 +104,62 @@ fn a_rule_for_other_nodes_allows_more(#[case] entities: &str, #[case] is_more: b
     let found = check.map(|check| check.details[0].contains("from other nodes"));
     assert_eq!(found, is_more.then_some(true));
 }
+
+const NODES: &str = "
+{apiVersion: v1, kind: Node, metadata: {name: a, labels: {role: control}}, status: {addresses: [{type: InternalIP, address: 10.0.0.1}]}}
+---
+{apiVersion: v1, kind: Node, metadata: {name: b, labels: {role: worker}}, status: {addresses: [{type: InternalIP, address: 10.0.0.2}]}}
+---
+";
+const API_SERVER: &str = "
+{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, metadata: {name: kubernetes, namespace: default, labels: {kubernetes.io/service-name: kubernetes}},
+ addressType: IPv4, endpoints: [{addresses: [10.0.0.1]}], ports: [{name: https, port: 6443}]}
+---
+{apiVersion: v1, kind: Service, metadata: {name: kubernetes, namespace: default}, spec: {clusterIP: 10.96.0.1, ports: [{name: https, port: 443, targetPort: 6443}]}}
+---
+{apiVersion: cilium.io/v2, kind: CiliumNetworkPolicy, metadata: {name: other, namespace: shop}, spec: {endpointSelector: {}, egress: [{toEntities: [kube-apiserver]}]}}
+";
+const ALL_NODES: &str = "{action: Accept, to: [{nodes: {}}]}";
+
+fn admin_egress(rules: &str) -> String {
+    format!(
+        "{{apiVersion: policy.networking.k8s.io/v1alpha2, kind: ClusterNetworkPolicy, metadata: {{name: other}}, \
+         spec: {{tier: Admin, priority: 1, subject: {{namespaces: {{}}}}, egress: [{rules}]}}}}"
+    )
+}
+
+#[rstest]
+#[case::all_but_the_first_node(
+    NODES.to_owned() + &admin_egress(&format!("{{action: Deny, to: [{{nodes: {{matchLabels: {{role: control}}}}}}]}}, {ALL_NODES}")),
+    "192.0.2.0/24",
+    Some("other nodes")
+)]
+#[case::an_expression_without_nodes(
+    admin_egress(
+        "{action: Accept, to: [{nodes: {matchExpressions: [{key: role, operator: Exists}]}}]}"
+    ),
+    "192.0.2.0/24",
+    Some("other nodes")
+)]
+#[case::the_api_server(NODES.to_owned() + API_SERVER, "192.0.2.0/24", Some("the API server"))]
+#[case::nodes_in_the_own_block(NODES.to_owned() + &admin_egress(ALL_NODES), "10.0.0.0/24", None)]
+#[case::every_address_without_nodes(admin_egress(ALL_NODES), "0.0.0.0/0", None)]
+fn a_rule_for_nodes_is_compared_with_the_own_blocks(
+    #[case] objects: String,
+    #[case] block: &str,
+    #[case] peer: Option<&str>,
+) {
+    let index = index(&format!(
+        "{objects}\n---\n{{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {{name: out, namespace: shop}}, \
+         spec: {{podSelector: {{}}, policyTypes: [Egress], egress: [{{to: [{{ipBlock: {{cidr: {block}}}}}]}}]}}}}"
+    ));
+    let policies = index.policies_with([]);
+    let (own, others): (Vec<_>, Vec<_>) =
+        policies.iter().partition(|policy| &*policy.object.name == "out");
+
+    let check = OtherPolicies::new(&index, others).check(own[0]);
+
+    let named =
+        check.as_ref().and_then(|check| check.details[0].split_once(" to ")?.1.split(';').next());
+    assert_eq!(named, peer);
+}

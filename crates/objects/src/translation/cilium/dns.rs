@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use netenf_policy::dns::DomainName;
 use netenf_policy::{Condition, Endpoint, NameGlob, Peer, Truth};
 
 use super::peer::Peers;
@@ -98,9 +99,19 @@ pub(super) fn names(
         };
         alternatives.push(Peers { subject, peers });
     }
+    let is_unresolved = |glob: &NameGlob| {
+        let mut resolved =
+            translator.context.dns.reaching(translator.namespace).flat_map(|(names, _)| names);
+        let text = glob.to_string();
+        let name = DomainName::parse(&text).filter(|_| !text.contains('*'));
+        name.is_some_and(|name| !resolved.any(|allowed| allowed.matches(&name)))
+    };
     if alternatives.is_empty() {
         let problem =
             items[0].problem("needs a rule with rules.dns for the DNS pods, and no policy has one");
+        translator.findings.report(problem, "the names match nothing");
+    } else if globs.iter().all(is_unresolved) {
+        let problem = items[0].problem("has no name that a rule with rules.dns allows");
         translator.findings.report(problem, "the names match nothing");
     }
     Ok(alternatives)

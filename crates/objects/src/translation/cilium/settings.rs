@@ -95,7 +95,7 @@ impl Settings {
                 "ClusterNetworkPolicy" => {
                     self.is_on("enable-k8s-cluster-network-policy") != Some(false)
                 }
-                "AdminNetworkPolicy" | "BaselineAdminNetworkPolicy" => self.data.is_none(),
+                "AdminNetworkPolicy" | "BaselineAdminNetworkPolicy" => false,
                 _ => self.value("enable-k8s-networkpolicy") != Some("false"),
             }
     }

@@ -1,0 +1,112 @@
+//! Tells whether a pod is protected, by what its policies decide about peers that no rule names.
+//!
+//! That a policy selects a pod says little, since a rule may allow everything. So the peers are
+//! a pod of another namespace and a public address, on an unusual port. Where only denials keep them
+//! out, a pod of the same namespace and the known workloads are tried too.
+
+use std::net::{IpAddr, Ipv4Addr};
+use std::sync::Arc;
+
+use foldhash::HashMap;
+use netenf_policy::{
+    DEFAULT_TRUST_DOMAIN, Decision, DecisionReason, Direction, Endpoint, Labels, Layer, MeshMode,
+    PodEndpoint, PodTraits, Policy, Protocol, Transport,
+};
+
+use crate::cluster::{Cluster, Compiled, Verdict};
+use crate::report::Posture;
+
+/// A port that no rule names.
+const UNUSUAL_PORT: (Protocol, u16) = (Protocol::Tcp, 4);
+
+/// A public address that no rule names.
+const STRANGER: IpAddr = IpAddr::V4(Ipv4Addr::new(192, 88, 99, 77));
+
+/// The peers that are tried.
+pub(super) struct Probes<'a> {
+    cluster: &'a Cluster<'a>,
+    strangers: [Compiled; 2],
+    /// Whether the policies at these addresses leave a known workload undecided. Many pods have the
+    /// same guardrails, so that is asked once.
+    leave_open: HashMap<(Direction, Vec<*const Policy>), bool>,
+}
+
+impl<'a> Probes<'a> {
+    pub(super) fn new(cluster: &'a Cluster<'a>) -> Self {
+        let strangers =
+            [unknown_pod(cluster, &"-".into()), cluster.compile(Endpoint::Address(STRANGER))];
+        Self { cluster, strangers, leave_open: HashMap::default() }
+    }
+
+    pub(super) fn posture(&mut self, direction: Direction, pod: &Compiled) -> Posture {
+        let cluster = self.cluster;
+        let isolating = || {
+            let selecting = cluster.engine().selecting(direction, &pod.rules);
+            selecting.filter(|policy| policy.tier.isolates())
+        };
+        let in_force = || isolating().filter(|policy| !policy.is_staged);
+        let verdicts = self
+            .strangers
+            .each_ref()
+            .map(|peer| cluster.decide(direction, (pod, peer), UNUSUAL_PORT));
+        let is_enforced = cluster.no_enforcer.is_none()
+            || in_force().any(|policy| policy.tier.layer == Layer::Mesh);
+        let enforced = match &verdicts {
+            _ if !is_enforced => Posture::Open,
+            [_, Verdict::Allowed(outside)] if matches!(outside.reason, DecisionReason::Rule(_)) => {
+                Posture::Open
+            }
+            [Verdict::Denied(_), Verdict::Allowed(_)] => Posture::Open,
+            [Verdict::Denied(_), _]
+                if in_force().next().is_none() && self.is_open_to_a_pod(direction, pod) =>
+            {
+                Posture::Open
+            }
+            [Verdict::Denied(_), _] => Posture::Protected,
+            [Verdict::Unknown, _] | [_, Verdict::Unknown] => Posture::Unknown,
+            // A guardrail against the internet alone does not isolate a pod, and neither does mutual TLS.
+            [Verdict::Allowed(_), Verdict::Denied(_)] if in_force().next().is_some() => {
+                Posture::Protected
+            }
+            [Verdict::Allowed(_), Verdict::Allowed(_) | Verdict::Denied(_)] => Posture::Open,
+        };
+        let is_monitored = isolating().any(|policy| policy.is_staged);
+        if enforced == Posture::Open && is_monitored { Posture::Monitored } else { enforced }
+    }
+
+    /// Whether a pod of its namespace or a known one passes without any rule.
+    fn is_open_to_a_pod(&mut self, direction: Direction, pod: &Compiled) -> bool {
+        let cluster = self.cluster;
+        let passes = |peer: &Compiled| {
+            let (source, destination) = direction.subject_and_peer(&pod.rules, &peer.rules);
+            let rules = cluster.engine().between(direction, source, destination);
+            let transport = Transport::Port(UNUSUAL_PORT.0, UNUSUAL_PORT.1);
+            Layer::ALL
+                .into_iter()
+                .all(|layer| rules.decide(layer, transport, &[]) == Decision::Default)
+        };
+        let neighbor = pod.endpoint.as_pod().map(|own| unknown_pod(cluster, &own.namespace));
+        let policies = cluster.engine().selecting(direction, &pod.rules).map(Arc::as_ptr).collect();
+        let members = cluster.members.iter().filter(|member| !member.is_host_network);
+        let mut known = members.flat_map(|member| &member.pods);
+        neighbor.as_ref().is_some_and(passes)
+            || *self.leave_open.entry((direction, policies)).or_insert_with(|| known.any(passes))
+    }
+}
+
+/// A pod in the mesh that no selector of pods names.
+fn unknown_pod(cluster: &Cluster<'_>, namespace: &Arc<str>) -> Compiled {
+    let domain = cluster.input.context.trust_domain.unwrap_or(DEFAULT_TRUST_DOMAIN);
+    let pod = PodEndpoint {
+        addresses: if cluster.index.is_for_cilium() { Vec::new() } else { vec![STRANGER] },
+        identity: Some(format!("{domain}/ns/{namespace}/sa/-").into()),
+        traits: PodTraits {
+            account: Some("-".into()),
+            account_labels: Some(Labels::default()),
+            mesh: Some(MeshMode::Sidecar),
+            ..PodTraits::default()
+        },
+        ..cluster.index.pod_in(namespace)
+    };
+    cluster.compile(Endpoint::Pod(pod))
+}
