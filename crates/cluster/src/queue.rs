@@ -66,19 +66,17 @@ impl<K: Clone + Debug + Eq + Hash + Ord> Queue<K> {
     /// # Errors
     /// If the queue is full. The caller has to add the object again later.
     pub fn add(&self, key: K) -> Result<(), Full> {
-        let added = self.lock().add(key, Instant::now());
+        let added = self.change(|state| state.add(key, Instant::now()));
         if added.is_err() {
             self.metrics.refused.inc();
         }
-        self.wake();
         added
     }
 
     /// Retries all keys that wait after a failure soon. For use when a common cause of failures has
     /// ended.
     pub fn retry_soon(&self) {
-        self.lock().retry_soon(Instant::now());
-        self.wake();
+        self.change(|state| state.retry_soon(Instant::now()));
     }
 
     /// Waits for the next key that is due. No other worker gets it until [`Self::finish`] is
@@ -111,11 +109,10 @@ impl<K: Clone + Debug + Eq + Hash + Ord> Queue<K> {
         if let Some(started) = locked(&self.started).remove(key) {
             self.metrics.work.observe(started.elapsed().as_secs_f64());
         }
-        let follow_up = self.lock().finish(key, outcome, Instant::now());
+        let follow_up = self.change(|state| state.finish(key, outcome, Instant::now()));
         if matches!(follow_up, FollowUp::Retried { .. }) {
             self.metrics.retries.inc();
         }
-        self.wake();
         follow_up
     }
 
@@ -123,28 +120,27 @@ impl<K: Clone + Debug + Eq + Hash + Ord> Queue<K> {
     pub async fn wait_until_idle(&self) {
         loop {
             let idle = self.idle.notified();
-            let (depth, parked) = self.sizes();
-            if depth == parked {
+            if self.lock().is_idle() {
                 return;
             }
             idle.await;
         }
     }
 
-    fn sizes(&self) -> (usize, usize) {
-        let state = self.lock();
-        (state.len(), state.parked())
-    }
-
-    /// Updates the metrics after a change, and wakes a worker.
-    fn wake(&self) {
-        let (depth, parked) = self.sizes();
-        if depth == parked {
+    /// Changes the state, updates the metrics, and wakes a worker.
+    fn change<T>(&self, change: impl FnOnce(&mut QueueState<K>) -> T) -> T {
+        let mut state = self.lock();
+        let result = change(&mut state);
+        // Set under the lock, or the sizes of an earlier change could replace these and stay.
+        self.metrics.depth.set(state.len().try_into().unwrap_or(i64::MAX));
+        self.metrics.parked.set(state.parked().try_into().unwrap_or(i64::MAX));
+        let is_idle = state.is_idle();
+        drop(state);
+        if is_idle {
             self.idle.notify_waiters();
         }
-        self.metrics.depth.set(depth.try_into().unwrap_or(i64::MAX));
-        self.metrics.parked.set(parked.try_into().unwrap_or(i64::MAX));
         self.changed.notify_one();
+        result
     }
 
     fn lock(&self) -> MutexGuard<'_, QueueState<K>> {

@@ -240,6 +240,11 @@ impl<K: Clone + Eq + Hash + Ord> QueueState<K> {
         self.parked
     }
 
+    /// Whether all keys are parked.
+    pub(super) fn is_idle(&self) -> bool {
+        self.len() == self.parked
+    }
+
     fn delay(&mut self, key: &K, failures: u32, at_least: Duration, now: Instant) -> FollowUp {
         let after = self.limits.pause(failures).max(at_least);
         self.set(key.clone(), Phase::Delayed(now + after), failures);

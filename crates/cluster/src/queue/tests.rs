@@ -1,4 +1,5 @@
 use std::sync::Arc;
+use std::thread;
 use std::time::Duration;
 
 use prometheus_client::registry::Registry;
@@ -59,4 +60,18 @@ async fn measures_the_time_of_processing() {
     prometheus_client::encoding::text::encode(&mut text, &registry).unwrap();
     assert!(text.contains("reconcile_duration_seconds_sum 3.0\n"), "{text}");
     assert!(text.contains("reconcile_duration_seconds_count 1\n"), "{text}");
+}
+
+/// A depth that is set after its change may replace a newer one, and stay until the next change.
+#[test]
+fn the_depth_changes_together_with_the_keys() {
+    let queue = Queue::new(Limits::default(), Metrics::new(&mut Registry::default()));
+    thread::scope(|scope| {
+        let adding = scope.spawn(|| (0..100_000).for_each(|key| queue.add(key).unwrap()));
+        while !adding.is_finished() {
+            let state = queue.lock();
+            assert_eq!(queue.metrics.depth.get(), i64::try_from(state.len()).unwrap());
+        }
+    });
+    assert_eq!(queue.metrics.depth.get(), 100_000);
 }
