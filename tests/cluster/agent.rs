@@ -169,7 +169,16 @@ impl Agent {
     pub(crate) fn wait_for_flows(&self, count: u64) {
         let is_done = || self.metric("flows_received") == Some(count) && self.is_idle();
         let result = wait_for(TIMEOUT, "the flows", || Ok(is_done().then_some(())));
-        assert!(result.is_ok(), "not all of {count} flows are written: {}", self.metrics());
+        assert!(result.is_ok(), "not all of {count} flows are written: {}", self.describe());
+    }
+
+    /// The readiness report, the warnings and the metrics, for the message of a test that timed out.
+    pub(crate) fn describe(&self) -> String {
+        let report = self.try_report().unwrap_or_default();
+        let (_, metrics) = try_get(&self.metrics, "/metrics").unwrap_or_default();
+        let values = metrics.lines().filter(|line| !line.starts_with('#'));
+        let values: Vec<&str> = values.filter(|line| !line.contains("_bucket{")).collect();
+        format!("{report}\n{}\n{}", self.warnings().join("\n"), values.join("\n"))
     }
 
     /// Whether the queue is empty, except for parked objects.

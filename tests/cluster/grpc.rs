@@ -35,7 +35,8 @@ fn agent_with_demo_flows(account: &Client) -> Agent {
     let endpoint = format!("--provider-endpoint={recording}");
     let agent = Agent::start_with(account, "one", &["--provider-name=replay", &endpoint]);
     let is_done = || Ok((agent.has_ended() && agent.has_learned()).then_some(()));
-    wait_for(TIMEOUT, "the recording is learned", is_done).unwrap();
+    wait_for(TIMEOUT, "the recording is learned", is_done)
+        .unwrap_or_else(|error| panic!("{error}: {}", agent.describe()));
     agent
 }
 

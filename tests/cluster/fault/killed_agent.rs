@@ -189,7 +189,7 @@ impl Run<'_> {
             let objects = snapshot(namespace, self.scenario.left_out);
             Ok(((step.is_done)(&objects, &self.agent) && self.agent.is_idle()).then_some(objects))
         })
-        .unwrap()
+        .unwrap_or_else(|error| panic!("{namespace}: {error}: {}", self.agent.describe()))
     }
 }
 
