@@ -10,10 +10,6 @@ use super::link::any_pod;
 use super::pairs::Pairs;
 use super::{AllowedTransports, Link, LinkEndpoint, Reachability};
 
-/// How many destinations are evaluated for a source at once. The workloads of a large cluster do not
-/// fit in the processor's cache, so this saves fetching each source again for each destination.
-const BLOCK: usize = 64;
-
 /// What is allowed from one group to another.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct GroupLink {
@@ -57,22 +53,17 @@ impl Reachability {
         let mut pairs = Pairs::new(self, index, &known);
         // Destinations by what is allowed, and the sources to which that applies.
         let mut groups: HashMap<(_, Vec<usize>), Vec<usize>> = HashMap::new();
-        let numbers: Vec<usize> = (0..known.len()).collect();
-        for block in numbers.chunks(BLOCK) {
-            let mut found: Vec<BTreeMap<_, Vec<usize>>> = vec![BTreeMap::new(); block.len()];
-            for &source in &numbers {
-                for (&destination, sources) in block.iter().zip(&mut found) {
-                    if (is_wanted[source] || is_wanted[destination])
-                        && let Some(allowed) = pairs.allowed(source, destination)
-                    {
-                        sources.entry(allowed).or_default().push(source);
-                    }
+        for destination in 0..known.len() {
+            let mut sources: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+            for source in 0..known.len() {
+                if (is_wanted[source] || is_wanted[destination])
+                    && let Some(allowed) = pairs.allowed(source, destination)
+                {
+                    sources.entry(allowed).or_default().push(source);
                 }
             }
-            for (&destination, sources) in block.iter().zip(found) {
-                for key in sources {
-                    groups.entry(key).or_default().push(destination);
-                }
+            for key in sources {
+                groups.entry(key).or_default().push(destination);
             }
         }
         let all = |numbers: &[usize]| {

@@ -45,20 +45,3 @@ fn joins_workloads_that_policies_treat_alike(
 ) {
     assert_eq!(lines(&[&PODS[..], policies].concat(), wanted), expected);
 }
-
-#[test]
-fn a_group_spans_several_blocks() {
-    let clients: Vec<String> = (0..2 * BLOCK).map(|number| format!("b{number:03}")).collect();
-    let pods: Vec<String> = clients.iter().map(|name| format!("pod {name} app=web")).collect();
-    let mut objects = vec!["pod a app=db", "pod c app=db", WEB_TO_DB];
-    objects.extend(pods.iter().map(String::as_str));
-    let web = clients.join("+");
-
-    let mut between_pods = lines(&objects, "");
-    between_pods.retain(|line| !line.contains("0.0.0.0/0"));
-
-    assert_eq!(
-        between_pods,
-        [format!("a+{web}+c > {web}: all"), format!("{web} > a+c: some ports")]
-    );
-}
