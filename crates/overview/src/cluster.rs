@@ -110,6 +110,11 @@ impl<'a> Cluster<'a> {
         self.members.binary_search_by(|member| member.id.cmp(workload)).ok()
     }
 
+    /// The workload at an end of an edge, if it is known.
+    pub(crate) fn member(&self, peer: &Peer) -> Option<&Member<'a>> {
+        Some(&self.members[self.position(&workload_of(peer)?)?])
+    }
+
     /// The workloads of a namespace.
     pub(crate) fn in_namespace(&self, namespace: &str) -> &[usize] {
         self.by_namespace.get(namespace).map_or(&[], Vec::as_slice)

@@ -4,7 +4,7 @@ use netenf_analysis::preflight::Host;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_policy::dns::DomainName;
 
-use crate::cluster::{Cluster, Member, workload_of};
+use crate::cluster::{Cluster, Member};
 use crate::rule::DNS_PORTS;
 
 /// The domain of Services in most clusters.
@@ -17,7 +17,7 @@ pub(crate) fn unlisted_names(
     edge: &ObservedEdge,
     host: &Host,
 ) -> Vec<String> {
-    let Some(client) = member(cluster, &edge.source).filter(|client| !client.is_host_network)
+    let Some(client) = cluster.member(&edge.source.peer).filter(|client| !client.is_host_network)
     else {
         return Vec::new();
     };
@@ -45,10 +45,6 @@ pub(crate) fn unlisted_names(
     if names.iter().any(is_allowed) { Vec::new() } else { names }
 }
 
-fn member<'c, 'a>(cluster: &'c Cluster<'a>, end: &ObservedEndpoint) -> Option<&'c Member<'a>> {
-    Some(&cluster.members[cluster.position(&workload_of(&end.peer)?)?])
-}
-
 /// The full name that the search path of a pod in `namespace` makes of a name in the cluster.
 fn qualified(cluster: &Cluster<'_>, name: &str, namespace: &str) -> String {
     let labels: Vec<&str> = name.trim_end_matches('.').split('.').collect();
@@ -63,7 +59,7 @@ fn qualified(cluster: &Cluster<'_>, name: &str, namespace: &str) -> String {
 
 /// The names of the Services of a server. Without the objects, it has one of its own name.
 fn service_names(cluster: &Cluster<'_>, server: &ObservedEndpoint, namespace: &str) -> Vec<String> {
-    let pods = member(cluster, server).into_iter().flat_map(Member::selectable);
+    let pods = cluster.member(&server.peer).into_iter().flat_map(Member::selectable);
     let of_pods = pods.flat_map(|pod| cluster.index.services_of(namespace, &pod.labels));
     let usual = server.peer.name.as_deref().filter(|_| !cluster.knows(namespace));
     of_pods.chain(usual).map(|name| format!("{name}.{namespace}.{DOMAIN}")).collect()

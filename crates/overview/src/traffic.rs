@@ -216,7 +216,7 @@ fn declared_edge(
 /// An edge between the pods that these peers have now, without any connection.
 fn edge(cluster: &Cluster<'_>, ends: [Peer; 2], (protocol, port): (Protocol, u16)) -> ObservedEdge {
     let pod = |peer: &Peer| {
-        let member = &cluster.members[cluster.position(&workload_of(peer)?)?];
+        let member = cluster.member(peer)?;
         member.selectable().next().filter(|_| !member.is_host_network)
     };
     let ports = pod(&ends[1]).into_iter().flat_map(|pod| &pod.ports);

@@ -51,6 +51,19 @@ pub struct Declared {
     pub outcome: Outcome,
 }
 
+/// What the policies in force do with all connections.
+#[derive(Debug)]
+pub struct Outcomes {
+    /// The outcome of each of [`Input::edges`].
+    pub recorded: Vec<Outcome>,
+    /// The declared connections that were not recorded, and the lookups that they need. The numbers
+    /// depend only on [`Input::declared`].
+    pub declared: BTreeMap<usize, Declared>,
+}
+
+/// An edge of [`declared_edges`], with its position in [`Input::declared`].
+type DeclaredEdge = (usize, ObservedEdge);
+
 /// The kind, the namespace and the name of an end; for an outside one its domain name.
 type End<'a> = [Option<&'a str>; 3];
 
@@ -90,36 +103,40 @@ impl Outcome {
     }
 }
 
-/// The outcome of each of [`Input::edges`].
-pub fn recorded(input: &Input<'_>) -> Vec<Outcome> {
+/// Evaluates the recorded and the declared connections.
+pub fn evaluate(input: &Input<'_>) -> Outcomes {
     let cluster = Cluster::new(input);
-    let declared: Vec<_> = declared_edges(&cluster).collect();
+    let edges: Vec<_> = declared_edges(&cluster).collect();
+    Outcomes { recorded: recorded(&cluster, &edges), declared: declared(&cluster, &edges) }
+}
+
+fn recorded(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> Vec<Outcome> {
+    let input = cluster.input;
     let hosts = declared
         .iter()
         .flat_map(|(position, edge)| keys(edge).map(|key| (key, &input.declared[*position].host)));
     let hosts: HashMap<_, _> = hosts.collect();
     let host = |edge| keys(edge).find_map(|key| hosts.get(&key).copied()).unwrap_or(&Host::Unknown);
     let edges: Vec<_> = input.edges.iter().map(|edge| (edge, host(edge))).collect();
-    outcomes(&cluster, &edges).map(|(_, outcome)| outcome).collect()
+    outcomes(cluster, &edges).map(|(_, outcome)| outcome).collect()
 }
 
-/// The declared connections that were not recorded, and the lookups that they need. The numbers
-/// depend only on [`Input::declared`].
-pub fn declared(input: &Input<'_>) -> BTreeMap<usize, Declared> {
-    if input.declared.is_empty() {
+fn declared(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> BTreeMap<usize, Declared> {
+    if declared.is_empty() {
         return BTreeMap::new();
     }
-    let cluster = Cluster::new(input);
+    let input = cluster.input;
     let recorded: HashSet<_> = input.edges.iter().flat_map(keys).collect();
-    let edges: Vec<_> = declared_edges(&cluster)
+    let edges: Vec<_> = declared
+        .iter()
         .filter(|(_, edge)| !keys(edge).any(|key| recorded.contains(&key)))
         .collect();
     let with_hosts: Vec<_> =
         edges.iter().map(|(position, edge)| (edge, &input.declared[*position].host)).collect();
-    let judged = edges.iter().zip(outcomes(&cluster, &with_hosts));
+    let judged = edges.iter().zip(outcomes(cluster, &with_hosts));
     let all = judged.map(|((position, edge), (verdict, mut outcome))| {
         let denying = verdict.denials().find(|(_, side)| !side.is_staged);
-        let candidates = denying.map(|side| unknown_address::candidates(&cluster, edge, side));
+        let candidates = denying.map(|side| unknown_address::candidates(cluster, edge, side));
         outcome.candidates = candidates.into_iter().flatten().cloned().collect();
         if !outcome.candidates.is_empty() {
             let reason = unknown_address::DOUBT.to_owned();
@@ -128,7 +145,7 @@ pub fn declared(input: &Input<'_>) -> BTreeMap<usize, Declared> {
         let place = input.declared[*position].place.clone();
         (*position, Declared { edge: edge.clone(), place, outcome })
     });
-    all.chain(lookups(&cluster)).collect()
+    all.chain(lookups(cluster, declared)).collect()
 }
 
 fn outcomes<'c>(
@@ -146,7 +163,7 @@ fn outcomes<'c>(
 
 /// A lookup for each client of a declared connection, unless its lookups were recorded. They are
 /// numbered after the declared connections.
-fn lookups(cluster: &Cluster<'_>) -> Vec<(usize, Declared)> {
+fn lookups(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> Vec<(usize, Declared)> {
     let (input, dns) = (cluster.input, Dns::find(cluster));
     let recorded = input.edges.iter().filter(|edge| DNS_PORTS.contains(&edge.port));
     let mut done: HashSet<_> = recorded.filter_map(|edge| workload_of(&edge.source.peer)).collect();
@@ -157,14 +174,14 @@ fn lookups(cluster: &Cluster<'_>) -> Vec<(usize, Declared)> {
         ..Peer::default()
     };
     let server = Arc::new(ObservedEndpoint { peer: server, labels: None });
-    let by_name = declared_edges(cluster).filter(|(position, edge)| {
+    let by_name = declared.iter().filter(|(position, edge)| {
         let server = &edge.destination.peer;
         input.declared[*position].host != Host::Address
             && (server.namespace.is_some() || !server.names.is_empty())
     });
-    let lookup = |(position, edge): (usize, ObservedEdge)| {
-        let client = workload_of(&edge.source.peer).filter(|client| done.insert(client.clone()))?;
-        let member = &cluster.members[cluster.position(&client)?];
+    let lookup = |(position, edge): &DeclaredEdge| {
+        let member =
+            cluster.member(&edge.source.peer).filter(|client| done.insert(client.id.clone()))?;
         let pod = member.pods.first().filter(|_| !member.is_host_network)?;
         let at_client =
             dns.egress_denial(cluster, pod).map(|found| certain(Direction::Egress, &found));
@@ -174,9 +191,9 @@ fn lookups(cluster: &Cluster<'_>) -> Vec<(usize, Declared)> {
             destination: Arc::clone(&server),
             protocol: Protocol::Udp,
             port: dns.port,
-            ..edge
+            ..edge.clone()
         };
-        let place = input.declared[position].place.clone();
+        let place = input.declared[*position].place.clone();
         Some((
             input.declared.len() + position,
             Declared { edge, place, outcome: Outcome { denial, ..Outcome::default() } },

@@ -38,8 +38,7 @@ impl Args {
         let before = inventory.policies();
         let mut old = before.query_context(global).workloads_with_endpoints();
         let old_policies = before.in_force().to_vec();
-        let was_recorded = inventory.evaluate(&before, what_if::recorded);
-        let was_declared = inventory.evaluate(&before, what_if::declared);
+        let old_outcomes = inventory.evaluate(&before, what_if::evaluate);
         let ignored_before = before.ignored().len();
         let problems_before: BTreeSet<_> = before.diagnostics().iter().cloned().collect();
         drop(before);
@@ -63,13 +62,13 @@ impl Args {
             ReachabilitySnapshot { reach: &reach_after, index: &after.index, workloads: &new },
             |workload| touched.contains(workload),
         );
-        let outcomes = was_recorded.iter().zip(inventory.evaluate(&after, what_if::recorded));
+        let new_outcomes = inventory.evaluate(&after, what_if::evaluate);
+        let outcomes = old_outcomes.recorded.iter().zip(new_outcomes.recorded);
         let denied = edges.iter().zip(outcomes).filter_map(|(edge, (before, after))| {
             Some((edge, after.new_denial(before, &drafted.changed)?))
         });
-        let declared = inventory.evaluate(&after, what_if::declared).into_iter();
-        let declared = declared.filter_map(|(position, declared)| {
-            let before = &was_declared.get(&position)?.outcome;
+        let declared = new_outcomes.declared.into_iter().filter_map(|(position, declared)| {
+            let before = &old_outcomes.declared.get(&position)?.outcome;
             let denial = declared.outcome.new_denial(before, &drafted.changed)?;
             Some((declared, denial))
         });
