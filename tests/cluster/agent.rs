@@ -161,7 +161,8 @@ impl Agent {
     /// Whether the recording has ended, and nothing waits to be written.
     pub(crate) fn has_ended(&self) -> bool {
         let has_ended = |report: Value| report["source"]["state"] == "ended";
-        self.is_idle() && self.try_report().is_some_and(has_ended)
+        // In this order, since the last flush queues its keys before the end is reported.
+        self.try_report().is_some_and(has_ended) && self.is_idle()
     }
 
     /// Waits until the agent has received `count` flows, and nothing waits to be written.
