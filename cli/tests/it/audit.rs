@@ -101,6 +101,16 @@ fn denial(rule: &str) -> String {
     )
 }
 
+/// A policy that denies all clients but Prometheus, and for the pods of `app` that too.
+fn denial_but_for_prometheus(app: &str) -> String {
+    format!(
+        "{{apiVersion: projectcalico.org/v3, kind: Tier, metadata: {{name: guard}}, spec: {{order: 10, defaultAction: Pass}}}}\n---
+{{apiVersion: projectcalico.org/v3, kind: GlobalNetworkPolicy, metadata: {{name: guard.wall}},
+ spec: {{tier: guard, selector: all(), types: [Ingress], ingress: [
+  {{action: Deny, source: {{notSelector: app == 'prometheus'}}}}, {{action: Deny, destination: {{selector: app == '{app}'}}}}]}}}}"
+    )
+}
+
 #[rstest]
 #[case::isolated(&policy("db", "policyTypes: [Ingress]"), 1)]
 #[case::a_public_port(&policy("db", "ingress: [{ports: [{port: 80}]}]"), 1)]
@@ -124,6 +134,8 @@ fn denial(rule: &str) -> String {
     &denial("fromEntities: [world]}, {fromEndpoints: [{matchExpressions: [{key: io.kubernetes.pod.namespace, operator: Exists}, {key: app, operator: DoesNotExist}]}]"),
     0
 )]
+#[case::one_policy_that_closes_only_the_first_pod(&denial_but_for_prometheus("api"), 1)]
+#[case::one_policy_that_closes_only_the_last_pod(&denial_but_for_prometheus("web"), 1)]
 #[case::undecided(
     "{apiVersion: cilium.io/v2, kind: CiliumNetworkPolicy, metadata: {name: db, namespace: shop},
       spec: {endpointSelector: {}, ingress: [{fromSomewhere: [{}]}]}}",

@@ -73,7 +73,7 @@ mod rule_table;
 mod search;
 mod snapshot;
 
-pub use endpoint::CompiledEndpoint;
+pub use endpoint::{CompiledEndpoint, SubjectRules};
 use identity::Identities;
 use name_class::NameClasses;
 pub use pair::{MatchingRules, PairRules};

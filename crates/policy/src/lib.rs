@@ -71,7 +71,9 @@ pub use connectivity::TransportDecision;
 pub use direction::Direction;
 pub use dns::{DomainCache, DomainPattern, NameGlob};
 pub use endpoint::{Connection, Endpoint, PodEndpoint, PodTraits, Waypoint};
-pub use engine::{CompiledEndpoint, Decision, Engine, MatchingRules, PairRules, Snapshot, Verdict};
+pub use engine::{
+    CompiledEndpoint, Decision, Engine, MatchingRules, PairRules, Snapshot, SubjectRules, Verdict,
+};
 pub use explanation::{
     DecisionReason, Doubt, ExplainedDecision, Explanation, Mismatch, NearestRule, RuleId,
 };

@@ -4,13 +4,13 @@
 //! a pod of another namespace and a public address, on an unusual port. Where only denials keep them
 //! out, a pod of the same namespace and the known workloads are tried too.
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
-use foldhash::HashMap;
 use netenf_policy::{
     DEFAULT_TRUST_DOMAIN, Decision, DecisionReason, Direction, Endpoint, Labels, Layer, MeshMode,
-    PodEndpoint, PodTraits, Policy, Protocol, Transport,
+    PodEndpoint, PodTraits, Protocol, SubjectRules, Transport,
 };
 
 use crate::cluster::{Cluster, Compiled, Verdict};
@@ -26,16 +26,16 @@ const STRANGER: IpAddr = IpAddr::V4(Ipv4Addr::new(192, 88, 99, 77));
 pub(super) struct Probes<'a> {
     cluster: &'a Cluster<'a>,
     strangers: [Compiled; 2],
-    /// Whether the policies at these addresses leave a known workload undecided. Many pods have the
-    /// same guardrails, so that is asked once.
-    leave_open: HashMap<(Direction, Vec<*const Policy>), bool>,
+    /// Whether these rules leave a known workload undecided. Many pods have the same guardrails, so
+    /// that is asked once.
+    leave_open: BTreeMap<SubjectRules, bool>,
 }
 
 impl<'a> Probes<'a> {
     pub(super) fn new(cluster: &'a Cluster<'a>) -> Self {
         let strangers =
             [unknown_pod(cluster, &"-".into()), cluster.compile(Endpoint::Address(STRANGER))];
-        Self { cluster, strangers, leave_open: HashMap::default() }
+        Self { cluster, strangers, leave_open: BTreeMap::new() }
     }
 
     pub(super) fn posture(&mut self, direction: Direction, pod: &Compiled) -> Posture {
@@ -86,11 +86,11 @@ impl<'a> Probes<'a> {
                 .all(|layer| rules.decide(layer, transport, &[]) == Decision::Default)
         };
         let neighbor = pod.endpoint.as_pod().map(|own| unknown_pod(cluster, &own.namespace));
-        let policies = cluster.engine().selecting(direction, &pod.rules).map(Arc::as_ptr).collect();
+        let rules = pod.rules.subject_rules(direction);
         let members = cluster.members.iter().filter(|member| !member.is_host_network);
         let mut known = members.flat_map(|member| &member.pods);
         neighbor.as_ref().is_some_and(passes)
-            || *self.leave_open.entry((direction, policies)).or_insert_with(|| known.any(passes))
+            || *self.leave_open.entry(rules).or_insert_with(|| known.any(passes))
     }
 }
 

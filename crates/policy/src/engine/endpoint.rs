@@ -49,7 +49,17 @@ pub(super) struct EndpointRules {
     pub(super) peer_by_locality: Option<Box<[RuleSet; 2]>>,
 }
 
+/// The rules in force for a pod in one direction. Pods with equal ones treat all other pods alike,
+/// apart from named ports.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct SubjectRules(Direction, RuleSet);
+
 impl CompiledEndpoint {
+    /// The rules in force that apply to it.
+    pub fn subject_rules(&self, direction: Direction) -> SubjectRules {
+        SubjectRules(direction, self.rules[direction_index(direction)].subject.clone())
+    }
+
     pub(super) fn is_pod(&self) -> bool {
         !self.pod_selectors.is_empty()
     }
