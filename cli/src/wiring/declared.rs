@@ -43,11 +43,12 @@ impl Declarations {
         });
     }
 
-    /// Whether an object has a pod or the template of one.
-    pub(super) fn has_workloads(&self) -> bool {
+    /// Whether an object is a Service, or has a pod or the template of one.
+    pub(super) fn has_workloads_or_services(&self) -> bool {
         self.documents.objects.iter().any(|document| {
             let spec = &document.value["spec"];
-            ["containers", "template", "jobTemplate"].iter().any(|key| !spec[key].is_null())
+            document.value["kind"] == "Service"
+                || ["containers", "template", "jobTemplate"].iter().any(|key| !spec[key].is_null())
         })
     }
 
@@ -133,13 +134,15 @@ fn connection(edge: &Edge) -> Option<DeclaredConnection> {
 }
 
 fn host(edge: &Edge) -> Host {
-    let is_address = |host: &str| host.parse::<IpAddr>().is_ok();
-    match edge.hosts().min_by_key(|host| is_address(host)) {
-        Some(host) if is_address(host) => Host::Address,
-        Some(host) if DomainName::parse(host).is_some() => Host::Name(host.to_ascii_lowercase()),
-        None if edge.evidence.iter().all(|evidence| evidence.rule == Rule::Scrape) => Host::Address,
-        Some(_) | None => Host::Unknown,
+    let (addresses, names): (Vec<&str>, Vec<&str>) =
+        edge.hosts().partition(|host| host.parse::<IpAddr>().is_ok());
+    let is_scrape = edge.evidence.iter().all(|evidence| evidence.rule == Rule::Scrape);
+    if names.is_empty() && (is_scrape || !addresses.is_empty()) {
+        return Host::Address;
     }
+    let names = names.into_iter().filter(|name| DomainName::parse(name).is_some());
+    let names: Vec<String> = names.map(str::to_ascii_lowercase).collect();
+    if names.is_empty() { Host::Unknown } else { Host::Names(names) }
 }
 
 fn pattern(end: &EdgeEnd) -> Option<EndpointPattern> {

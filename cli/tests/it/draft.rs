@@ -132,12 +132,27 @@ fn to_blocks(cidr: &str) -> String {
     )
 }
 
-#[test]
-fn says_that_the_workloads_of_a_draft_are_not_searched() {
+#[rstest]
+#[case::a_workload(MAILER.to_owned(), "own workloads declare")]
+#[case::a_service(
+    "{apiVersion: v1, kind: Service, metadata: {name: api, namespace: shop}, spec: {ports: [{port: 80, targetPort: 81}]}}".to_owned(),
+    "changes of Services"
+)]
+#[case::no_traffic(policy("api", "ingress: []"), "no traffic is recorded")]
+#[case::one_of_two_policies_lacks_its_namespace(
+    format!("{WALL}\n---\n{}", policy("api", "ingress: [{}]")),
+    "deny selects no known workload"
+)]
+fn every_format_says_what_is_left_out(
+    #[case] draft: String,
+    #[case] warning: &str,
+    #[values("markdown", "json")] format: &str,
+) {
     let environment = Environment::new();
-    environment.write("draft.yaml", MAILER);
-    let run = environment.run("diff --cluster-state state.yaml --draft draft.yaml");
-    assert!(run.stderr.contains("the draft's own workloads declare"), "{run}");
+    environment.write("draft.yaml", draft);
+    let run =
+        environment.run(&format!("diff --cluster-state state.yaml --draft draft.yaml -o {format}"));
+    assert!(run.stderr.contains(warning) && run.stdout.contains(warning), "{run}");
 }
 
 #[rstest]
@@ -198,6 +213,26 @@ fn a_declared_name_needs_dns() {
     environment.write("mailer.yaml", MAILER);
     environment.write("draft.yaml", to_blocks("0.0.0.0/0").replace("UDP", "TCP"));
     insta::assert_snapshot!(environment.run("diff --cluster-state mailer.yaml --draft draft.yaml"));
+}
+
+#[rstest]
+#[case::the_usual_pods("namespaceSelector: {}, podSelector: {matchLabels: {k8s-app: kube-dns}}", &[])]
+#[case::other_pods("namespaceSelector: {}, podSelector: {matchLabels: {k8s-app: kubedns}}", &["unknown"])]
+#[case::another_namespace("namespaceSelector: {matchLabels: {name: kube-system}}", &["unknown"])]
+#[case::an_address("ipBlock: {cidr: 8.8.8.8/32}", &["unknown"])]
+fn a_rule_that_may_miss_the_dns_of_the_cluster_is_listed(
+    #[case] peer: &str,
+    #[case] verdicts: &[&str],
+) {
+    let environment = Environment::new();
+    environment.write("mailer.yaml", MAILER);
+    let rule = LOOKUPS.replacen('{', &format!("{{to: [{{{peer}}}], "), 1);
+    environment.write("draft.yaml", to_blocks("0.0.0.0/0").replace(LOOKUPS, &rule));
+    let run = environment.run("diff --cluster-state mailer.yaml --draft draft.yaml -o json");
+    let result: Value = serde_json::from_str(&run.stdout).unwrap();
+    let declared = result["declared"].as_array().unwrap();
+    assert_eq!(declared.iter().map(|item| item["verdict"].clone()).collect::<Vec<_>>(), verdicts);
+    assert_eq!(run.code, i32::from(!verdicts.is_empty()), "{run}");
 }
 
 #[test]

@@ -22,6 +22,13 @@ pub(crate) struct Dns {
     has_cache: bool,
 }
 
+/// A denial of the cluster's DNS by the policies of a client.
+pub(crate) struct EgressDenial {
+    pub(crate) decision: ExplainedDecision,
+    /// Whether a rule may allow a server that the objects do not show.
+    pub(crate) has_other_server: bool,
+}
+
 impl Dns {
     pub(crate) fn find(cluster: &Cluster<'_>) -> Self {
         let target = cluster.index.dns();
@@ -49,12 +56,12 @@ impl Dns {
         Self { pods, server: cluster.compile(endpoint), port, is_known, has_cache }
     }
 
-    /// The decision by which the policies of `pod` certainly keep it from every DNS server.
+    /// How the policies of `pod` keep it from the cluster's DNS, if they do.
     pub(crate) fn egress_denial(
         &self,
         cluster: &Cluster<'_>,
         pod: &Compiled,
-    ) -> Option<ExplainedDecision> {
+    ) -> Option<EgressDenial> {
         let selecting = || {
             cluster
                 .engine()
@@ -79,7 +86,8 @@ impl Dns {
         let mut rules =
             rules.filter(|rule| !is_cut_off || rule.peers != [Peer::Entity(Entity::All)]);
         let is_only_server = self.is_only_server(cluster, pod);
-        (!rules.any(|rule| may_allow(cluster, rule, self, is_only_server))).then_some(denial)
+        let has_other_server = rules.any(|rule| may_allow(cluster, rule, self, is_only_server));
+        Some(EgressDenial { decision: denial, has_other_server })
     }
 
     /// The decision by which the policies of the DNS pods deny `pod`, if these pods are known.

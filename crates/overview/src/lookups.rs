@@ -32,17 +32,19 @@ pub(crate) fn unlisted_names(
         DomainName::parse(name).is_some_and(|name| allowed.iter().any(|glob| glob.matches(&name)))
     };
     let server = &edge.destination.peer;
-    let names = match (server.namespace.as_deref(), host) {
-        (None, _) => {
-            let names = server.names.iter().map(ToString::to_string);
-            return names.filter(|name| !is_allowed(name)).collect();
-        }
+    let needed = match (server.namespace.as_deref(), host) {
+        (None, _) => server.names.iter().map(ToString::to_string).collect(),
         (Some(_), Host::Address) => Vec::new(),
-        (Some(_), Host::Name(name)) => vec![qualified(cluster, name, &client.id.namespace)],
-        (Some(namespace), Host::Unknown) => service_names(cluster, &edge.destination, namespace),
+        (Some(_), Host::Names(names)) => {
+            names.iter().map(|name| qualified(cluster, name, &client.id.namespace)).collect()
+        }
+        (Some(namespace), Host::Unknown) => {
+            let names = service_names(cluster, &edge.destination, namespace);
+            // The client needs only one of them.
+            if names.iter().any(is_allowed) { Vec::new() } else { names }
+        }
     };
-    // The client needs only one of them.
-    if names.iter().any(is_allowed) { Vec::new() } else { names }
+    needed.into_iter().filter(|name| !is_allowed(name)).collect()
 }
 
 /// The full name that the search path of a pod in `namespace` makes of a name in the cluster.

@@ -8,10 +8,11 @@ use netenf_analysis::monitor::EdgeVerdict;
 use netenf_analysis::preflight::Host;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
 use netenf_policy::{
-    Action, DecisionReason, Direction, ExplainedDecision, PolicyObject, Protocol, RuleId,
+    Action, DecisionReason, Direction, ExplainedDecision, PolicyObject, Protocol, RequestFilters,
+    RuleId,
 };
 
-use crate::cluster::{Cluster, workload_of};
+use crate::cluster::{Cluster, Compiled, workload_of};
 use crate::dns::Dns;
 use crate::input::Input;
 use crate::lookups::unlisted_names;
@@ -36,8 +37,8 @@ pub struct Outcome {
     candidates: Vec<netenf_policy::Peer>,
     /// The names of its server that the client may not look up.
     unlisted: Vec<String>,
-    /// The rules for its HTTP requests, if only some of these pass.
-    narrowing: Vec<RuleId>,
+    /// The rules by which only some of its HTTP requests pass.
+    filters: RequestFilters,
 }
 
 /// A connection that the objects declare.
@@ -82,22 +83,20 @@ impl Outcome {
             let name = self.unlisted.iter().find(|name| !before.unlisted.contains(name))?;
             Some(format!("no DNS rule of Cilium allows looking up {name}"))
         };
-        let of_requests = || {
-            let first = self.narrowing.first()?;
-            if before.narrowing.is_empty() {
-                return Some(format!(
-                    "HTTP rules of {} let only some requests pass",
-                    first.policy.whole()
-                ));
-            }
-            let allowed = before.narrowing.iter().filter(|rule| rule.action != Action::Deny);
-            let denied = self.narrowing.iter().filter(|rule| rule.action == Action::Deny);
+        let of_filter = |(stage, rules): (_, &Vec<RuleId>)| {
+            let Some(old_rules) = before.filters.get(stage) else {
+                let policy = rules.first()?.policy.whole();
+                return Some(format!("HTTP rules of {policy} let only some requests pass"));
+            };
+            let allowed = old_rules.iter().filter(|rule| rule.action != Action::Deny);
+            let denied = rules.iter().filter(|rule| rule.action == Action::Deny);
             let mut policies = allowed.chain(denied).map(|rule| rule.policy.whole());
             Some(format!(
                 "the HTTP rules of {} may change",
                 policies.find(|policy| changed.contains(policy))?
             ))
         };
+        let of_requests = || self.filters.iter().find_map(of_filter);
         let doubt = || Some(Denial { is_certain: false, reason: of_name().or_else(of_requests)? });
         self.denial.as_ref().filter(is_new).cloned().or_else(doubt)
     }
@@ -154,10 +153,10 @@ fn outcomes<'c>(
 ) -> impl Iterator<Item = (EdgeVerdict<'c>, Outcome)> {
     let borrowed: Vec<&ObservedEdge> = edges.iter().map(|(edge, _)| *edge).collect();
     let verdicts = cluster.monitor.verdicts(cluster.index, &borrowed);
-    let narrowing = cluster.monitor.narrowing_rules(cluster.index, &borrowed);
-    edges.iter().zip(verdicts).zip(narrowing).map(move |(((edge, host), verdict), narrowing)| {
+    let filters = cluster.monitor.request_filters(cluster.index, &borrowed);
+    edges.iter().zip(verdicts).zip(filters).map(move |(((edge, host), verdict), filters)| {
         let (denial, unlisted) = (denial(&verdict), unlisted_names(cluster, edge, host));
-        (verdict, Outcome { denial, candidates: Vec::new(), unlisted, narrowing })
+        (verdict, Outcome { denial, candidates: Vec::new(), unlisted, filters })
     })
 }
 
@@ -183,10 +182,7 @@ fn lookups(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> Vec<(usize, Decl
         let member =
             cluster.member(&edge.source.peer).filter(|client| done.insert(client.id.clone()))?;
         let pod = member.pods.first().filter(|_| !member.is_host_network)?;
-        let at_client =
-            dns.egress_denial(cluster, pod).map(|found| certain(Direction::Egress, &found));
-        let denial = at_client
-            .or_else(|| Some(certain(Direction::Ingress, &dns.ingress_denial(cluster, pod)?)));
+        let denial = lookup_denial(cluster, &dns, pod);
         let edge = ObservedEdge {
             destination: Arc::clone(&server),
             protocol: Protocol::Udp,
@@ -200,6 +196,18 @@ fn lookups(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> Vec<(usize, Decl
         ))
     };
     by_name.filter_map(lookup).collect()
+}
+
+fn lookup_denial(cluster: &Cluster<'_>, dns: &Dns, pod: &Compiled) -> Option<Denial> {
+    let at_server = || Some(certain(Direction::Ingress, &dns.ingress_denial(cluster, pod)?));
+    match dns.egress_denial(cluster, pod) {
+        Some(denial) if denial.has_other_server => at_server().or_else(|| {
+            let reason = "egress: no rule is known to allow the cluster's DNS".to_owned();
+            Some(Denial { is_certain: false, reason })
+        }),
+        Some(denial) => Some(certain(Direction::Egress, &denial.decision)),
+        None => at_server(),
+    }
 }
 
 /// What a declared connection has in common with a recorded one.

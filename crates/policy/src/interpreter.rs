@@ -27,6 +27,8 @@ mod query;
 
 use query::Query;
 
+pub use doubt::RequestFilters;
+
 /// Policies in the order of evaluation, and the addresses of domain names.
 #[derive(Debug, Clone, Default)]
 pub struct Policies<'a> {

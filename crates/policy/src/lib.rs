@@ -79,7 +79,7 @@ pub use explanation::{
 };
 pub use extended::{ExtendedSupport, ExtendedTarget};
 pub use foreign::{ForeignEndpoint, RemotePods};
-pub use interpreter::Policies;
+pub use interpreter::{Policies, RequestFilters};
 pub use label::Labels;
 pub use mesh::{DEFAULT_TRUST_DOMAIN, MeshMode};
 pub use packet::{Packet, Transport};

@@ -20,6 +20,12 @@ mod effect;
 
 use effect::Effect;
 
+const NO_TRAFFIC: &str = "no traffic is recorded, so it is unknown what this would break besides the declared connections";
+const NO_OBJECTS: &str =
+    "only workloads that proposals and policies name are compared; add --cluster-state";
+const NOT_AS_WRITTEN: &str =
+    "the draft is not evaluated as it is written, so the result may be wrong";
+
 impl Args {
     /// Prints what the draft would deny of the recorded and the declared connections, and what it
     /// would newly allow.
@@ -47,7 +53,6 @@ impl Args {
         let (after, edges) = (inventory.policies(), &inventory.traffic.edges);
         let mut seen = BTreeSet::new();
         report_diagnostics(after.diagnostics().iter().filter(|problem| seen.insert(*problem)));
-        inventory.warnings().for_each(|text| report(&escaped(&format!("warning: {text}"))));
         let mut new: BTreeMap<_, _> = old.iter().cloned().collect();
         new.extend(after.query_context(global).workloads_with_endpoints());
         let new: Vec<_> = new.into_iter().collect();
@@ -75,7 +80,7 @@ impl Args {
         let with_requests =
             old_policies.iter().chain(after.in_force()).filter(|policy| policy.has_request_rules());
         let with_requests = with_requests.map(|policy| policy.object.whole());
-        let effect = Effect {
+        let mut effect = Effect {
             http_policies: with_requests
                 .filter(|object| drafted.changed.contains(object))
                 .collect(),
@@ -83,36 +88,40 @@ impl Args {
             denied: denied.collect(),
             declared: declared.collect(),
             allowed,
+            warnings: inventory.warnings().cloned().collect(),
         };
         let is_same = effect.is_empty();
+        let idle = selecting_nothing(&changed, &new);
+        if is_same && !idle.is_empty() {
+            has_namespace?;
+        }
+        let warnings = &mut effect.warnings;
+        warnings.extend(idle.iter().map(|object| {
+            format!("{object} selects no known workload; check its namespace, or add -n")
+        }));
         if changed.is_empty() && is_same {
             report_note("this changes no policy in force");
-        } else if touched.is_empty() && is_same {
-            has_namespace?;
-            report("warning: the draft selects no known workload; check its namespace, or add -n");
-        } else if edges.is_empty() {
-            report(
-                "warning: no traffic is recorded, so it is unknown what this would break besides the declared connections",
-            );
+        } else if edges.is_empty() && !(touched.is_empty() && is_same) {
+            warnings.push(NO_TRAFFIC.to_owned());
         }
         if after.index.is_empty() {
-            report(
-                "warning: only workloads that proposals and policies name are compared; add --cluster-state",
-            );
+            warnings.push(NO_OBJECTS.to_owned());
         }
+        for text in &*warnings {
+            report(&escaped(&format!("warning: {text}")));
+        }
+        let has_new_problem = drafted.has_fault
+            || after.ignored().len() > ignored_before
+            || after.diagnostics().iter().any(|problem| !problems_before.contains(problem));
+        warnings.extend(has_new_problem.then(|| NOT_AS_WRITTEN.to_owned()));
         print(&match self.output {
             Format::Json => effect.json(&after.ignored())?,
             Format::Markdown => effect.markdown(),
             Format::Text | Format::Dot | Format::Yaml => effect.text(),
         })?;
-        let has_new_problem = drafted.has_fault
-            || after.ignored().len() > ignored_before
-            || after.diagnostics().iter().any(|problem| !problems_before.contains(problem));
         if is_same && has_new_problem {
-            return Err(CommandError::failed(
-                "the draft is not evaluated as it is written, so the result may be wrong",
-            )
-            .with_hint("see the warning about it above"));
+            let error = CommandError::failed(NOT_AS_WRITTEN);
+            return Err(error.with_hint("see the warning about it above"));
         }
         Ok(inventory.fail_if_unread(if is_same { Exit::Done } else { Exit::Negative }))
     }
@@ -128,6 +137,20 @@ fn changed_policies<'a>(before: &'a [Arc<Policy>], after: &'a [Arc<Policy>]) -> 
             .map(|policy| &**policy)
     };
     only_in(before, after).chain(only_in(after, before)).collect()
+}
+
+/// The changed objects that select none of `workloads`, neither before nor after the change.
+fn selecting_nothing(
+    changed: &[&Policy],
+    workloads: &[(Workload, Vec<Endpoint>)],
+) -> BTreeSet<PolicyObject> {
+    let mut idle: BTreeSet<_> = changed.iter().map(|policy| policy.object.whole()).collect();
+    for policy in changed {
+        if workloads.iter().flat_map(|(_, pods)| pods).any(|pod| policy.selects(pod)) {
+            idle.remove(&policy.object.whole());
+        }
+    }
+    idle
 }
 
 /// The workloads that a changed policy selects, or whose pods the draft changes.

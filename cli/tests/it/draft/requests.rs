@@ -55,14 +55,19 @@ fn assert_refused_names(environment: &Environment, line: &str, names: &[&str]) {
 #[case::in_full("smtp.shop.svc.cluster.local", &["*.mailgun.net"], &[SMTP])]
 #[case::an_alias("mail", &["*.mailgun.net", "mail.shop.svc.cluster.local"], &[])]
 #[case::an_address("10.96.0.5", &["*.mailgun.net"], &[])]
+#[case::the_first_of_two("smtp mail", &["*.mailgun.net", "mail.shop.svc.cluster.local"], &[SMTP])]
+#[case::the_second_of_two("smtp mail", &["*.mailgun.net", SMTP], &["mail.shop.svc.cluster.local"])]
 fn a_declared_name_that_the_dns_rules_leave_out_is_listed(
-    #[case] host: &str,
+    #[case] hosts: &str,
     #[case] patterns: &[&str],
     #[case] names: &[&str],
 ) {
     let environment = Environment::new();
-    let variable = format!("env: [{{name: RELAY_URL, value: 'http://{host}:25'}}, ");
-    environment.write("mailer.yaml", MAILER.replace("env: [", &variable) + RELAY);
+    let variable =
+        |(number, host)| format!("{{name: RELAY{number}_URL, value: 'http://{host}:25'}}, ");
+    let variables: String = hosts.split(' ').enumerate().map(variable).collect();
+    environment
+        .write("mailer.yaml", MAILER.replace("env: [", &format!("env: [{variables}")) + RELAY);
     environment.write("draft.yaml", lookups("mailer", patterns, "all"));
     assert_refused_names(&environment, "diff --cluster-state mailer.yaml", names);
 }
@@ -169,4 +174,18 @@ fn each_policy_with_http_rules_counts(#[case] change: &str, #[case] expected: &[
         run.code == 1 && run.stdout.contains("more or fewer requests: CiliumNetworkPolicy shop/"),
         "{run}"
     );
+}
+
+#[rstest]
+#[case::the_server_begins_to_filter(&["get", "any", "egress"], "--delete cnp/any")]
+#[case::the_client_begins_to_filter(&["get"], "--draft egress.yaml")]
+fn rules_for_http_count_at_each_end(#[case] in_force: &[&str], #[case] change: &str) {
+    let environment = Environment::with_proposals();
+    environment.write("get.yaml", with_method("GET"));
+    environment.write("any.yaml", with_method("").replace("name: api", "name: any"));
+    let egress = with_method("POST").replace(": api", ": web").replace("ingress", "egress");
+    environment.write("egress.yaml", egress);
+    let files = in_force.iter().map(|name| format!("--cluster-state {name}.yaml"));
+    let flags = files.chain([change.to_owned()]).collect::<Vec<_>>().join(" ");
+    assert!(effect(&environment, &flags).contains(&"unknown web > api".to_owned()));
 }

@@ -40,8 +40,8 @@ pub struct DeclaredConnection {
 pub enum Host {
     /// An IP address, so it needs no DNS lookup.
     Address,
-    /// This name, which may be a short one.
-    Name(String),
+    /// Each of these names, which may be short ones.
+    Names(Vec<String>),
     /// The objects do not say.
     Unknown,
 }

@@ -74,7 +74,8 @@ fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
         if has_other || selecting().all(|policy| accepting(policy).next().is_none()) {
             continue;
         }
-        let object = match dns.egress_denial(cluster, pod).map(|denial| denial.reason) {
+        let denial = dns.egress_denial(cluster, pod).filter(|denial| !denial.has_other_server);
+        let object = match denial.map(|denial| denial.decision.reason) {
             Some(DecisionReason::Rule(rule)) => Some(rule.policy.whole()),
             Some(_) => allowing_some
                 .find(|policy| policy.tier.isolates())

@@ -1,6 +1,8 @@
 //! What a verdict leaves open: denials that depend on something unknown, and connections of which
 //! only some HTTP requests are allowed.
 
+use std::collections::BTreeMap;
+
 use crate::condition::Truth;
 use crate::direction::Direction;
 use crate::endpoint::{Connection, unrestricted_reason};
@@ -11,6 +13,10 @@ use crate::rule::{Action, Rule};
 use crate::tier::{DefaultAction, Layer};
 
 use super::{Policies, Query, decide_in_layer, rules, tiers};
+
+/// The rules for HTTP requests that may match a connection. A request must pass those of each
+/// direction and layer.
+pub type RequestFilters = BTreeMap<(Direction, Layer), Vec<RuleId>>;
 
 impl<'a> Policies<'a> {
     /// Why a denied connection may be allowed after all. `None` if it is allowed, or certainly
@@ -34,33 +40,17 @@ impl<'a> Policies<'a> {
 
     /// The rules by which only some HTTP requests of an allowed connection pass.
     pub fn narrowing_rules(&self, connection: &Connection) -> Vec<RuleId> {
-        let mut narrowing = Vec::new();
-        for (policies, query) in self.stages(connection) {
-            let denying = rules(&policies, query.direction).filter(|(policy, _, rule)| {
-                rule.is_for_requests()
-                    && rule.action == Action::Deny
-                    && query.matches(policy, rule) != Truth::No
-            });
-            narrowing
-                .extend(denying.map(|(policy, index, rule)| RuleId::written(policy, index, rule)));
-            if rules(&policies, query.direction).any(|(.., rule)| rule.is_for_requests()) {
-                narrowing.extend(only_allowing_rule(&policies, &query));
-            }
-        }
-        narrowing
+        let stages = self.stages(connection);
+        stages.iter().flat_map(|(policies, query)| narrowing_rules(policies, query)).collect()
     }
 
-    /// All rules for HTTP requests that may match the connection.
-    pub fn request_rules(&self, connection: &Connection) -> Vec<RuleId> {
-        let mut found = Vec::new();
-        for (policies, query) in self.stages(connection) {
-            let matching = rules(&policies, query.direction).filter(|(policy, _, rule)| {
-                rule.is_for_requests() && query.matches(policy, rule) != Truth::No
-            });
-            found
-                .extend(matching.map(|(policy, index, rule)| RuleId::written(policy, index, rule)));
-        }
-        found
+    /// The directions and layers in which only some HTTP requests of an allowed connection pass.
+    pub fn request_filters(&self, connection: &Connection) -> RequestFilters {
+        let filter = |(policies, query): (Vec<&Policy>, Query<'_>)| {
+            let layer = narrowing_rules(&policies, &query).first()?.tier.layer;
+            Some(((query.direction, layer), request_rules(&policies, &query)))
+        };
+        self.stages(connection).into_iter().filter_map(filter).collect()
     }
 
     /// The policies of each direction and layer that the connection passes.
@@ -79,6 +69,24 @@ impl<'a> Policies<'a> {
         }
         stages
     }
+}
+
+/// The rules of one layer for HTTP requests that may match.
+fn request_rules(policies: &[&Policy], query: &Query<'_>) -> Vec<RuleId> {
+    let matching = rules(policies, query.direction).filter(|(policy, _, rule)| {
+        rule.is_for_requests() && query.matches(policy, rule) != Truth::No
+    });
+    matching.map(|(policy, index, rule)| RuleId::written(policy, index, rule)).collect()
+}
+
+/// The rules of one layer by which only some HTTP requests pass.
+fn narrowing_rules(policies: &[&Policy], query: &Query<'_>) -> Vec<RuleId> {
+    let mut found = request_rules(policies, query);
+    if !found.is_empty() {
+        found.retain(|rule| rule.action == Action::Deny);
+        found.extend(only_allowing_rule(policies, query));
+    }
+    found
 }
 
 /// The first doubt on a way through the tiers of a layer that ends with a permission.

@@ -25,6 +25,9 @@ pub(super) struct Effect<'a> {
     pub(super) allowed: Vec<ReachabilityChange>,
     /// The changed policies with HTTP rules, whose content is not compared.
     pub(super) http_policies: BTreeSet<PolicyObject>,
+    /// Why the effect may be incomplete. Markdown and JSON have them, since these are passed on
+    /// without standard error.
+    pub(super) warnings: Vec<String>,
 }
 
 /// Denied connections, and the line that counts them.
@@ -56,7 +59,9 @@ impl Effect<'_> {
     }
 
     pub(super) fn markdown(&self) -> String {
-        let mut parts = Vec::new();
+        let warning =
+            |text: &String| format!("**Warning:** {}\n", netenf_overview::markdown_text(text));
+        let mut parts: Vec<String> = self.warnings.iter().map(warning).collect();
         for Section { titles, rows, summary } in self.sections() {
             parts.push(summary);
             let line = |row: &Vec<String>| {
@@ -104,6 +109,7 @@ impl Effect<'_> {
             "allowed": self.allowed.iter().map(connectivity::change_json).collect::<Vec<Value>>(),
             "httpPolicies": self.http_policies.iter().map(ToString::to_string).collect::<Vec<_>>(),
             "leftOut": left_out,
+            "warnings": self.warnings,
         }))
     }
 

@@ -91,8 +91,8 @@ impl Inventory {
         objects.index = std::mem::take(index);
         objects.declarations = Some(Declarations::new(namespace));
         objects.read(&draft.draft, "--draft", namespace)?;
-        if objects.declarations.as_ref().is_some_and(Declarations::has_workloads) {
-            let text = "left out: the connections that the draft's own workloads declare; derive --against compares those";
+        if objects.declarations.as_ref().is_some_and(Declarations::has_workloads_or_services) {
+            let text = "left out: the connections that the draft's own workloads declare, and its changes of Services and container ports; derive --against compares those";
             self.notes.push(text.to_owned());
         }
         for object in &mut objects.policies {

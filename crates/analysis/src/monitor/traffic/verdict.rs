@@ -4,7 +4,7 @@ use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_objects::index::Index;
 use netenf_policy::{
     Connection, Decision, Direction, Doubt, Endpoint, ExplainedDecision, Layer, Locality, Policies,
-    Rule, RuleId,
+    RequestFilters, Rule,
 };
 
 use super::{CompiledEdge, Monitor, SideDecision, TrafficEvaluator};
@@ -53,20 +53,16 @@ impl Monitor {
         edges.iter().map(verdict).collect()
     }
 
-    /// For each of `edges`, all rules in force for its HTTP requests, if only some of these pass.
-    pub fn narrowing_rules(&self, index: &Index, edges: &[&ObservedEdge]) -> Vec<Vec<RuleId>> {
+    /// For each of `edges`, the rules in force by which only some of its HTTP requests pass.
+    pub fn request_filters(&self, index: &Index, edges: &[&ObservedEdge]) -> Vec<RequestFilters> {
         if !self.engine().cluster().policies.values().any(|policy| policy.has_request_rules()) {
-            return vec![Vec::new(); edges.len()];
+            return vec![RequestFilters::new(); edges.len()];
         }
         let mut evaluator = TrafficEvaluator::new(self, index);
         let of_edge = |edge: &&ObservedEdge| {
             let compiled = evaluator.compile(edge);
             let found = evaluator.interpret(edge, &compiled, |policies, connection| {
-                if policies.narrowing_rules(connection).is_empty() {
-                    Vec::new()
-                } else {
-                    policies.request_rules(connection)
-                }
+                policies.request_filters(connection)
             });
             found.unwrap_or_default()
         };
