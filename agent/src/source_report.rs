@@ -11,7 +11,7 @@ use netenf_flows::live::State;
 use netenf_learn::{NodeState, without_cluster};
 use netenf_objects::Index;
 use netenf_objects::time::api_time;
-use tokio::sync::watch;
+use tokio::sync::{oneshot, watch};
 use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::clock::now;
@@ -49,14 +49,18 @@ pub(crate) struct SourceReporter {
 impl SourceReporter {
     /// Reports until `ended` completes, and then that the source is stopped.
     pub(crate) async fn run_until(mut self, ended: impl Future<Output = ()>) {
-        tokio::select! {
-            () = self.follow() => {}
-            () = ended => {}
-        }
+        let (running, stopped) = oneshot::channel();
+        let signal = async {
+            ended.await;
+            drop(running);
+        };
+        tokio::join!(self.follow(stopped), signal);
         self.write(self.to_status(&State::Idle, &[])).await;
     }
 
-    async fn follow(&mut self) {
+    /// Reports until `stopped` closes. It ends only between two writes: the API server could apply a
+    /// cancelled write after the next one.
+    async fn follow(&mut self, mut stopped: oneshot::Receiver<()>) {
         let (mut conditions, mut written) = (Vec::new(), None::<(FlowSourceStatus, Instant)>);
         loop {
             let (state, started) = (self.state.borrow_and_update().clone(), Instant::now());
@@ -66,9 +70,16 @@ impl SourceReporter {
             if state != State::Idle && written.is_none() && self.write(status.clone()).await {
                 written = Some((status, started));
             }
-            // Either the state changes, or counts are due.
-            let _ = timeout(self.interval, self.state.changed()).await;
-            sleep_until(started + MIN_PAUSE.min(self.interval)).await;
+            let pause = async {
+                // Either the state changes, or counts are due.
+                let _ = timeout(self.interval, self.state.changed()).await;
+                sleep_until(started + MIN_PAUSE.min(self.interval)).await;
+            };
+            tokio::select! {
+                biased;
+                _ = &mut stopped => return,
+                () = pause => {}
+            }
         }
     }
 
