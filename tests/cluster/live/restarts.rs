@@ -1,5 +1,9 @@
 //! Each connection is counted once, whichever side ends in the middle of a stream.
 
+use std::sync::{Mutex, mpsc};
+use std::time::Duration;
+
+use netenf_testkit::control_plane::proxy::{Action, Stage};
 use rstest::rstest;
 
 use super::api::await_that;
@@ -46,6 +50,39 @@ fn counts_exactly_when_the_agent_is_stopped(#[values(Cilium, Calico, Istio)] pro
 
     scenario.await_counts(&[(80, 503), (81, 2), (82, 1)]);
     assert!(!scenario.has_gap("Interrupted"), "nothing was lost");
+}
+
+#[test]
+fn a_slow_write_does_not_replace_the_last_status() {
+    let (scenario, source) = (Scenario::create(), Source::start(Istio));
+    let agent = scenario.start("one", &source.arguments());
+    scenario.await_reason(&agent, "Streaming");
+    let (arrived, arrivals) = mpsc::channel();
+    let (answered, answers) = mpsc::channel();
+    let first = Mutex::new(Some(answers));
+    scenario.proxy.decide(move |request, stage| {
+        if request.method == "PATCH" && request.path.contains("/flowsources/") {
+            let held = first.lock().unwrap().take_if(|_| stage == Stage::Request);
+            if let Some(answers) = held {
+                // Answers to earlier writes do not count.
+                answers.try_iter().for_each(drop);
+                arrived.send("held").unwrap();
+                // The write is slower than the next one, if that is sent within this time.
+                let next = answers.recv_timeout(Duration::from_secs(2));
+                arrived.send(if next.is_ok() { "overtaken" } else { "in order" }).unwrap();
+            } else if stage != Stage::Request {
+                let _ = answered.send(());
+            }
+        }
+        Action::Pass
+    });
+    let next_event = || arrivals.recv_timeout(Duration::from_mins(1)).unwrap();
+    source.connect(&scenario.flows, &[80]);
+    assert_eq!(next_event(), "held");
+
+    agent.stop();
+    assert_eq!(next_event(), "in order");
+    assert_eq!(scenario.condition("Ready")["reason"], "Stopped");
 }
 
 /// A log shipper does not send accepted lines again, so only the servers have flows on their way.

@@ -27,7 +27,7 @@ pub(super) struct Scenario {
     pub(super) agent_namespace: String,
     pub(super) flows: Flows,
     account: Client,
-    _proxy: Proxy,
+    pub(super) proxy: Proxy,
 }
 
 /// The flags for a provider.
@@ -48,7 +48,7 @@ impl Scenario {
         let account = PLANE.service_account(&agent_namespace, "netenf-agent").unwrap();
         let proxy = Proxy::start_for_namespace(&PLANE, &namespace).unwrap();
         let (account, flows) = (proxy.client(&account).unwrap(), Flows::new(&namespace));
-        let scenario = Self { namespace, agent_namespace, flows, account, _proxy: proxy };
+        let scenario = Self { namespace, agent_namespace, flows, account, proxy };
         for name in ["web", "db"] {
             scenario.create_workload(
                 &format!("Deployment/{name}"),
