@@ -7,6 +7,7 @@ CARGO := cargo
 export NO_COLOR ?= 1
 
 # One selection of packages for all tests: each other one enables other features, and compiles the libraries again.
+# So does `cargo test` without --bins.
 ALL := --workspace
 PURE := netenf-policy netenf-api netenf-learn netenf-objects netenf-proposals netenf-analysis netenf-workflow netenf-reconcile netenf-derive netenf-overview netenf-map
 LOCAL_CLUSTER := $${CARGO_TARGET_DIR:-target}/debug/local-cluster
@@ -121,7 +122,7 @@ test-interop: toolchain ## Genuine Kubernetes code, kubectl, kube-network-polici
 	@tests/run.sh interop
 
 test-cilium: toolchain ## A long comparison with Cilium's evaluator: 133,000 connections; not part of `make test`
-	NETENF_CILIUM_CLUSTERS=1000 $(CARGO) test --locked $(ALL) --test interop -- --nocapture cilium::
+	NETENF_CILIUM_CLUSTERS=1000 $(CARGO) test --locked $(ALL) --bins --test interop -- --nocapture cilium::
 
 test-cluster: toolchain ## The agent, the plugin and the chart against a genuine API server
 	@tests/run.sh cluster
@@ -134,7 +135,7 @@ test-kernel: deps ## The node agent with real traffic in network namespaces, as 
 
 test-vm: deps ## The enforcer on Debian's kernel in an emulated machine, as root; not part of `make test`
 	$(CARGO) build --locked $(ALL) --bins --test kernel
-	$(CARGO) test --locked $(ALL) --test kernel -- --ignored --nocapture virtual_machine::run
+	$(CARGO) test --locked $(ALL) --bins --test kernel -- --ignored --nocapture virtual_machine::run
 
 test-oldest: deps ## The chart and the whole workflow on the oldest supported Kubernetes, as root; not part of `make test`
 	@CI=1 NETENF_TEST_VERSIONS=oldest tests/run.sh oldest
@@ -142,21 +143,21 @@ test-oldest: deps ## The chart and the whole workflow on the oldest supported Ku
 test-upgrade: deps ## The node agent of RELEASE, built from the history, with today's controller, as root; not part of `make test`
 	release=$$(tests/compat/build-release.sh $(RELEASE)); \
 	  $(CARGO) build --locked $(ALL) --bins --test kernel; \
-	  CI=1 NETENF_TEST_RELEASE=$$release $(CARGO) test --locked $(ALL) --test kernel -- reporting::
+	  CI=1 NETENF_TEST_RELEASE=$$release $(CARGO) test --locked $(ALL) --bins --test kernel -- reporting::
 
 test-image: deps image ## The tests of the Helm chart and the local cluster with the image of a release; not part of `make test`
 	$(CARGO) build --locked $(ALL) --bins --test chart
-	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked $(ALL) --test chart --test e2e
+	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked $(ALL) --bins --test chart --test e2e
 
 soak: deps image bench-tools ## The agents under churn on a local cluster, observing and then enforcing, for 30 MINUTES each; writes target/soak and docs/performance.md
 	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" NETENF_SOAK_MINUTES=$${MINUTES:-30} $(BENCH) $(or $(SECTIONS),soak soak-enforcing)
 
 conformance: deps ## Kubernetes' NetworkPolicy tests and those of network-policy-api, as root: ENFORCERS="netenf kube-router none"; writes docs/conformance.md
 	$(CARGO) build --locked $(ALL) --bins --test conformance
-	$(CARGO) test --locked $(ALL) --test conformance -- --ignored --nocapture the_upstream_suites
+	$(CARGO) test --locked $(ALL) --bins --test conformance -- --ignored --nocapture the_upstream_suites
 
 score: toolchain ## Compare derived policies with hand-written ones, beside np-guard; writes docs/derive-score.md
-	$(CARGO) test --locked $(ALL) --test it -- --ignored --nocapture score::page::write
+	$(CARGO) test --locked $(ALL) --bins --test it -- --ignored --nocapture score::page::write
 
 fuzz: ## Fuzz every parser for ten minutes each, or for SECONDS_EACH
 	bash fuzz/run.sh continue -max_total_time=$${SECONDS_EACH:-600}
