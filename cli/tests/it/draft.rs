@@ -8,6 +8,8 @@ use crate::environment::Environment;
 use crate::map::{MAILER, to_block};
 
 mod requests;
+mod unchecked;
+mod waypoints;
 
 const DIFF: &str = "diff --dir policies --cluster-state state.yaml";
 
@@ -20,6 +22,27 @@ fn cilium(rule: &str) -> String {
         "{{apiVersion: cilium.io/v2, kind: CiliumNetworkPolicy, metadata: {{name: api, namespace: shop}},
           spec: {{endpointSelector: {{matchLabels: {{app: api}}}}, ingress: [{rule}]}}}}"
     )
+}
+
+/// An `AdminNetworkPolicy` with one rule for connections from `client` to `api`.
+fn guardrail(priority: u8, action: &str, client: &str) -> String {
+    let pods = |app| {
+        format!(
+            "{{pods: {{namespaceSelector: {{}}, podSelector: {{matchLabels: {{app: {app}}}}}}}}}"
+        )
+    };
+    format!(
+        "{{apiVersion: policy.networking.k8s.io/v1alpha1, kind: AdminNetworkPolicy, metadata: {{name: guardrail-{priority}}},
+          spec: {{priority: {priority}, subject: {}, ingress: [{{action: {action}, from: [{}]}}]}}}}",
+        pods("api"),
+        pods(client)
+    )
+}
+
+/// The verdicts of the declared connections in a result.
+fn declared_verdicts(result: &Value) -> Vec<&str> {
+    let declared = result["declared"].as_array().unwrap();
+    declared.iter().map(|item| item["verdict"].as_str().unwrap()).collect()
 }
 
 /// The denied connections and the newly allowed pairs, by the names of their ends.
@@ -72,6 +95,10 @@ fn a_wall_shows_the_traffic_that_it_would_deny_and_changes_nothing() {
     cilium("{fromEndpoints: [{matchLabels: {app: web}}], onTuesdays: true}"),
     &["unknown web > api"]
 )]
+#[case::one_more_denial(guardrail(2, "Deny", "cache"), guardrail(1, "Deny", "web"), &["deny web > api"])]
+#[case::a_replaced_denial(guardrail(2, "Deny", "cache"), guardrail(2, "Deny", "web"), &["deny web > api", "allow cache > api"])]
+#[case::a_pass_before_a_denial(guardrail(2, "Deny", "cache"), guardrail(1, "Pass", "cache"), &["allow cache > api"])]
+#[case::an_exception_to_a_denial(guardrail(2, "Deny", "cache"), guardrail(1, "Allow", "cache"), &["allow cache > api"])]
 #[case::the_same_policy(policy("api", "ingress: []"), policy("api", "ingress: []"), &[])]
 fn only_the_change_counts(
     #[case] current: String,
@@ -183,8 +210,7 @@ fn a_declared_connection_counts_without_traffic(
     let line = "diff --cluster-state mailer.yaml --draft draft.yaml";
     let run = environment.run(&format!("{line} -o json"));
     let result: Value = serde_json::from_str(&run.stdout).unwrap();
-    let declared = result["declared"].as_array().unwrap();
-    assert_eq!(declared.iter().map(|item| item["verdict"].clone()).collect::<Vec<_>>(), verdicts);
+    assert_eq!(declared_verdicts(&result), verdicts);
     let allows_more = result["allowed"] != json!([]);
     assert_eq!(run.code, i32::from(allows_more || !verdicts.is_empty()), "{run}");
     for format in ["text", "markdown", "json"] {
@@ -215,6 +241,42 @@ fn a_declared_name_needs_dns() {
     insta::assert_snapshot!(environment.run("diff --cluster-state mailer.yaml --draft draft.yaml"));
 }
 
+const CACHE: &str = "ipBlock: {cidr: 169.254.20.10/32}";
+
+/// A guardrail that keeps all pods from a network.
+pub(crate) fn denied_network(cidr: &str) -> String {
+    format!(
+        "{{apiVersion: policy.networking.k8s.io/v1alpha1, kind: AdminNetworkPolicy, metadata: {{name: network}},
+          spec: {{priority: 1, subject: {{namespaces: {{}}}}, egress: [{{action: Deny, to: [{{networks: [{cidr}]}}]}}]}}}}"
+    )
+}
+
+fn with_dns_server(peer: &str) -> String {
+    let rule = LOOKUPS.replacen('{', &format!("{{to: [{{{peer}}}], "), 1);
+    to_blocks("0.0.0.0/0").replace(LOOKUPS, &rule)
+}
+
+#[rstest]
+#[case::the_same(with_dns_server(CACHE), &[], 0)]
+#[case::a_wider_block(with_dns_server("ipBlock: {cidr: 169.254.20.0/24}"), &[], 1)]
+#[case::another_address(with_dns_server("ipBlock: {cidr: 169.254.20.11/32}"), &["unknown"], 1)]
+#[case::another_port(with_dns_server(CACHE).replace("53", "5353"), &["deny"], 1)]
+#[case::pods(with_dns_server("namespaceSelector: {matchLabels: {name: kube-system}}"), &["unknown"], 1)]
+#[case::a_guardrail_for_link_local_addresses(denied_network("169.254.0.0/16"), &["deny"], 1)]
+#[case::a_guardrail_for_another_address(denied_network("169.254.20.11/32"), &[], 0)]
+fn a_draft_that_loses_a_possible_dns_server_is_listed(
+    #[case] draft: String,
+    #[case] verdicts: &[&str],
+    #[case] code: i32,
+) {
+    let environment = Environment::new();
+    environment.write("mailer.yaml", format!("{MAILER}\n{}", with_dns_server(CACHE)));
+    environment.write("draft.yaml", draft);
+    let run = environment.run("diff --cluster-state mailer.yaml --draft draft.yaml -o json");
+    assert_eq!(declared_verdicts(&serde_json::from_str(&run.stdout).unwrap()), verdicts);
+    assert_eq!(run.code, code, "{run}");
+}
+
 #[rstest]
 #[case::the_usual_pods("namespaceSelector: {}, podSelector: {matchLabels: {k8s-app: kube-dns}}", &[])]
 #[case::other_pods("namespaceSelector: {}, podSelector: {matchLabels: {k8s-app: kubedns}}", &["unknown"])]
@@ -226,12 +288,10 @@ fn a_rule_that_may_miss_the_dns_of_the_cluster_is_listed(
 ) {
     let environment = Environment::new();
     environment.write("mailer.yaml", MAILER);
-    let rule = LOOKUPS.replacen('{', &format!("{{to: [{{{peer}}}], "), 1);
-    environment.write("draft.yaml", to_blocks("0.0.0.0/0").replace(LOOKUPS, &rule));
+    environment.write("draft.yaml", with_dns_server(peer));
     let run = environment.run("diff --cluster-state mailer.yaml --draft draft.yaml -o json");
     let result: Value = serde_json::from_str(&run.stdout).unwrap();
-    let declared = result["declared"].as_array().unwrap();
-    assert_eq!(declared.iter().map(|item| item["verdict"].clone()).collect::<Vec<_>>(), verdicts);
+    assert_eq!(declared_verdicts(&result), verdicts);
     assert_eq!(run.code, i32::from(!verdicts.is_empty()), "{run}");
 }
 

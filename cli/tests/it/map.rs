@@ -50,7 +50,7 @@ fn with_hostile_names() -> Environment {
 }
 
 /// The edges, each as `STATE FROM > TO PORT`.
-fn edges(environment: &Environment, line: &str) -> String {
+pub(crate) fn edges(environment: &Environment, line: &str) -> String {
     let map: Value = serde_json::from_str(&environment.run_ok(&format!("{line} -o json"))).unwrap();
     let name = |node: &Value| {
         map["nodes"][usize::try_from(node.as_u64().unwrap()).unwrap()]["name"].as_str().unwrap()
@@ -194,6 +194,46 @@ fn a_declared_name_is_unknown_only_beside_a_rule_that_may_have_its_address(
     let all = edges(&environment, "map -f mailer.yaml");
     assert!(all.contains(&format!("{state} mailer > api.mailgun.net 443/TCP")), "{all}");
     assert!(!environment.run_ok("map -f mailer.yaml -o json").contains("198.18."));
+}
+
+#[rstest]
+#[case::the_usual_server("map", "dns")]
+#[case::a_known_server("map --cluster-state state.yaml", "coredns")]
+fn a_denied_lookup_of_a_declared_name_has_an_edge_and_the_rule_that_allows_it(
+    #[case] start: &str,
+    #[case] server: &str,
+) {
+    let environment = Environment::new();
+    let line = format!("{start} -f mailer.yaml");
+    let edges_with = |rule: &str| {
+        let spec =
+            format!("policyTypes: [Egress], egress: [{}, {rule}]", to_block("0.0.0.0/0", 443));
+        environment.write("mailer.yaml", format!("{MAILER}\n{}", policy("mailer", &spec)));
+        edges(&environment, &line)
+    };
+    let declared = "declared mailer > api.mailgun.net 443/TCP\n";
+    assert_eq!(edges_with(""), format!("would-deny mailer > {server} 53/UDP\n{declared}"));
+    let map: Value = serde_json::from_str(&environment.run_ok(&format!("{line} -o json"))).unwrap();
+    let proposal = map["edges"][0]["connections"][0]["proposal"].as_str().unwrap();
+    let rules: Value = serde_saphyr::from_str(proposal).unwrap();
+    assert_eq!(edges_with(&rules["egress"][0].to_string()), declared);
+}
+
+#[rstest]
+#[case::the_dns_of_the_cluster("", 1)]
+#[case::another_server("dnsPolicy: Default, ", 0)]
+fn a_lookup_that_the_dns_pods_deny_is_drawn_for_their_clients(
+    #[case] spec: &str,
+    #[case] count: usize,
+) {
+    let environment = Environment::new();
+    let mailer = MAILER.replace("{containers", &format!("{{{spec}containers"));
+    let wall = crate::draft::WALL.replace("default-deny", "default-deny, namespace: kube-system");
+    environment.write("mailer.yaml", format!("{mailer}\n---\n{wall}"));
+    let line = "map --cluster-state state.yaml -f mailer.yaml";
+    let all = edges(&environment, line);
+    assert_eq!(all.matches("would-deny mailer > coredns 53/UDP").count(), count, "{all}");
+    assert!(!environment.run_ok(&format!("{line} -o json")).contains("\"proposal\""));
 }
 
 pub(crate) fn to_block(cidr: &str, port: u16) -> String {

@@ -30,7 +30,7 @@ mod link;
 mod non_workload;
 mod pairs;
 mod trust_domain;
-pub(crate) mod waypoint;
+pub mod waypoint;
 
 pub use applying::{ApplyingPolicies, ApplyingPolicy, Isolation};
 pub use change::{ReachabilityChange, ReachabilitySnapshot, compare, newly_allowed};

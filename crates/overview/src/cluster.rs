@@ -13,8 +13,9 @@ use netenf_learn::proposal::Peer;
 use netenf_learn::{ClusterLookup as _, Workload, label};
 use netenf_objects::{Enforcer, Index};
 use netenf_policy::{
-    CompiledEndpoint, Connection, Direction, DomainCache, Endpoint, Engine, ExplainedDecision,
-    Layer, PodEndpoint, PodSet, Policies, Policy, Protocol, Selector, Transport, TransportSet,
+    CompiledEndpoint, Connection, Direction, DomainCache, Doubt, Endpoint, Engine,
+    ExplainedDecision, Layer, PodEndpoint, PodSet, Policies, Policy, Protocol, Selector, Transport,
+    TransportSet,
 };
 use netenf_proposals::lifecycle::Resource;
 
@@ -60,7 +61,7 @@ pub(crate) enum Verdict {
     Allowed(ExplainedDecision),
     Denied(ExplainedDecision),
     /// It depends on something that is not known.
-    Unknown,
+    Unknown(Doubt),
 }
 
 /// The workload of a recorded peer.
@@ -217,7 +218,7 @@ impl<'a> Cluster<'a> {
         let policies: Vec<Policy> = selecting().map(one_sided).collect();
         let (source, destination) = (source.endpoint.clone(), destination.endpoint.clone());
         match Policies::new(&policies).doubt(&Connection { source, destination, protocol, port }) {
-            Some(_) => Verdict::Unknown,
+            Some(doubt) => Verdict::Unknown(doubt),
             None => Verdict::Denied(decision),
         }
     }

@@ -1,15 +1,21 @@
 //! The cluster's DNS, and whether a pod may use it.
 
+use std::net::IpAddr;
+
 use ipnet::IpNet;
 use netenf_learn::ClusterLookup as _;
+use netenf_learn::proposal::ObservedEdge;
 use netenf_policy::{
     Action, DecisionReason, Direction, Endpoint, Entity, ExplainedDecision, NamedPort, Peer,
-    PodEndpoint, PodSet, Policy, Protocol, Rule, Selector,
+    PodEndpoint, PodSet, Policy, Protocol, Rule, Selector, Truth,
 };
 
-use crate::cluster::{Cluster, Compiled, Verdict};
+use crate::cluster::{Cluster, Compiled, Member, Verdict};
 use crate::input::Completeness;
-use crate::rule::{DNS_PORTS, has_dns_port};
+use crate::rule::{self, DNS_PORTS, has_dns_port};
+
+/// The size of the largest block in which each address is tried as a DNS server.
+const MAX_HOST_BITS: u8 = 8;
 
 /// The cluster's DNS.
 pub(crate) struct Dns {
@@ -25,8 +31,8 @@ pub(crate) struct Dns {
 /// A denial of the cluster's DNS by the policies of a client.
 pub(crate) struct EgressDenial {
     pub(crate) decision: ExplainedDecision,
-    /// Whether a rule may allow a server that the objects do not show.
-    pub(crate) has_other_server: bool,
+    /// The peers of its rules that may be a server which the objects do not show.
+    pub(crate) other_servers: Vec<Peer>,
 }
 
 impl Dns {
@@ -83,11 +89,28 @@ impl Dns {
         let is_cut_off =
             self.is_known && !self.has_cache && matches!(denial.reason, DecisionReason::Rule(_));
         let rules = selecting().flat_map(|policy| accepting(policy));
-        let mut rules =
-            rules.filter(|rule| !is_cut_off || rule.peers != [Peer::Entity(Entity::All)]);
+        let rules = rules.filter(|rule| !is_cut_off || rule.peers != [Peer::Entity(Entity::All)]);
         let is_only_server = self.is_only_server(cluster, pod);
-        let has_other_server = rules.any(|rule| may_allow(cluster, rule, self, is_only_server));
-        Some(EgressDenial { decision: denial, has_other_server })
+        let peers = rules.flat_map(|rule| other_servers(cluster, rule, self, is_only_server));
+        let mut found = EgressDenial { decision: denial, other_servers: Vec::new() };
+        for peer in peers {
+            match self.address_denial(cluster, pod, &peer) {
+                None => found.other_servers.push(peer),
+                Some(decision) if matches!(decision.reason, DecisionReason::Rule(_)) => {
+                    found.decision = decision;
+                }
+                Some(_) => {}
+            }
+        }
+        Some(found)
+    }
+
+    /// The egress rule that allows it, as YAML for a NetworkPolicy in `policy_namespace`.
+    pub(crate) fn egress_rule(&self, policy_namespace: Option<&str>) -> String {
+        let namespace = self.pods.only_namespace().unwrap_or_default();
+        let peer = rule::pods_peer(policy_namespace, namespace, &self.pods.pods);
+        let ports = [Protocol::Udp, Protocol::Tcp].map(|protocol| (protocol, self.port));
+        rule::yaml(Direction::Egress, &[rule::network_rule(Direction::Egress, &[peer], ports)])
     }
 
     /// The decision by which the policies of the DNS pods deny `pod`, if these pods are known.
@@ -108,6 +131,36 @@ impl Dns {
         self.is_known && !self.has_cache && is_matched && uses_it
     }
 
+    /// How the policies of `pod` deny lookups at a peer that has only a few addresses. A guardrail
+    /// for link-local addresses does that to a cache on the nodes.
+    fn address_denial(
+        &self,
+        cluster: &Cluster<'_>,
+        pod: &Compiled,
+        peer: &Peer,
+    ) -> Option<ExplainedDecision> {
+        if peer.blocks().any(|block| block.max_prefix_len() - block.prefix_len() > MAX_HOST_BITS) {
+            return None;
+        }
+        let mut denial = None;
+        for address in peer.blocks().flat_map(|block| block.hosts()) {
+            let server = cluster.compile(Endpoint::Address(address));
+            // A condition may name a block in order to exclude it.
+            if let Peer::Matching(condition) = peer
+                && condition.evaluate(&server.endpoint) != Truth::Yes
+            {
+                return None;
+            }
+            for port in [self.port, DNS_PORTS[0]] {
+                match cluster.decide(Direction::Egress, (pod, &server), (Protocol::Udp, port)) {
+                    Verdict::Denied(decision) => denial = Some(decision),
+                    Verdict::Allowed(_) | Verdict::Unknown(_) => return None,
+                }
+            }
+        }
+        denial
+    }
+
     fn denial(
         &self,
         cluster: &Cluster<'_>,
@@ -116,9 +169,22 @@ impl Dns {
     ) -> Option<ExplainedDecision> {
         match cluster.decide(direction, ends, (Protocol::Udp, self.port)) {
             Verdict::Denied(decision) => Some(decision),
-            Verdict::Allowed(_) | Verdict::Unknown => None,
+            Verdict::Allowed(_) | Verdict::Unknown(_) => None,
         }
     }
+}
+
+/// Whether a connection is a lookup inside the cluster or at a cache on a node.
+pub(crate) fn is_cluster_lookup(edge: &ObservedEdge) -> bool {
+    let server = &edge.destination.peer;
+    let is_outside = server.kind.as_deref() == Some("External")
+        && !matches!(server.address, Some(IpAddr::V4(address)) if address.is_link_local());
+    DNS_PORTS.contains(&edge.port) && !is_outside
+}
+
+/// Whether the objects show that the pods of a workload ask only the cluster's DNS.
+pub(crate) fn uses_cluster_dns(cluster: &Cluster<'_>, member: &Member<'_>) -> bool {
+    member.selectable().all(|pod| cluster.index.uses_cluster_dns(pod))
 }
 
 /// The egress rules of a policy that allow.
@@ -126,10 +192,13 @@ pub(crate) fn accepting(policy: &Policy) -> impl Iterator<Item = &Rule> {
     policy.egress.iter().flatten().filter(|rule| rule.action == Action::Accept)
 }
 
-/// Whether a rule may allow a DNS server that the objects do not show: a cache on the nodes, a
-/// server outside, or the cluster's own if that is unknown.
-fn may_allow(cluster: &Cluster<'_>, rule: &Rule, dns: &Dns, is_only_server: bool) -> bool {
-    let may_be_server = |peer: &Peer| match peer {
+/// The peers of a rule that may be a DNS server which the objects do not show: a cache on the nodes,
+/// a server outside, or the cluster's own if that is unknown.
+fn other_servers(cluster: &Cluster<'_>, rule: &Rule, dns: &Dns, is_only_server: bool) -> Vec<Peer> {
+    if !has_dns_port(rule) {
+        return Vec::new();
+    }
+    let may_be_server = |peer: &&Peer| match peer {
         Peer::Pods(pods) => {
             let is_elsewhere = pods
                 .only_namespace()
@@ -160,5 +229,5 @@ fn may_allow(cluster: &Cluster<'_>, rule: &Rule, dns: &Dns, is_only_server: bool
                     || peer.blocks().next().is_some() && dns.server.endpoint.addresses().is_empty())
         }
     };
-    has_dns_port(rule) && rule.peers.iter().any(may_be_server)
+    rule.peers.iter().filter(may_be_server).cloned().collect()
 }

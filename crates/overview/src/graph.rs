@@ -13,6 +13,7 @@ use crate::report::{Connection, Edge, NextStep, Node, NodeKind, Overview};
 use crate::traffic::Traffic;
 
 mod connection;
+mod denied_lookups;
 mod unused;
 
 /// A node before all are known.
@@ -42,6 +43,7 @@ pub(crate) fn build(
         let is_folded = !connection.state.is_problem() && connection::is_routine(cluster, link);
         connection::merge(edges.entry((from, to, is_folded)).or_default(), connection);
     }
+    denied_lookups::add(cluster, &mut edges);
     unused::add(cluster, traffic, &mut edges);
     let is_reported = |end: &End| match end {
         End::Member(position) => {

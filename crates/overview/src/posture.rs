@@ -163,7 +163,8 @@ fn next_step(
             if !has_files {
                 flags.clone_from(&input.store_flags);
             } else if cluster.index.enforcer(None, Backend::Kubernetes) == Enforcer::Unknown {
-                flags.extend(["--enforcer", "other"].map(str::to_owned));
+                let enforcer = if cluster.index.is_for_cilium() { "cilium" } else { "other" };
+                flags.extend(["--enforcer", enforcer].map(str::to_owned));
             }
             // Without this flag, all namespaces of the files get policies, and none of the system.
             if has_files || namespace.starts_with("kube-") {

@@ -21,6 +21,7 @@ use crate::report::Window;
 use crate::rule::WrittenRule;
 
 pub(crate) mod unknown_address;
+pub(crate) mod waypoint;
 
 /// Addresses for the domain names that objects declare; no real server has one (RFC 2544).
 const STAND_IN_ADDRESSES: Ipv4Addr = Ipv4Addr::new(198, 18, 0, 0);
@@ -45,6 +46,9 @@ pub(crate) struct Link<'a> {
     pub(crate) violations: Vec<(&'a Violation, Option<&'a str>)>,
 }
 
+/// A declared connection, with its position in the input.
+pub(crate) type DeclaredEdge = (usize, ObservedEdge);
+
 /// What tells recorded connections apart.
 type Key = ([Option<Arc<str>>; 6], [Option<IpAddr>; 2], Protocol, u16);
 
@@ -67,7 +71,10 @@ impl<'a> Traffic<'a> {
         let verdicts = cluster.monitor.verdicts(cluster.index, &borrowed);
         let mut by_rule: HashMap<*const Rule, Vec<usize>> = HashMap::default();
         let mut links = Vec::with_capacity(edges.len());
-        for (position, (edge, verdict)) in edges.into_iter().zip(verdicts).enumerate() {
+        for (position, (edge, mut verdict)) in edges.into_iter().zip(verdicts).enumerate() {
+            if places[position].is_some() {
+                waypoint::apply(cluster, &edge, &mut verdict);
+            }
             for rule in &verdict.matching {
                 by_rule.entry(*rule).or_default().push(position);
             }
@@ -114,10 +121,10 @@ impl Link<'_> {
     }
 }
 
-/// The declared connections whose ends are known, each with its position in the input.
+/// The declared connections whose ends are known.
 pub(crate) fn declared_edges<'c>(
     cluster: &'c Cluster<'_>,
-) -> impl Iterator<Item = (usize, ObservedEdge)> + 'c {
+) -> impl Iterator<Item = DeclaredEdge> + 'c {
     let numbered = cluster.input.declared.iter().zip(0..).enumerate();
     numbered.filter_map(|(position, (declared, number))| {
         Some((position, declared_edge(cluster, declared, number)?))

@@ -1,23 +1,22 @@
 //! What a change of policies would deny of the recorded and the declared connections.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use foldhash::{HashMap, HashSet};
 use netenf_analysis::monitor::EdgeVerdict;
 use netenf_analysis::preflight::Host;
-use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
+use netenf_learn::proposal::{ObservedEdge, Peer};
 use netenf_policy::{
     Action, DecisionReason, Direction, ExplainedDecision, PolicyObject, Protocol, RequestFilters,
     RuleId,
 };
 
-use crate::cluster::{Cluster, Compiled, workload_of};
+use crate::cluster::Cluster;
 use crate::dns::Dns;
 use crate::input::Input;
-use crate::lookups::unlisted_names;
-use crate::rule::{self, DNS_PORTS};
-use crate::traffic::{declared_edges, unknown_address};
+use crate::lookups::{Lookup, LookupVerdict, declared_lookups, unlisted_names};
+use crate::rule;
+use crate::traffic::{DeclaredEdge, declared_edges, unknown_address, waypoint};
 
 /// Why the policies in force do not allow a connection.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -61,9 +60,6 @@ pub struct Outcomes {
     /// depend only on [`Input::declared`].
     pub declared: BTreeMap<usize, Declared>,
 }
-
-/// An edge of [`declared_edges`], with its position in [`Input::declared`].
-type DeclaredEdge = (usize, ObservedEdge);
 
 /// The kind, the namespace and the name of an end; for an outside one its domain name.
 type End<'a> = [Option<&'a str>; 3];
@@ -133,7 +129,9 @@ fn declared(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> BTreeMap<usize,
     let with_hosts: Vec<_> =
         edges.iter().map(|(position, edge)| (edge, &input.declared[*position].host)).collect();
     let judged = edges.iter().zip(outcomes(cluster, &with_hosts));
-    let all = judged.map(|((position, edge), (verdict, mut outcome))| {
+    let all = judged.map(|((position, edge), (mut verdict, mut outcome))| {
+        waypoint::apply(cluster, edge, &mut verdict);
+        outcome.denial = denial(&verdict);
         let denying = verdict.denials().find(|(_, side)| !side.is_staged);
         let candidates = denying.map(|side| unknown_address::candidates(cluster, edge, side));
         outcome.candidates = candidates.into_iter().flatten().cloned().collect();
@@ -144,7 +142,8 @@ fn declared(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> BTreeMap<usize,
         let place = input.declared[*position].place.clone();
         (*position, Declared { edge: edge.clone(), place, outcome })
     });
-    all.chain(lookups(cluster, declared)).collect()
+    let lookups = declared_lookups(cluster, &Dns::find(cluster), declared);
+    all.chain(lookups.into_iter().map(|lookup| to_declared(input, lookup))).collect()
 }
 
 fn outcomes<'c>(
@@ -160,54 +159,21 @@ fn outcomes<'c>(
     })
 }
 
-/// A lookup for each client of a declared connection, unless its lookups were recorded. They are
-/// numbered after the declared connections.
-fn lookups(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> Vec<(usize, Declared)> {
-    let (input, dns) = (cluster.input, Dns::find(cluster));
-    let recorded = input.edges.iter().filter(|edge| DNS_PORTS.contains(&edge.port));
-    let mut done: HashSet<_> = recorded.filter_map(|edge| workload_of(&edge.source.peer)).collect();
-    let server = Peer {
-        kind: Some("Service".into()),
-        namespace: dns.pods.only_namespace().map(Into::into),
-        name: Some("dns".into()),
-        ..Peer::default()
-    };
-    let server = Arc::new(ObservedEndpoint { peer: server, labels: None });
-    let by_name = declared.iter().filter(|(position, edge)| {
-        let server = &edge.destination.peer;
-        input.declared[*position].host != Host::Address
-            && (server.namespace.is_some() || !server.names.is_empty())
-    });
-    let lookup = |(position, edge): &DeclaredEdge| {
-        let member =
-            cluster.member(&edge.source.peer).filter(|client| done.insert(client.id.clone()))?;
-        let pod = member.pods.first().filter(|_| !member.is_host_network)?;
-        let denial = lookup_denial(cluster, &dns, pod);
-        let edge = ObservedEdge {
-            destination: Arc::clone(&server),
-            protocol: Protocol::Udp,
-            port: dns.port,
-            ..edge.clone()
-        };
-        let place = input.declared[*position].place.clone();
-        Some((
-            input.declared.len() + position,
-            Declared { edge, place, outcome: Outcome { denial, ..Outcome::default() } },
-        ))
-    };
-    by_name.filter_map(lookup).collect()
-}
-
-fn lookup_denial(cluster: &Cluster<'_>, dns: &Dns, pod: &Compiled) -> Option<Denial> {
-    let at_server = || Some(certain(Direction::Ingress, &dns.ingress_denial(cluster, pod)?));
-    match dns.egress_denial(cluster, pod) {
-        Some(denial) if denial.has_other_server => at_server().or_else(|| {
+/// Lookups are numbered after the declared connections.
+fn to_declared(input: &Input<'_>, lookup: Lookup) -> (usize, Declared) {
+    let (denial, candidates) = match lookup.verdict {
+        LookupVerdict::Allowed => (None, Vec::new()),
+        LookupVerdict::Denied(direction, decision) => {
+            (Some(certain(direction, &decision)), Vec::new())
+        }
+        LookupVerdict::Unknown(servers) => {
             let reason = "egress: no rule is known to allow the cluster's DNS".to_owned();
-            Some(Denial { is_certain: false, reason })
-        }),
-        Some(denial) => Some(certain(Direction::Egress, &denial.decision)),
-        None => at_server(),
-    }
+            (Some(Denial { is_certain: false, reason }), servers)
+        }
+    };
+    let place = input.declared[lookup.declared].place.clone();
+    let outcome = Outcome { denial, candidates, ..Outcome::default() };
+    (input.declared.len() + lookup.declared, Declared { edge: lookup.edge, place, outcome })
 }
 
 /// What a declared connection has in common with a recorded one.

@@ -1,12 +1,10 @@
 //! `diff --draft` and `--delete`: what a change of policies would deny and newly allow.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use netenf_analysis::reachability::{self, Reachability, ReachabilitySnapshot};
 use netenf_learn::Workload;
 use netenf_overview::what_if;
-use netenf_policy::{Endpoint, Policy, PolicyObject};
 
 use super::{Args, Format};
 use crate::args::GlobalArgs;
@@ -17,8 +15,11 @@ use crate::wiring::policies::overview::{Declaring, Inventory};
 use crate::wiring::policies::{PolicyInput, report_note};
 
 mod effect;
+mod scope;
+mod unchecked;
 
 use effect::Effect;
+use scope::Scope;
 
 const NO_TRAFFIC: &str = "no traffic is recorded, so it is unknown what this would break besides the declared connections";
 const NO_OBJECTS: &str =
@@ -59,13 +60,13 @@ impl Args {
         // Pods that the draft adds are no effect of its policies.
         let known: BTreeSet<Workload> = old.iter().map(|(workload, _)| workload.clone()).collect();
         old.extend(new.iter().filter(|(workload, _)| !known.contains(workload)).cloned());
-        let changed = changed_policies(&old_policies, after.in_force());
-        let touched = touched_workloads(&changed, [&old, &new]);
+        let policies = [&old_policies[..], after.in_force()];
+        let scope = Scope::new(&after.index, policies, [&old, &new]);
         let (reach_before, reach_after) = (Reachability::new(&old_policies), after.reachability());
         let allowed = reachability::newly_allowed(
             ReachabilitySnapshot { reach: &reach_before, index: &after.index, workloads: &old },
             ReachabilitySnapshot { reach: &reach_after, index: &after.index, workloads: &new },
-            |workload| touched.contains(workload),
+            |workload| scope.opened.contains(workload),
         );
         let new_outcomes = inventory.evaluate(&after, what_if::evaluate);
         let outcomes = old_outcomes.recorded.iter().zip(new_outcomes.recorded);
@@ -90,8 +91,10 @@ impl Args {
             allowed,
             warnings: inventory.warnings().cloned().collect(),
         };
-        let is_same = effect.is_empty();
-        let idle = selecting_nothing(&changed, &new);
+        let unchecked = unchecked::warnings(&drafted, &scope, &effect, policies, &new);
+        let is_same = effect.is_empty() && unchecked.is_empty();
+        // Other policies may change with the draft, such as those that Calico evaluates after it.
+        let idle = &scope.idle & &drafted.objects;
         if is_same && !idle.is_empty() {
             has_namespace?;
         }
@@ -99,9 +102,10 @@ impl Args {
         warnings.extend(idle.iter().map(|object| {
             format!("{object} selects no known workload; check its namespace, or add -n")
         }));
-        if changed.is_empty() && is_same {
+        warnings.extend(unchecked);
+        if !scope.changes_policies && is_same {
             report_note("this changes no policy in force");
-        } else if edges.is_empty() && !(touched.is_empty() && is_same) {
+        } else if edges.is_empty() && (scope.has_workloads || !is_same) {
             warnings.push(NO_TRAFFIC.to_owned());
         }
         if after.index.is_empty() {
@@ -119,50 +123,10 @@ impl Args {
             Format::Markdown => effect.markdown(),
             Format::Text | Format::Dot | Format::Yaml => effect.text(),
         })?;
-        if is_same && has_new_problem {
+        if effect.is_empty() && has_new_problem {
             let error = CommandError::failed(NOT_AS_WRITTEN);
             return Err(error.with_hint("see the warning about it above"));
         }
         Ok(inventory.fail_if_unread(if is_same { Exit::Done } else { Exit::Negative }))
     }
-}
-
-/// The policies that only one side has, or that differ; of these, both versions.
-fn changed_policies<'a>(before: &'a [Arc<Policy>], after: &'a [Arc<Policy>]) -> Vec<&'a Policy> {
-    let only_in = |own: &'a [Arc<Policy>], other: &'a [Arc<Policy>]| {
-        let other: BTreeMap<&PolicyObject, &Arc<Policy>> =
-            other.iter().map(|policy| (&policy.object, policy)).collect();
-        own.iter()
-            .filter(move |policy| other.get(&policy.object) != Some(policy))
-            .map(|policy| &**policy)
-    };
-    only_in(before, after).chain(only_in(after, before)).collect()
-}
-
-/// The changed objects that select none of `workloads`, neither before nor after the change.
-fn selecting_nothing(
-    changed: &[&Policy],
-    workloads: &[(Workload, Vec<Endpoint>)],
-) -> BTreeSet<PolicyObject> {
-    let mut idle: BTreeSet<_> = changed.iter().map(|policy| policy.object.whole()).collect();
-    for policy in changed {
-        if workloads.iter().flat_map(|(_, pods)| pods).any(|pod| policy.selects(pod)) {
-            idle.remove(&policy.object.whole());
-        }
-    }
-    idle
-}
-
-/// The workloads that a changed policy selects, or whose pods the draft changes.
-fn touched_workloads<'a>(
-    changed: &[&Policy],
-    [old, new]: [&'a [(Workload, Vec<Endpoint>)]; 2],
-) -> BTreeSet<&'a Workload> {
-    let before: BTreeMap<&Workload, &Vec<Endpoint>> =
-        old.iter().map(|(workload, pods)| (workload, pods)).collect();
-    let is_touched = |(workload, pods): &&(Workload, Vec<Endpoint>)| {
-        before.get(workload) != Some(&pods)
-            || pods.iter().any(|pod| changed.iter().any(|policy| policy.selects(pod)))
-    };
-    new.iter().filter(is_touched).map(|(workload, _)| workload).collect()
 }

@@ -30,7 +30,7 @@ use crate::wiring::session::Session;
 
 mod draft;
 
-pub(crate) use draft::Draft;
+pub(crate) use draft::{Draft, Drafted};
 
 /// How diagnostics say that a policy is not enforced.
 const DECIDES_NOTHING: &str = "decides nothing";

@@ -3,6 +3,7 @@
 use rstest::rstest;
 
 use super::{AUDIT, FLANNEL, audit, findings, policy, with_policy};
+use crate::draft::denied_network;
 use crate::map::MAILER;
 
 const DNS: &str = "{to: [{namespaceSelector: {}, podSelector: {matchLabels: {k8s-app: kube-dns}}}], ports: [{port: 53, protocol: UDP}]}";
@@ -41,6 +42,14 @@ fn cilium(rules: &str) -> String {
         "CiliumNetworkPolicy",
         &format!("endpointSelector: {{matchLabels: {{app: api}}}}, {rules}"),
     )
+}
+
+/// A policy of Cilium for two domain names, with these DNS rules.
+fn two_names(lookups: &str) -> String {
+    cilium(&format!(
+        "egress: [{{toFQDNs: [{{matchName: a.example.com}}, {{matchName: b.example.org}}]}},
+          {{toEntities: [cluster], toPorts: [{{ports: [{{port: '53'}}], rules: {{dns: [{lookups}]}}}}]}}]"
+    ))
 }
 
 const FOR_SERVICE: &str = "targetRefs: [{kind: Service, name: api}], action: DENY, rules: [{to: [{operation: {ports: ['8080']}}]}]";
@@ -142,10 +151,9 @@ fn host_pods() -> String {
         + "---\n" + &MAILER.replace("{containers", "{dnsPolicy: None, dnsConfig: {nameservers: [10.0.0.2]}, containers"),
     &[]
 )]
-#[case::a_name_that_no_dns_rule_allows(
-    cilium("egress: [{toFQDNs: [{matchName: example.com}]}, {toEntities: [cluster], toPorts: [{ports: [{port: '53'}], rules: {dns: [{matchPattern: '*.local'}]}}]}]"),
-    &["high not-enforced other"]
-)]
+#[case::names_that_no_dns_rule_allows(two_names("{matchPattern: '*.local'}"), &["high not-enforced other"])]
+#[case::one_name_that_no_dns_rule_allows(two_names("{matchName: a.example.com}"), &["high not-enforced other"])]
+#[case::a_dns_rule_for_each_name(two_names("{matchName: a.example.com}, {matchPattern: '*.example.org'}"), &[])]
 #[case::http_fields_for_ztunnel(
     istio("dataplane-mode: ambient", "selector: {matchLabels: {app: api}}, rules: [{to: [{operation: {methods: [GET]}}]}]"),
     &["high not-enforced other spec.rules[0]"]
@@ -167,10 +175,19 @@ fn host_pods() -> String {
     &[]
 )]
 #[case::a_cache_on_the_node(egress("web", &["{to: [{ipBlock: {cidr: 169.254.20.10/32}}], ports: [{port: 53, protocol: UDP}]}"]), &[])]
+#[case::a_guardrail_against_the_cache(
+    egress("web", &["{to: [{ipBlock: {cidr: 169.254.20.10/32}}, {podSelector: {}}], ports: [{port: 53, protocol: UDP}]}"])
+        + "---\n" + &denied_network("169.254.0.0/16"),
+    &["high no-dns network"]
+)]
 #[case::no_egress_at_all(egress("web", &[]), &[])]
 #[case::one_sided(egress("web", &[DNS, &to("db", 5432)]) + &ingress("db", &[&from("api", 5432)]), &["medium one-sided web spec.egress[1]"])]
 #[case::both_sides(egress("web", &[DNS, &to("db", 5432)]) + &ingress("db", &[&from("web", 5432)]), &[])]
 #[case::metadata(egress("web", &[DNS, "{to: [{ipBlock: {cidr: 0.0.0.0/0}}], ports: [{port: 80}]}"]), &["medium metadata web spec.egress[1]"])]
+#[case::metadata_after_another_denial(
+    calico("egress: [{action: Deny, destination: {nets: [192.0.2.0/24]}}, {action: Allow}]"),
+    &["medium metadata other spec.egress[1]", "low allows-everything other spec.egress[1]"]
+)]
 #[case::metadata_excepted(egress("web", &[DNS, "{to: [{ipBlock: {cidr: 0.0.0.0/0, except: [169.254.0.0/16]}}]}"]), &[])]
 #[case::no_enforcer(ingress("api", &[]) + FLANNEL, &["high not-enforced api"])]
 #[case::host_network(ingress("agent", &[]) + &host_pods(), &["high not-enforced agent"])]
@@ -264,6 +281,14 @@ fn the_sources_of_istio_must_match_a_pod(#[case] source: &str, #[case] fixes: [&
 #[case::a_pod_without_its_owner(
     "{apiVersion: v1, kind: Pod, metadata: {name: a-b-c, namespace: shop, ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: a-b, uid: a, controller: true}]}}".to_owned(),
     "the objects lack the ReplicaSet of some pods"
+)]
+#[case::the_name_without_a_dns_rule(
+    two_names("{matchName: a.example.com}"),
+    "toFQDNs[1] needs a rule with rules.dns for b.example.org:"
+)]
+#[case::the_enforcer_of_the_policies(
+    cilium("ingress: [{fromEntities: [host]}]"),
+    "--enforcer cilium"
 )]
 #[case::given_twice(ingress("api", &["{}"]) + &ingress("api", &[]), "shop/api is given more than once")]
 #[case::an_unknown_check(

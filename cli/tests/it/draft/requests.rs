@@ -8,7 +8,7 @@ use crate::environment::Environment;
 use crate::map::MAILER;
 
 /// A server for the mailer, and the Services of it and of other pods.
-const RELAY: &str = "
+pub(super) const RELAY: &str = "
 ---
 {apiVersion: apps/v1, kind: Deployment, metadata: {name: relay, namespace: shop}, spec: {selector: {matchLabels: {app: relay}},
  template: {metadata: {labels: {app: relay}}, spec: {containers: [{name: relay, image: relay}]}}}}

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use netenf_objects::Index;
-use netenf_policy::{Endpoint, MeshMode, PodEndpoint, TransportSet, Waypoint};
+use netenf_policy::{Condition, Endpoint, MeshMode, PodEndpoint, TransportSet, Waypoint};
 
 use super::equivalence::EquivalenceClass;
 use super::{AllowedTransports, ClassifiedWorkload, Reachability};
@@ -31,12 +31,12 @@ struct Route {
 }
 
 /// Whether the connections of a client pass waypoints.
-pub(crate) fn passes_waypoints(index: &Index, client: &Endpoint) -> bool {
+pub fn passes_waypoints(index: &Index, client: &Endpoint) -> bool {
     client.as_pod().is_some_and(|pod| index.mesh_mode(pod) == Some(MeshMode::Ambient))
 }
 
 /// The client as the pods behind a waypoint see it.
-pub(crate) fn behind(waypoint: &Waypoint, trust_domain: &str, client: &Endpoint) -> Endpoint {
+pub fn behind(waypoint: &Waypoint, trust_domain: &str, client: &Endpoint) -> Endpoint {
     let Endpoint::Pod(pod) = client else { return client.clone() };
     // Istio runs a waypoint as a ServiceAccount with the name of its Gateway.
     let identity = format!("{trust_domain}/ns/{}", waypoint.gateway.replacen('/', "/sa/", 1));
@@ -44,7 +44,7 @@ pub(crate) fn behind(waypoint: &Waypoint, trust_domain: &str, client: &Endpoint)
 }
 
 /// The server as its waypoint sees it.
-pub(crate) fn at(waypoint: &Waypoint, server: &Endpoint) -> Endpoint {
+pub fn at(waypoint: &Waypoint, server: &Endpoint) -> Endpoint {
     let mut server = server.clone();
     if let Endpoint::Pod(pod) = &mut server {
         pod.traits.waypoint = Some(waypoint.clone());
@@ -59,11 +59,17 @@ impl<'e> WaypointRoutes<'e> {
         index: &Index,
         workloads: &'e [ClassifiedWorkload<'e>],
     ) -> Option<Self> {
-        let trust_domain = super::trust_domain(reach.engine.cluster().policies.values())?;
+        let policies = &reach.engine.cluster().policies;
+        let trust_domain = super::trust_domain(policies.values())?;
+        // In a comparison, the index may have the policies of the other side.
+        let has_waypoint_policies = policies
+            .values()
+            .flat_map(|policy| policy.conditions())
+            .any(|leaf| matches!(leaf, Condition::Waypoint(_) | Condition::WaypointService(_)));
         let routes_to = |(_, classes): &ClassifiedWorkload<'_>| {
             let pod = representatives(classes).find_map(Endpoint::as_pod);
             let route = |(waypoint, ports): (Waypoint, TransportSet)| {
-                let fronts = index.has_waypoint_policies().then(|| {
+                let fronts = has_waypoint_policies.then(|| {
                     let fronts = representatives(classes).map(|pod| at(&waypoint, pod));
                     reach.equivalence_classes(&fronts.collect::<Vec<_>>())
                 });

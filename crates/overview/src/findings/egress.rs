@@ -1,6 +1,6 @@
 //! Finds pods that cannot resolve names, and pods that can reach the cloud's metadata address.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
 
 use netenf_learn::wording::pluralize;
@@ -56,7 +56,7 @@ fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
     let allowing = audit
         .policies()
         .filter(|policy| accepting(policy).any(|rule| rule.ports.is_some() && has_dns_port(rule)));
-    let allowing: std::collections::BTreeSet<Option<&str>> =
+    let allowing: BTreeSet<Option<&str>> =
         allowing.map(|policy| policy.object.namespace.as_deref()).collect();
     let mut found: BTreeMap<PolicyObject, Vec<usize>> = BTreeMap::new();
     for (position, pod) in pods {
@@ -74,7 +74,8 @@ fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
         if has_other || selecting().all(|policy| accepting(policy).next().is_none()) {
             continue;
         }
-        let denial = dns.egress_denial(cluster, pod).filter(|denial| !denial.has_other_server);
+        let denial =
+            dns.egress_denial(cluster, pod).filter(|denial| denial.other_servers.is_empty());
         let object = match denial.map(|denial| denial.decision.reason) {
             Some(DecisionReason::Rule(rule)) => Some(rule.policy.whole()),
             Some(_) => allowing_some
@@ -103,16 +104,11 @@ fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
             )
         };
         let namespace = dns.pods.only_namespace().unwrap_or_default();
-        let peer = rule::pods_peer(object.namespace.as_deref(), namespace, &dns.pods.pods);
-        let ports = [Protocol::Udp, Protocol::Tcp].map(|protocol| (protocol, dns.port));
         let fix = format!("allow UDP and TCP port {} to the DNS pods in {namespace}", dns.port);
         let finding = audit.add((Check::NoDns, severity), &object, (message, fix));
         finding.workloads = workloads;
         if &*object.kind == "NetworkPolicy" {
-            finding.proposal = Some(rule::yaml(
-                Direction::Egress,
-                &[rule::network_rule(Direction::Egress, &[peer], ports)],
-            ));
+            finding.proposal = Some(dns.egress_rule(object.namespace.as_deref()));
         }
     }
 }
@@ -136,11 +132,22 @@ fn check_metadata(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
             (_, None) => {}
         }
     }
+    // The finding that a rule allows everything names the address, unless it is a low one.
+    let reported = audit.findings.iter().filter(|finding| {
+        finding.check == Check::AllowsEverything && finding.severity != Severity::Low
+    });
+    let reported: BTreeSet<_> =
+        reported.map(|finding| (finding.object.clone(), finding.rule.clone())).collect();
+    let is_reported = |rule: &WrittenRule<'_>| {
+        rule.parts.iter().any(|part| rule::breadth(part) == Some(Breadth::Everyone))
+            && reported.contains(&((&rule.policy.object).into(), Some(rule.path.clone())))
+    };
     for written in audit.rules().filter(|rule| {
         rule.direction == Direction::Egress && rule.policy.tier.layer == Layer::Network
     }) {
         if let Some(workloads) =
             by_rule.remove(&(written.policy.object.whole(), written.path.clone()))
+            && !is_reported(written)
         {
             report_rule(audit, written, workloads);
         }
@@ -163,12 +170,6 @@ fn check_metadata(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
 }
 
 fn report_rule(audit: &mut Audit<'_>, rule: &WrittenRule<'_>, workloads: Vec<usize>) {
-    // The finding that a rule allows everything names the address.
-    if rule.parts.iter().any(|part| rule::breadth(part) == Some(Breadth::Everyone))
-        && audit.has_finding(rule)
-    {
-        return;
-    }
     let is_named = rule.peers().flat_map(Peer::blocks).any(|block| block == METADATA.into());
     let (severity, fix) = if is_named {
         (

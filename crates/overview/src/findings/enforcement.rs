@@ -23,7 +23,9 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     for (object, why) in
         input.idle.iter().filter(|(object, _)| input.reports(object.namespace.as_deref()))
     {
-        let fix = if &*object.kind == "NetworkPolicy" {
+        let fix = if why.contains("needs a rule with rules.dns") {
+            "allow the names under toPorts.rules.dns in an egress rule for the DNS pods"
+        } else if &*object.kind == "NetworkPolicy" {
             "correct it"
         } else {
             "correct it, or write it in a kind that the cluster's network plugin enforces"

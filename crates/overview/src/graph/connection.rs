@@ -11,8 +11,9 @@ use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
 use crate::command::command;
+use crate::dns::is_cluster_lookup;
 use crate::report::{Connection, Decision, EdgeState};
-use crate::rule::{self, DNS_PORTS};
+use crate::rule;
 use crate::traffic::{Link, unknown_address};
 
 /// The most addresses and nodes that a connection lists.
@@ -49,6 +50,24 @@ pub(super) fn describe(cluster: &Cluster<'_>, link: &Link<'_>) -> Connection {
         proposal: proposals.reduce(|egress, ingress| egress + &ingress),
         commands: if state.is_problem() { commands(cluster, link) } else { Vec::new() },
         doubt,
+    }
+}
+
+/// A connection without any traffic or decision.
+pub(super) fn unseen(ports: String, state: EdgeState) -> Connection {
+    Connection {
+        ports,
+        state,
+        count: 0,
+        first_seen: None,
+        last_seen: None,
+        peers: Vec::new(),
+        declared_by: None,
+        egress: None,
+        ingress: None,
+        doubt: None,
+        proposal: None,
+        commands: Vec::new(),
     }
 }
 
@@ -90,16 +109,12 @@ pub(super) fn merge(known: &mut Vec<Connection>, new: Connection) {
 /// Whether it is DNS or a probe, which nearly every workload has.
 pub(super) fn is_routine(cluster: &Cluster<'_>, link: &Link<'_>) -> bool {
     let edge = &link.edge;
-    let server = &edge.destination.peer;
-    let is_outside = server.kind.as_deref() == Some("External")
-        && !matches!(server.address, Some(std::net::IpAddr::V4(address)) if address.is_link_local());
-    let is_dns = DNS_PORTS.contains(&edge.port) && !is_outside;
     let is_probe = edge.source.peer.kind.as_deref() == Some("Node")
         && edge.protocol == Protocol::Tcp
         && link.members[1].is_some_and(|server| {
             cluster.index.is_probe_port(&cluster.members[server].id, edge.port) == Some(true)
         });
-    is_dns || is_probe
+    is_cluster_lookup(edge) || is_probe
 }
 
 fn state(cluster: &Cluster<'_>, link: &Link<'_>) -> (EdgeState, Option<String>) {

@@ -69,7 +69,7 @@ fn between(cluster: &Cluster<'_>, client: &Compiled, server: &Compiled) -> Optio
     let [egress, ingress] =
         sides.map(|(direction, ends)| match cluster.decide(direction, ends, port) {
             Verdict::Allowed(decision) => Some(connection::decision(&decision, direction)),
-            Verdict::Denied(_) | Verdict::Unknown => None,
+            Verdict::Denied(_) | Verdict::Unknown(_) => None,
         });
     Some(unused(&allowed, egress, ingress))
 }
@@ -111,22 +111,7 @@ fn unused(
     egress: Option<Decision>,
     ingress: Option<Decision>,
 ) -> Connection {
-    Connection {
-        ports: if transports.is_all() {
-            "every port".to_owned()
-        } else {
-            transports_text(transports)
-        },
-        state: EdgeState::Unused,
-        count: 0,
-        first_seen: None,
-        last_seen: None,
-        peers: Vec::new(),
-        declared_by: None,
-        egress,
-        ingress,
-        doubt: None,
-        proposal: None,
-        commands: Vec::new(),
-    }
+    let ports =
+        if transports.is_all() { "every port".to_owned() } else { transports_text(transports) };
+    Connection { egress, ingress, ..connection::unseen(ports, EdgeState::Unused) }
 }

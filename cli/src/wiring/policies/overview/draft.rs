@@ -49,6 +49,10 @@ pub(crate) struct Draft {
 pub(crate) struct Drafted {
     /// The deleted policies, and those of Cilium, Calico and Istio whose rules differ now.
     pub(crate) changed: BTreeSet<PolicyObject>,
+    /// All policies that it has or deletes.
+    pub(crate) objects: BTreeSet<PolicyObject>,
+    /// Those of Cilium with a new or changed rule that requires mutual authentication.
+    pub(crate) authenticating: Vec<PolicyObject>,
     /// Whether one of its policies is not evaluated as it is written.
     pub(crate) has_fault: bool,
 }
@@ -110,11 +114,19 @@ impl Inventory {
             }
         }
         let old: BTreeMap<_, _> = sources.policies.iter().filter_map(written_rules).collect();
-        let new = objects.policies.iter().filter_map(written_rules);
-        changed
-            .extend(new.filter(|(name, rules)| old.get(name) != Some(rules)).map(|(name, _)| name));
-        let names = objects.policies.iter().filter_map(origin);
-        let names: BTreeSet<String> = names.map(|(object, _)| object.to_string()).collect();
+        let mut authenticating = Vec::new();
+        for (name, specs) in objects.policies.iter().filter_map(written_rules) {
+            let known = old.get(&name).copied().map(authenticating_rules).unwrap_or_default();
+            if authenticating_rules(specs).iter().any(|rule| !known.contains(rule)) {
+                authenticating.push(name.clone());
+            }
+            if old.get(&name) != Some(&specs) {
+                changed.insert(name);
+            }
+        }
+        let given: BTreeSet<_> =
+            objects.policies.iter().filter_map(origin).map(|(object, _)| object).collect();
+        let names: BTreeSet<String> = given.iter().map(ToString::to_string).collect();
         let is_of_draft =
             |problem: &Diagnostic| problem.location.split(": ").any(|part| names.contains(part));
         // The faults of the replaced versions are gone.
@@ -124,7 +136,7 @@ impl Inventory {
         let has_fault = sources.diagnostics.iter().any(is_of_draft);
         sources.policies.append(&mut objects.policies);
         *index = objects.index;
-        Ok(Drafted { changed, has_fault })
+        Ok(Drafted { objects: &given | &changed, changed, authenticating, has_fault })
     }
 }
 
@@ -136,6 +148,14 @@ fn written_rules(object: &Object) -> Option<(PolicyObject, [&Value; 2])> {
         return None;
     };
     Some((origin(object)?.0, [&document["spec"], &document["specs"]]))
+}
+
+/// The rules that require Cilium's mutual authentication.
+fn authenticating_rules([spec, specs]: [&Value; 2]) -> Vec<&Value> {
+    let specs = specs.as_array().into_iter().flatten().chain([spec]);
+    let lists = specs.flat_map(|spec| [&spec["ingress"], &spec["egress"]]);
+    let rules = lists.filter_map(Value::as_array).flatten();
+    rules.filter(|rule| rule["authentication"]["mode"] == "required").collect()
 }
 
 /// Whether a native policy was written for the `WorkloadNetworkPolicy` of its name.

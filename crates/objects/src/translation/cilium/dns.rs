@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use netenf_learn::wording::list_some;
 use netenf_policy::dns::DomainName;
 use netenf_policy::{Condition, Endpoint, NameGlob, Peer, Truth};
 
@@ -47,6 +48,17 @@ impl DnsRules {
         let rules = self.reaching(pod.as_pod().map(|pod| &*pod.namespace));
         let selects = |subject: &Condition| subject.evaluate(pod) == Truth::Yes;
         rules.filter(|(_, pods)| pods.iter().any(selects)).flat_map(|(names, _)| names).collect()
+    }
+
+    /// Whether `glob` is one name, and no pod of a policy of this namespace has a rule for it.
+    fn lacks(&self, namespace: Option<&str>, glob: &NameGlob) -> bool {
+        let lists = || self.reaching(namespace).map(|(names, _)| names);
+        if lists().any(|names| names.binary_search(glob).is_ok()) {
+            return false;
+        }
+        let text = glob.to_string();
+        let name = DomainName::parse(&text).filter(|_| !text.contains('*'));
+        name.is_some_and(|name| !lists().flatten().any(|allowed| allowed.matches(&name)))
     }
 
     /// The rules that may apply to the pods of a policy of this namespace.
@@ -99,19 +111,19 @@ pub(super) fn names(
         };
         alternatives.push(Peers { subject, peers });
     }
-    let is_unresolved = |glob: &NameGlob| {
-        let mut resolved =
-            translator.context.dns.reaching(translator.namespace).flat_map(|(names, _)| names);
-        let text = glob.to_string();
-        let name = DomainName::parse(&text).filter(|_| !text.contains('*'));
-        name.is_some_and(|name| !resolved.any(|allowed| allowed.matches(&name)))
-    };
+    let dns = &translator.context.dns;
+    let unlisted: Vec<_> = items
+        .iter()
+        .zip(&globs)
+        .filter(|(_, glob)| dns.lacks(translator.namespace, glob))
+        .collect();
     if alternatives.is_empty() {
         let problem =
             items[0].problem("needs a rule with rules.dns for the DNS pods, and no policy has one");
         translator.findings.report(problem, "the names match nothing");
-    } else if globs.iter().all(is_unresolved) {
-        let problem = items[0].problem("has no name that a rule with rules.dns allows");
+    } else if let Some((item, _)) = unlisted.first() {
+        let names = list_some(unlisted.iter().map(|(_, glob)| glob), 3);
+        let problem = item.problem(format!("needs a rule with rules.dns for {names}"));
         translator.findings.report(problem, "the names match nothing");
     }
     Ok(alternatives)

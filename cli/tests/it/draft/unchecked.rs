@@ -1,0 +1,59 @@
+//! Drafts whose effect no connection and no pair of workloads shows.
+
+use rstest::rstest;
+
+use super::cilium;
+use crate::audit::policy;
+use crate::environment::Environment;
+use crate::map::MAILER;
+
+const WORLD: &str = "{fromEntities: [world]}";
+const AUTHENTICATED: &str = "{fromEntities: [world], authentication: {mode: required}}";
+const PEER: Option<&str> = Some("may newly allow a peer that is not compared");
+
+fn from(peers: &str) -> String {
+    policy("api", &format!("ingress: [{{from: [{{ipBlock: {{cidr: 192.0.2.0/24}}}}, {peers}]}}]"))
+}
+
+fn from_entity(entity: &str) -> String {
+    cilium(&format!("{WORLD}, {{fromEntities: [{entity}]}}"))
+}
+
+fn istio(domain: &str) -> String {
+    format!(
+        "{{apiVersion: security.istio.io/v1, kind: AuthorizationPolicy, metadata: {{name: api, namespace: shop}},
+          spec: {{rules: [{{from: [{{source: {{principals: [{domain}/ns/shop/sa/default]}}}}]}}]}}}}"
+    )
+}
+
+#[rstest]
+#[case::another_trust_domain(
+    istio("cluster.local"),
+    istio("cluster.locl"),
+    Some("trust domain is cluster.locl")
+)]
+#[case::the_same_trust_domain(istio("example.org"), istio("example.org"), None)]
+#[case::new_authentication(cilium(WORLD), cilium(AUTHENTICATED), Some("mutual authentication"))]
+#[case::the_same_authentication(cilium(AUTHENTICATED), cilium(AUTHENTICATED), None)]
+#[case::the_api_server(cilium(WORLD), from_entity("kube-apiserver"), PEER)]
+#[case::the_ingress_of_cilium(cilium(WORLD), from_entity("ingress"), PEER)]
+#[case::later_namespaces(from(""), from("{namespaceSelector: {matchLabels: {env: dev}}}"), PEER)]
+#[case::its_own_replicas(from(""), from("{podSelector: {matchLabels: {app: api}}}"), PEER)]
+#[case::a_narrower_peer(
+    from("{podSelector: {}}"),
+    from("{podSelector: {matchLabels: {app: api}}}"),
+    None
+)]
+#[case::the_first_policy(String::new(), from("{podSelector: {matchLabels: {app: api}}}"), None)]
+fn such_a_change_is_named_and_does_not_pass(
+    #[case] current: String,
+    #[case] draft: String,
+    #[case] warning: Option<&str>,
+) {
+    let environment = Environment::new();
+    environment.write("api.yaml", format!("{}\n---\n{current}", MAILER.replace("mailer", "api")));
+    environment.write("draft.yaml", draft);
+    let run = environment.run("diff --cluster-state api.yaml --draft draft.yaml");
+    assert_eq!(run.code, i32::from(warning.is_some()), "{run}");
+    assert!(warning.is_none_or(|warning| run.stderr.contains(warning)), "{run}");
+}
