@@ -14,7 +14,7 @@ use crate::cluster::{Cluster, Compiled, Member, Verdict};
 use crate::input::Completeness;
 use crate::rule::{self, DNS_PORTS, has_dns_port};
 
-/// The size of the largest block in which each address is tried as a DNS server.
+/// The size of the largest block that counts as denied if its first and its last address are.
 const MAX_HOST_BITS: u8 = 8;
 
 /// The cluster's DNS.
@@ -143,7 +143,7 @@ impl Dns {
             return None;
         }
         let mut denial = None;
-        for address in peer.blocks().flat_map(|block| block.hosts()) {
+        for address in peer.blocks().flat_map(|block| [block.network(), block.broadcast()]) {
             let server = cluster.compile(Endpoint::Address(address));
             // A condition may name a block in order to exclude it.
             if let Peer::Matching(condition) = peer

@@ -62,18 +62,18 @@ impl<'a> Traffic<'a> {
         let input = cluster.input;
         let mut edges: Vec<Cow<'a, ObservedEdge>> = input.edges.iter().map(Cow::Borrowed).collect();
         let mut violations = place_violations(cluster, &mut edges);
-        let mut places = vec![None; edges.len()];
+        let mut declarations = vec![None; edges.len()];
         for (position, edge) in declared_edges(cluster) {
             edges.push(Cow::Owned(edge));
-            places.push(Some(input.declared[position].place.as_str()));
+            declarations.push(Some(&input.declared[position]));
         }
         let borrowed: Vec<&ObservedEdge> = edges.iter().map(|edge| &**edge).collect();
         let verdicts = cluster.monitor.verdicts(cluster.index, &borrowed);
         let mut by_rule: HashMap<*const Rule, Vec<usize>> = HashMap::default();
         let mut links = Vec::with_capacity(edges.len());
         for (position, (edge, mut verdict)) in edges.into_iter().zip(verdicts).enumerate() {
-            if places[position].is_some() {
-                waypoint::apply(cluster, &edge, &mut verdict);
+            if let Some(declared) = declarations[position] {
+                waypoint::apply(cluster, (&edge, &declared.host), &mut verdict);
             }
             for rule in &verdict.matching {
                 by_rule.entry(*rule).or_default().push(position);
@@ -83,7 +83,7 @@ impl<'a> Traffic<'a> {
                 members: [member(&edge.source), member(&edge.destination)],
                 edge,
                 verdict,
-                declared_by: places[position],
+                declared_by: declarations[position].map(|declared| declared.place.as_str()),
                 violations: violations.remove(&position).unwrap_or_default(),
             });
         }

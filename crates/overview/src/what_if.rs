@@ -130,7 +130,7 @@ fn declared(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> BTreeMap<usize,
         edges.iter().map(|(position, edge)| (edge, &input.declared[*position].host)).collect();
     let judged = edges.iter().zip(outcomes(cluster, &with_hosts));
     let all = judged.map(|((position, edge), (mut verdict, mut outcome))| {
-        waypoint::apply(cluster, edge, &mut verdict);
+        waypoint::apply(cluster, (edge, &input.declared[*position].host), &mut verdict);
         outcome.denial = denial(&verdict);
         let denying = verdict.denials().find(|(_, side)| !side.is_staged);
         let candidates = denying.map(|side| unknown_address::candidates(cluster, edge, side));

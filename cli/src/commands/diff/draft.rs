@@ -66,7 +66,7 @@ impl Args {
         let allowed = reachability::newly_allowed(
             ReachabilitySnapshot { reach: &reach_before, index: &after.index, workloads: &old },
             ReachabilitySnapshot { reach: &reach_after, index: &after.index, workloads: &new },
-            |workload| scope.opened.contains(workload),
+            |workload| scope.may_allow_more.contains(workload),
         );
         let new_outcomes = inventory.evaluate(&after, what_if::evaluate);
         let outcomes = old_outcomes.recorded.iter().zip(new_outcomes.recorded);
@@ -94,7 +94,7 @@ impl Args {
         let unchecked = unchecked::warnings(&drafted, &scope, &effect, policies, &new);
         let is_same = effect.is_empty() && unchecked.is_empty();
         // Other policies may change with the draft, such as those that Calico evaluates after it.
-        let idle = &scope.idle & &drafted.objects;
+        let idle = &scope.selecting_nothing & &drafted.objects;
         if is_same && !idle.is_empty() {
             has_namespace?;
         }

@@ -44,6 +44,12 @@ fn istio(domain: &str) -> String {
     from("{podSelector: {matchLabels: {app: api}}}"),
     None
 )]
+#[case::a_redundant_peer(
+    from("{podSelector: {}}"),
+    from("{podSelector: {}}, {podSelector: {matchLabels: {app: api}}}"),
+    None
+)]
+#[case::no_principal_is_left(istio("example.org"), istio("").replace("principals: [/ns/shop/sa/default]", "namespaces: [shop]"), None)]
 #[case::the_first_policy(String::new(), from("{podSelector: {matchLabels: {app: api}}}"), None)]
 fn such_a_change_is_named_and_does_not_pass(
     #[case] current: String,

@@ -10,6 +10,9 @@ use crate::map::{MAILER, edges};
 
 const AMBIENT: &str = "{apiVersion: v1, kind: Namespace, metadata: {name: shop,
   labels: {istio.io/dataplane-mode: ambient, istio.io/use-waypoint: waypoint}}}";
+const OTHER_SERVICE: &str =
+    "{apiVersion: v1, kind: Service, metadata: {name: admin, namespace: shop},
+  spec: {selector: {app: relay}, ports: [{port: 25}]}}";
 const SERVICE: &str = "targetRefs: [{kind: Service, name: smtp}]";
 const PODS: &str = "selector: {matchLabels: {app: relay}}";
 
@@ -33,6 +36,7 @@ fn with_mesh(policy: &str) -> Environment {
 #[rstest]
 #[case::the_waypoint_allows_the_client(SERVICE, "mailer", &[], "declared")]
 #[case::the_waypoint_allows_another(SERVICE, "web", &["deny"], "would-deny")]
+#[case::another_service_of_the_pods(&SERVICE.replace("smtp", "admin"), "web", &[], "declared")]
 #[case::the_pods_allow_the_waypoint(PODS, "waypoint", &[], "declared")]
 #[case::the_pods_allow_only_the_client(PODS, "mailer", &["deny"], "would-deny")]
 fn a_declared_connection_needs_both_hops(
@@ -41,7 +45,7 @@ fn a_declared_connection_needs_both_hops(
     #[case] verdicts: &[&str],
     #[case] state: &str,
 ) {
-    let environment = with_mesh("");
+    let environment = with_mesh(OTHER_SERVICE);
     environment.write("draft.yaml", allowing(target, account));
     let run = environment.run("diff --cluster-state mesh.yaml --draft draft.yaml -o json");
     assert_eq!(declared_verdicts(&serde_json::from_str(&run.stdout).unwrap()), verdicts);

@@ -15,11 +15,11 @@ pub(super) struct Scope<'a> {
     pub(super) changes_policies: bool,
     /// Whether a changed policy selects a workload, or the draft changes the pods of one.
     pub(super) has_workloads: bool,
-    /// Those of these workloads for which more may be allowed. Comparing one with all others is
+    /// The workloads for which more may be allowed. Comparing one with all others is
     /// slow, and a new policy that only denies allows nothing.
-    pub(super) opened: BTreeSet<&'a Workload>,
+    pub(super) may_allow_more: BTreeSet<&'a Workload>,
     /// The changed objects that select no workload, neither before nor after the change.
-    pub(super) idle: BTreeSet<PolicyObject>,
+    pub(super) selecting_nothing: BTreeSet<PolicyObject>,
     /// The changed objects that the waypoint of a workload enforces.
     pub(super) at_waypoints: BTreeSet<PolicyObject>,
 }
@@ -38,27 +38,28 @@ impl<'a> Scope<'a> {
         let old: BTreeMap<_, _> = old.iter().map(|(workload, pods)| (workload, pods)).collect();
         let mut scope = Self {
             changes_policies: !changed.is_empty(),
-            idle: changed.iter().map(|(policy, _)| policy.object.whole()).collect(),
+            selecting_nothing: changed.iter().map(|(policy, _)| policy.object.whole()).collect(),
             ..Self::default()
         };
         for (workload, pods) in new {
             if old.get(workload) != Some(&pods) {
                 scope.has_workloads = true;
-                scope.opened.insert(workload);
+                scope.may_allow_more.insert(workload);
             }
-            let fronts = if has_mesh { seen_by_waypoints(index, pods) } else { Vec::new() };
+            let waypoint_endpoints =
+                if has_mesh { seen_by_waypoints(index, pods) } else { Vec::new() };
             for (policy, may_open) in &changed {
                 let selects = |pods: &[Endpoint]| pods.iter().any(|pod| policy.selects(pod));
                 if !selects(pods) {
-                    if !selects(&fronts) {
+                    if !selects(&waypoint_endpoints) {
                         continue;
                     }
                     scope.at_waypoints.insert(policy.object.whole());
                 }
                 scope.has_workloads = true;
-                scope.idle.remove(&policy.object.whole());
+                scope.selecting_nothing.remove(&policy.object.whole());
                 if *may_open {
-                    scope.opened.insert(workload);
+                    scope.may_allow_more.insert(workload);
                 }
             }
         }
@@ -82,9 +83,9 @@ fn only_denies(policy: &Policy) -> bool {
 
 /// The pods as each of their waypoints sees them.
 fn seen_by_waypoints(index: &Index, pods: &[Endpoint]) -> Vec<Endpoint> {
-    let fronts = pods.iter().flat_map(|endpoint| {
+    let waypoint_endpoints = pods.iter().flat_map(|endpoint| {
         let waypoints = endpoint.as_pod().into_iter().flat_map(|pod| index.waypoints(pod));
         waypoints.map(|(waypoint, _)| waypoint::at(&waypoint, endpoint))
     });
-    fronts.collect()
+    waypoint_endpoints.collect()
 }

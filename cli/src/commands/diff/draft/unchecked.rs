@@ -7,7 +7,8 @@ use std::sync::Arc;
 use netenf_analysis::reachability::trust_domain;
 use netenf_learn::Workload;
 use netenf_policy::{
-    Action, DEFAULT_TRUST_DOMAIN, Direction, Endpoint, Entity, Layer, Peer, Policy, Rule, Truth,
+    Action, Condition, DEFAULT_TRUST_DOMAIN, Direction, Endpoint, Entity, Layer, Peer, PodSet,
+    Policy, Principal, Rule, Truth,
 };
 
 use super::effect::Effect;
@@ -25,7 +26,10 @@ pub(super) fn warnings(
 ) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     let old_domain = trust_domain(policies[0]).unwrap_or(DEFAULT_TRUST_DOMAIN);
-    if let Some(domain) = trust_domain(policies[1]).filter(|domain| *domain != old_domain) {
+    if let Some(domain) = trust_domain(policies[1])
+        && domain != old_domain
+        && policies[1].iter().any(|policy| names_trust_domain(policy, domain))
+    {
         found.insert(format!(
             "the result holds only if the mesh's trust domain is {domain}, not {old_domain}; check the principals"
         ));
@@ -40,16 +44,27 @@ pub(super) fn warnings(
             )
         }));
     }
-    if effect.allowed.is_empty() && !scope.opened.is_empty() {
+    if effect.allowed.is_empty() && !scope.may_allow_more.is_empty() {
         let of_draft = |policy: &&Arc<Policy>| drafted.objects.contains(&policy.object.whole());
         for policy in policies[1].iter().filter(of_draft) {
             found.extend(uncompared_peers(policy, policies, workloads).into_iter().map(|peer| {
                 let text = output::peers(&Rule::accept(Some(vec![peer.clone()]), None)).concat();
-                format!("{} may newly allow a peer that is not compared: {text}", policy.object)
+                format!(
+                    "{} may newly allow a peer that is not compared: {text}; review its rule",
+                    policy.object
+                )
             }));
         }
     }
     found
+}
+
+fn names_trust_domain(policy: &Policy, domain: &str) -> bool {
+    let is_in_domain = |principal: &Principal| principal.0.split('/').next() == Some(domain);
+    policy.all_peers().any(|peer| matches!(peer, Peer::Principal(name) if is_in_domain(name)))
+        || policy
+            .conditions()
+            .any(|leaf| matches!(leaf, Condition::Identity(name) if is_in_domain(name)))
 }
 
 /// The peers that `policy` adds for its first pod, and that no other workload or address stands for.
@@ -69,12 +84,24 @@ fn uncompared_peers<'a>(
         let [Some(old), Some(new)] = sides else { continue };
         // A peer that replaces another one may be a part of it.
         let only_adds = old.iter().all(|peer| new.contains(peer));
-        if only_adds && !old.contains(&&Peer::Entity(Entity::All)) {
-            let added = accepted(policy, direction).filter(|peer| !old.contains(peer));
+        if only_adds {
+            let added =
+                accepted(policy, direction).filter(|peer| !old.iter().any(|old| covers(old, peer)));
             found.extend(added.filter(|peer| !is_compared(peer, others())));
         }
     }
     found
+}
+
+/// Whether `wide` certainly matches all that `narrow` matches.
+fn covers(wide: &Peer, narrow: &Peer) -> bool {
+    match (wide, narrow) {
+        (Peer::Entity(Entity::All), _) | (Peer::Entity(Entity::Cluster), Peer::Pods(_)) => true,
+        (Peer::Pods(wide), Peer::Pods(narrow)) if wide.pods.is_empty() => {
+            *wide == PodSet::default() || wide.namespaces == narrow.namespaces
+        }
+        _ => wide == narrow,
+    }
 }
 
 /// The peers that rules allow for a pod; `None` if it is not isolated.
