@@ -30,7 +30,7 @@ pub(crate) struct Lookup {
 /// What the policies in force decide about a [`Lookup`].
 pub(crate) enum LookupVerdict {
     Allowed,
-    Denied(Direction, ExplainedDecision),
+    Denied(Direction, Box<ExplainedDecision>),
     /// It passes only if one of these peers is the client's DNS server.
     Unknown(Vec<netenf_policy::Peer>),
 }
@@ -126,9 +126,9 @@ pub(crate) fn unlisted_names(
 fn verdict(cluster: &Cluster<'_>, dns: &Dns, pod: &Compiled) -> LookupVerdict {
     match (dns.egress_denial(cluster, pod), dns.ingress_denial(cluster, pod)) {
         (Some(denial), _) if denial.other_servers.is_empty() => {
-            LookupVerdict::Denied(Direction::Egress, denial.decision)
+            LookupVerdict::Denied(Direction::Egress, denial.decision.into())
         }
-        (_, Some(decision)) => LookupVerdict::Denied(Direction::Ingress, decision),
+        (_, Some(decision)) => LookupVerdict::Denied(Direction::Ingress, decision.into()),
         (Some(denial), None) => LookupVerdict::Unknown(denial.other_servers),
         (None, None) => LookupVerdict::Allowed,
     }
