@@ -12,6 +12,7 @@
 
 mod cluster;
 mod command;
+pub mod containment;
 mod dns;
 mod findings;
 mod graph;

@@ -95,7 +95,7 @@ impl Args {
         let is_same = effect.is_empty() && unchecked.is_empty();
         // Other policies may change with the draft, such as those that Calico evaluates after it.
         let idle = &scope.selecting_nothing & &drafted.objects;
-        if is_same && !idle.is_empty() {
+        if effect.is_empty() && !idle.is_empty() {
             has_namespace?;
         }
         let warnings = &mut effect.warnings;

@@ -9,10 +9,15 @@ use crate::map::MAILER;
 
 const WORLD: &str = "{fromEntities: [world]}";
 const AUTHENTICATED: &str = "{fromEntities: [world], authentication: {mode: required}}";
-const PEER: Option<&str> = Some("may newly allow a peer that is not compared");
+const DEV: &str = "{namespaceSelector: {matchLabels: {env: dev}}}";
+const PEER: Option<&str> = Some("may allow more for a peer that is not compared");
 
 fn from(peers: &str) -> String {
     policy("api", &format!("ingress: [{{from: [{{ipBlock: {{cidr: 192.0.2.0/24}}}}, {peers}]}}]"))
+}
+
+fn from_dev(ports: &str) -> String {
+    policy("api", &format!("ingress: [{{from: [{DEV}], ports: [{ports}]}}]"))
 }
 
 fn from_entity(entity: &str) -> String {
@@ -37,7 +42,21 @@ fn istio(domain: &str) -> String {
 #[case::the_same_authentication(cilium(AUTHENTICATED), cilium(AUTHENTICATED), None)]
 #[case::the_api_server(cilium(WORLD), from_entity("kube-apiserver"), PEER)]
 #[case::the_ingress_of_cilium(cilium(WORLD), from_entity("ingress"), PEER)]
-#[case::later_namespaces(from(""), from("{namespaceSelector: {matchLabels: {env: dev}}}"), PEER)]
+#[case::later_namespaces(from(""), from(DEV), PEER)]
+#[case::other_namespaces(from(DEV), from(&DEV.replace("dev", "test")), PEER)]
+#[case::fewer_namespaces(from(DEV), from(&DEV.replace("dev", "dev, team: a")), None)]
+#[case::more_namespaces(from(&DEV.replace("dev", "dev, team: a")), from(DEV), PEER)]
+#[case::another_port(from_dev("{port: 80}"), from_dev("{port: 80}, {port: 22}"), PEER)]
+#[case::another_protocol(from_dev("{port: 80}"), from_dev("{port: 80, protocol: UDP}"), PEER)]
+#[case::a_longer_range(from_dev("{port: 80}"), from_dev("{port: 80, endPort: 90}"), PEER)]
+#[case::every_port(from_dev("{port: 80}"), from_dev(""), PEER)]
+#[case::a_shorter_range(from_dev("{port: 80, endPort: 90}"), from_dev("{port: 85}"), None)]
+#[case::one_port_of_all(from_dev(""), from_dev("{port: 80}"), None)]
+#[case::a_later_pod(
+    format!("{}\n{}", MAILER.replace("mailer", "admin"), from("")),
+    from(DEV).replace("{matchLabels: {app: api}}", "{}"),
+    PEER
+)]
 #[case::its_own_replicas(from(""), from("{podSelector: {matchLabels: {app: api}}}"), PEER)]
 #[case::a_narrower_peer(
     from("{podSelector: {}}"),
@@ -62,4 +81,13 @@ fn such_a_change_is_named_and_does_not_pass(
     let run = environment.run("diff --cluster-state api.yaml --draft draft.yaml");
     assert_eq!(run.code, i32::from(warning.is_some()), "{run}");
     assert!(warning.is_none_or(|warning| run.stderr.contains(warning)), "{run}");
+}
+
+#[test]
+fn a_warning_does_not_hide_a_mistyped_namespace() {
+    let environment = Environment::new();
+    environment.write("api.yaml", MAILER.replace("mailer", "api"));
+    environment.write("draft.yaml", cilium(AUTHENTICATED).replace(", namespace: shop", ""));
+    let run = environment.run("diff --cluster-state api.yaml --draft draft.yaml -n shpo");
+    assert!(run.code == 3 && run.stderr.contains("did you mean shop?"), "{run}");
 }

@@ -3,14 +3,13 @@
 //! Selectors are compared by their form, so a finding also holds for pods that come later.
 
 use foldhash::HashMap;
-use netenf_objects::NAMESPACE_NAME;
 use netenf_policy::{
-    Action, DomainCache, Endpoint, Entity, Namespaces, Peer, PodEndpoint, PodSet, Policy, Port,
-    PortMatch, PortRange, Rule, RuleEffect, RuleId, Selector,
+    Action, DomainCache, Endpoint, Peer, PodEndpoint, Policy, Rule, RuleEffect, RuleId,
 };
 
 use super::Audit;
 use crate::cluster::Cluster;
+use crate::containment::{covers_peer, covers_pods, covers_ports};
 use crate::report::{Check, Severity};
 use crate::rule::{WrittenRule, breadth, is_for_dns, path};
 
@@ -172,77 +171,8 @@ fn covers(wide: &Rule, narrow: &Rule) -> bool {
             && rule.subject_condition().is_none()
             && !rule.is_for_requests()
     };
-    let has_ports = match (&wide.ports, &narrow.ports) {
-        (None, _) => true,
-        (Some(_), None) => false,
-        (Some(wide), Some(narrow)) => {
-            narrow.iter().all(|port| wide.iter().any(|own| covers_port(own, port)))
-        }
-    };
     is_certain(wide)
         && is_certain(narrow)
-        && has_ports
+        && covers_ports(&[wide], narrow)
         && narrow.peers.iter().all(|peer| wide.peers.iter().any(|own| covers_peer(own, peer)))
-}
-
-fn covers_port(wide: &Port, narrow: &Port) -> bool {
-    let (Port::Protocol(PortMatch { protocol, range }), Port::Protocol(narrow)) = (wide, narrow)
-    else {
-        return wide == narrow;
-    };
-    *protocol == narrow.protocol
-        && match (range, &narrow.range) {
-            (PortRange::Any, _) => true,
-            (PortRange::Numbers(first, last), PortRange::Numbers(from, to)) => {
-                first <= from && to <= last
-            }
-            (wide, narrow) => wide == narrow,
-        }
-}
-
-fn covers_peer(wide: &Peer, narrow: &Peer) -> bool {
-    match (wide, narrow) {
-        (Peer::Entity(Entity::All), _)
-        | (Peer::Entity(Entity::Cluster), Peer::Pods(_) | Peer::Nodes(_)) => true,
-        (Peer::Pods(wide), Peer::Pods(narrow)) => covers_pods(wide, narrow),
-        (Peer::Networks { blocks, except }, Peer::Networks { blocks: inner, .. })
-            if wide != narrow =>
-        {
-            inner.iter().all(|inner| {
-                blocks.iter().any(|block| block.contains(inner))
-                    && !except.iter().any(|hole| hole.contains(inner) || inner.contains(hole))
-            })
-        }
-        // What cannot be evaluated may differ although it looks the same.
-        _ => {
-            wide == narrow
-                && !wide
-                    .conditions()
-                    .any(|leaf| matches!(leaf, netenf_policy::Condition::Unknown(_)))
-        }
-    }
-}
-
-fn covers_pods(wide: &PodSet, narrow: &PodSet) -> bool {
-    let of_namespaces = |namespaces: &Namespaces| match namespaces {
-        Namespaces::Named(name) => {
-            Selector::of_labels([(NAMESPACE_NAME, &**name)].into_iter().collect())
-        }
-        Namespaces::Labels(selector) => selector.clone(),
-    };
-    covers_selector(&wide.pods, &narrow.pods)
-        && (wide.namespaces == narrow.namespaces
-            || covers_selector(
-                &of_namespaces(&wide.namespaces),
-                &of_namespaces(&narrow.namespaces),
-            ))
-}
-
-fn covers_selector(wide: &Selector, narrow: &Selector) -> bool {
-    narrow.labels.contains_all(&wide.labels)
-        && wide.requirements.iter().all(|requirement| {
-            let is_implied = narrow.labels.value(&requirement.key).is_some()
-                && requirement.matches(&narrow.labels);
-            is_implied || narrow.requirements.contains(requirement)
-        })
 }

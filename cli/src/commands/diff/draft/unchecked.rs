@@ -6,15 +6,19 @@ use std::sync::Arc;
 
 use netenf_analysis::reachability::trust_domain;
 use netenf_learn::Workload;
+use netenf_overview::containment::{covers_peer, covers_ports};
 use netenf_policy::{
-    Action, Condition, DEFAULT_TRUST_DOMAIN, Direction, Endpoint, Entity, Layer, Peer, PodSet,
-    Policy, Principal, Rule, Truth,
+    Action, Condition, DEFAULT_TRUST_DOMAIN, Direction, Endpoint, Layer, Peer, Policy, Principal,
+    Rule, Truth,
 };
 
 use super::effect::Effect;
 use super::scope::Scope;
 use crate::output;
 use crate::wiring::policies::overview::Drafted;
+
+/// A rule that accepts, and one of its peers.
+type AllowedPeer<'a> = (&'a Rule, &'a Peer);
 
 /// The warnings for a draft that turns the first of `policies` into the second.
 pub(super) fn warnings(
@@ -47,10 +51,10 @@ pub(super) fn warnings(
     if effect.allowed.is_empty() && !scope.may_allow_more.is_empty() {
         let of_draft = |policy: &&Arc<Policy>| drafted.objects.contains(&policy.object.whole());
         for policy in policies[1].iter().filter(of_draft) {
-            found.extend(uncompared_peers(policy, policies, workloads).into_iter().map(|peer| {
+            found.extend(uncompared_peers(policy, policies, scope, workloads).into_iter().map(|peer| {
                 let text = output::peers(&Rule::accept(Some(vec![peer.clone()]), None)).concat();
                 format!(
-                    "{} may newly allow a peer that is not compared: {text}; review its rule",
+                    "{} may allow more for a peer that is not compared: {text}; review its rule",
                     policy.object
                 )
             }));
@@ -67,41 +71,52 @@ fn names_trust_domain(policy: &Policy, domain: &str) -> bool {
             .any(|leaf| matches!(leaf, Condition::Identity(name) if is_in_domain(name)))
 }
 
-/// The peers that `policy` adds for its first pod, and that no other workload or address stands for.
+/// The peers that `policy` adds or gives more ports, and that no other workload or address stands for.
 fn uncompared_peers<'a>(
     policy: &'a Policy,
     policies: [&[Arc<Policy>]; 2],
+    scope: &Scope<'_>,
     workloads: &[(Workload, Vec<Endpoint>)],
 ) -> Vec<&'a Peer> {
     let all_pods = || workloads.iter().flat_map(|(id, pods)| pods.iter().map(move |pod| (id, pod)));
-    let Some((subject, pod)) = all_pods().find(|(_, pod)| policy.selects(pod)) else {
-        return Vec::new();
-    };
-    let others = || all_pods().filter(|(id, _)| *id != subject).map(|(_, pod)| pod);
+    let subjects =
+        all_pods().filter(|(id, pod)| policy.selects(pod) && scope.may_allow_more.contains(id));
     let mut found = Vec::new();
-    for direction in Direction::BOTH {
-        let sides = policies.map(|side| allowed_peers(side, pod, policy.tier.layer, direction));
-        let [Some(old), Some(new)] = sides else { continue };
-        // A peer that replaces another one may be a part of it.
-        let only_adds = old.iter().all(|peer| new.contains(peer));
-        if only_adds {
-            let added =
-                accepted(policy, direction).filter(|peer| !old.iter().any(|old| covers(old, peer)));
-            found.extend(added.filter(|peer| !is_compared(peer, others())));
+    for (subject, pod) in subjects {
+        let others = || all_pods().filter(|(id, _)| *id != subject).map(|(_, pod)| pod);
+        for direction in Direction::BOTH {
+            let sides = policies.map(|side| allowed_peers(side, pod, policy.tier.layer, direction));
+            let [Some(old), Some(new)] = sides else { continue };
+            let removed = removed_peers(&old, &new);
+            for (rule, peer) in accepted(policy, direction) {
+                if !found.contains(&peer)
+                    && is_wider((rule, peer), &old, &removed)
+                    && !is_compared(peer, others())
+                {
+                    found.push(peer);
+                }
+            }
         }
     }
     found
 }
 
-/// Whether `wide` certainly matches all that `narrow` matches.
-fn covers(wide: &Peer, narrow: &Peer) -> bool {
-    match (wide, narrow) {
-        (Peer::Entity(Entity::All), _) | (Peer::Entity(Entity::Cluster), Peer::Pods(_)) => true,
-        (Peer::Pods(wide), Peer::Pods(narrow)) if wide.pods.is_empty() => {
-            *wide == PodSet::default() || wide.namespaces == narrow.namespaces
-        }
-        _ => wide == narrow,
-    }
+fn removed_peers<'a>(old: &[AllowedPeer<'a>], new: &[AllowedPeer<'_>]) -> Vec<AllowedPeer<'a>> {
+    old.iter().copied().filter(|(_, peer)| new.iter().all(|(_, kept)| kept != peer)).collect()
+}
+
+/// Whether a peer has ports that `old` does not allow for it.
+fn is_wider(
+    (rule, peer): AllowedPeer<'_>,
+    old: &[AllowedPeer<'_>],
+    removed: &[AllowedPeer<'_>],
+) -> bool {
+    let covering = old.iter().filter(|(_, wide)| *wide == peer || covers_peer(wide, peer));
+    // Only selectors can be compared. Any other peer may be a part of one that it replaces.
+    let replaced =
+        removed.iter().filter(|(_, wide)| !matches!((wide, peer), (Peer::Pods(_), Peer::Pods(_))));
+    let rules: Vec<&Rule> = covering.chain(replaced).map(|(rule, _)| *rule).collect();
+    !covers_ports(&rules, rule)
 }
 
 /// The peers that rules allow for a pod; `None` if it is not isolated.
@@ -110,7 +125,7 @@ fn allowed_peers<'a>(
     pod: &Endpoint,
     layer: Layer,
     direction: Direction,
-) -> Option<Vec<&'a Peer>> {
+) -> Option<Vec<AllowedPeer<'a>>> {
     let selecting = policies.iter().filter(|policy| {
         policy.tier.layer == layer && policy.rules(direction).is_some() && policy.selects(pod)
     });
@@ -118,9 +133,10 @@ fn allowed_peers<'a>(
     is_isolated.then(|| selecting.flat_map(|policy| accepted(policy, direction)).collect())
 }
 
-fn accepted(policy: &Policy, direction: Direction) -> impl Iterator<Item = &Peer> {
+fn accepted(policy: &Policy, direction: Direction) -> impl Iterator<Item = AllowedPeer<'_>> {
     let rules = policy.rules(direction).into_iter().flatten();
-    rules.filter(|rule| rule.action == Action::Accept).flat_map(|rule| &rule.peers)
+    let accepting = rules.filter(|rule| rule.action == Action::Accept);
+    accepting.flat_map(|rule| rule.peers.iter().map(move |peer| (rule, peer)))
 }
 
 /// Whether addresses, domain names or one of `pods` stand for a peer in the comparison of pairs.
