@@ -5,7 +5,7 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read};
 use std::path::Path;
 
-use sha2::{Digest, Sha256};
+use ring::digest::{SHA256, digest};
 
 use super::name::shown;
 use super::parse::{mentions_ours, syntax_error};
@@ -122,7 +122,8 @@ pub(super) fn names(folder: &Path) -> Result<Vec<String>, StoreError> {
 pub(super) fn version(bytes: &[u8]) -> Version {
     use std::fmt::Write;
     let mut text = String::with_capacity(64);
-    for byte in Sha256::digest(bytes) {
+    // Every command hashes all files, and sha2 is slower on processors without SHA instructions.
+    for byte in digest(&SHA256, bytes).as_ref() {
         let _ = write!(text, "{byte:02x}");
     }
     Version::new(text)
