@@ -106,6 +106,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let session = Session::open(global)?;
     let search = args.selection.search([&*session.listing().objects], &scope)?;
     let (mut entries, mut denials) = args.entries(&session, &search.objects)?;
+    let has_violations = !entries.is_empty() || !denials.is_empty();
     entries.retain(|entry| endpoints.matches(entry) && is_recent(&entry.violation));
     denials.retain(|denial| {
         endpoints.matches_violation(denial, None)
@@ -126,7 +127,11 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         report(&format!("hidden: {hidden}; --acknowledged also shows these"));
     } else if entries.is_empty() && denials.is_empty() && search.missing.is_empty() {
         selection::report_empty_namespace(global, session.listing().objects.iter());
-        report(args.no_violations_message(global, &search.objects));
+        report(if has_violations {
+            "no violations found that match the filters"
+        } else {
+            args.no_violations_message(global, &search.objects)
+        });
     }
     if args.exit_code && !search.objects.iter().any(|stored| stored.object.as_policy().is_some()) {
         report("warning: no policy is selected, so --exit-code checks nothing");

@@ -412,3 +412,9 @@ fn says_that_a_recording_has_no_violations() {
     let run = environment.run("violations --input-file first.jsonl --dir policies -o json");
     assert_eq!(run.stdout, "{\n  \"items\": []\n}\n");
 }
+
+#[test]
+fn says_that_filters_hide_all_violations() {
+    let run = with_violations().run("violations --to world --dir policies");
+    assert_eq!(run.stderr.trim_end(), "no violations found that match the filters");
+}
