@@ -2,7 +2,7 @@
 
 pub(crate) mod agent_status;
 pub(crate) mod cluster_state;
-mod declared;
+pub(crate) mod declared;
 pub(crate) mod derivation;
 pub(crate) mod endpoint_filter;
 mod flow_input;

@@ -1,5 +1,6 @@
 //! `map`: draws the workloads, their traffic and what policies allow.
 
+use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 
@@ -56,7 +57,8 @@ enum Format {
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let inventory = Inventory::read(&args.input, global, Declaring::All)?;
-    let overview = inventory.analyze(netenf_overview::map)?;
+    let mut overview = inventory.analyze(netenf_overview::map)?;
+    overview.notes.extend(undrawn_note(&inventory));
     for text in overview.unread.iter().take(WARNINGS) {
         report(&format!("warning: {}", escaped_line(text)));
     }
@@ -98,4 +100,17 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let exit = inventory.fail_if_unread(Exit::Done);
     std::mem::forget(inventory);
     Ok(exit)
+}
+
+/// Counts the declared connections that have no edge.
+fn undrawn_note(inventory: &Inventory) -> Option<String> {
+    let namespace = inventory.global.selected_namespace();
+    let selected = inventory.unchecked_connections().iter().filter(|connection| {
+        namespace.is_none_or(|namespace| namespace == &*connection.workload.namespace)
+    });
+    let texts: BTreeSet<&str> = selected.map(|connection| &*connection.text).collect();
+    let (count, first) = (pluralize(texts.len(), "declared connection"), texts.first()?);
+    Some(format!(
+        "not drawn: {count} without a known peer or port, such as {first}; kubectl netenf derive --explain lists all"
+    ))
 }

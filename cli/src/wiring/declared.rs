@@ -5,12 +5,14 @@ use std::sync::Arc;
 
 use netenf_analysis::endpoint::EndpointPattern;
 use netenf_analysis::preflight::{DeclaredConnection, Host};
-use netenf_derive::{Document, Documents, Edge, EdgeEnd, Options, Origin, Plugin, Rule, Symbol};
+use netenf_derive::{
+    Derivation, Document, Documents, Edge, EdgeEnd, Options, Origin, Plugin, Rule, Symbol, Unknown,
+};
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_objects::object::{Detail, RawEntry, read_documents, take_items};
 use netenf_policy::dns::DomainName;
-use netenf_policy::{NamedPort, PodEndpoint, Protocol};
+use netenf_policy::{Direction, Endpoint, NamedPort, PodEndpoint, Protocol, TransportSet};
 use serde_json::Value;
 
 /// The objects that may declare connections.
@@ -27,6 +29,22 @@ pub(super) struct Declared {
     pub(super) connections: Vec<DeclaredConnection>,
     /// The workloads that operators will create for custom resources, each with a pod.
     pub(super) operands: Vec<(Workload, PodEndpoint)>,
+    pub(super) unchecked: Vec<UncheckedConnection>,
+}
+
+/// A declared connection that has no verdict, because its port or one of its ends is not known.
+#[derive(Debug)]
+pub(crate) struct UncheckedConnection {
+    /// Its known end.
+    pub(crate) workload: Workload,
+    /// Its direction at that end.
+    pub(crate) direction: Direction,
+    /// The ports that it may use.
+    pub(crate) ports: TransportSet,
+    /// Endpoints that stand for the other end, if there are any.
+    pub(crate) stand_ins: Vec<Endpoint>,
+    /// Its ends and its port, as `derive` prints them.
+    pub(crate) text: String,
 }
 
 impl Declarations {
@@ -82,10 +100,19 @@ impl Declarations {
             let pod = index.pod_in(&workload.id.namespace);
             (workload.id.clone(), PodEndpoint { labels, ports: ports.collect(), ..pod })
         });
-        Declared {
-            operands: operands.collect(),
-            connections: derivation.edges.iter().filter(is_wanted).filter_map(connection).collect(),
+        let mut declared = Declared { operands: operands.collect(), ..Declared::default() };
+        let to_missing_services = derivation.gaps.iter().filter(|gap| {
+            gap.port.is_some() && matches!(gap.destination, EdgeEnd::Unknown(Unknown::Host(_)))
+        });
+        let edges = derivation.edges.iter().filter(is_wanted).chain(to_missing_services);
+        for edge in edges.filter(|edge| needs_verdict(edge)) {
+            let connection = connection(edge);
+            if connection.is_none() || is_service_without_pods(&derivation, &edge.destination) {
+                declared.unchecked.extend(unchecked_connections(&derivation, edge));
+            }
+            declared.connections.extend(connection);
         }
+        declared
     }
 
     /// Leaves out what only repeats the template of its owner, which is most of a cluster.
@@ -116,11 +143,41 @@ impl Declarations {
     }
 }
 
-/// `None` for guesses, and for what the preflight checks in other ways.
+/// False for guesses, and for what the preflight checks in other ways.
+fn needs_verdict(edge: &Edge) -> bool {
+    !(edge.is_hint() || edge.has_rule(Rule::Dns) || edge.has_rule(Rule::Sidecar))
+}
+
+fn is_service_without_pods(derivation: &Derivation<'_>, end: &EdgeEnd) -> bool {
+    let EdgeEnd::Workload(id) = end else { return false };
+    derivation.workloads.get(id).is_some_and(|workload| workload.origin == Origin::Service)
+}
+
+/// The edge, as each of its workloads sees it.
+fn unchecked_connections(derivation: &Derivation<'_>, edge: &Edge) -> Vec<UncheckedConnection> {
+    let ports = edge.port.map_or_else(TransportSet::all, |port| {
+        let mut ports = TransportSet::default();
+        ports.insert(port.protocol, port.first..=port.last);
+        ports
+    });
+    let sides = [
+        (Direction::Egress, &edge.source, &edge.destination),
+        (Direction::Ingress, &edge.destination, &edge.source),
+    ];
+    let connections = sides.into_iter().filter_map(|(direction, end, peer)| {
+        let EdgeEnd::Workload(workload) = end else { return None };
+        let stand_ins = if *peer == EdgeEnd::Symbol(Symbol::WebhookClients) {
+            vec![Endpoint::api_server()]
+        } else {
+            netenf_derive::audit::endpoints(derivation, peer).unwrap_or_default()
+        };
+        let (workload, ports, text) = (workload.clone(), ports.clone(), edge.to_string());
+        Some(UncheckedConnection { workload, direction, ports, stand_ins, text })
+    });
+    connections.collect()
+}
+
 fn connection(edge: &Edge) -> Option<DeclaredConnection> {
-    if edge.is_hint() || edge.has_rule(Rule::Dns) || edge.has_rule(Rule::Sidecar) {
-        return None;
-    }
     let server = pattern(&edge.destination)?;
     // The cluster's objects have the port of the API server.
     let usual = (server == EndpointPattern::ApiServer).then_some((Protocol::Tcp, 443));

@@ -9,6 +9,7 @@ use crate::map::{MAILER, to_block};
 
 mod requests;
 mod unchecked;
+mod unknown_ends;
 mod waypoints;
 
 const DIFF: &str = "diff --dir policies --cluster-state state.yaml";

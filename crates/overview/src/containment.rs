@@ -4,12 +4,15 @@
 //! only that containment is not certain.
 
 use netenf_objects::NAMESPACE_NAME;
-use netenf_policy::{Entity, Namespaces, Peer, PodSet, Port, PortMatch, PortRange, Rule, Selector};
+use netenf_policy::{
+    Entity, Namespaces, Operator, Peer, PodSet, Port, PortMatch, PortRange, Requirement, Rule,
+    Selector,
+};
 
 /// Whether each port or range of `narrow` is in one of the rules of `wide`.
 pub fn covers_ports(wide: &[&Rule], narrow: &Rule) -> bool {
     let is_covered = |port: &Port| {
-        wide.iter().flat_map(|rule| rule.ports.iter().flatten()).any(|own| covers_port(own, port))
+        wide.iter().flat_map(|rule| rule.ports.iter().flatten()).any(|wide| covers_port(wide, port))
     };
     wide.iter().any(|rule| rule.ports.is_none())
         || narrow.ports.as_ref().is_some_and(|ports| ports.iter().all(is_covered))
@@ -74,6 +77,21 @@ fn covers_selector(wide: &Selector, narrow: &Selector) -> bool {
         && wide.requirements.iter().all(|requirement| {
             let is_implied = narrow.labels.value(&requirement.key).is_some()
                 && requirement.matches(&narrow.labels);
-            is_implied || narrow.requirements.contains(requirement)
+            is_implied
+                || narrow.requirements.iter().any(|narrow| covers_requirement(requirement, narrow))
         })
+}
+
+fn covers_requirement(wide: &Requirement, narrow: &Requirement) -> bool {
+    wide.key == narrow.key
+        && match (&wide.operator, &narrow.operator) {
+            (Operator::In(more), Operator::In(fewer))
+            | (Operator::NotIn(fewer), Operator::NotIn(more)) => {
+                fewer.iter().all(|value| more.contains(value))
+            }
+            (Operator::Exists, Operator::In(_)) | (Operator::NotIn(_), Operator::DoesNotExist) => {
+                true
+            }
+            (wide, narrow) => wide == narrow,
+        }
 }

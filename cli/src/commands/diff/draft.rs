@@ -15,6 +15,7 @@ use crate::wiring::policies::overview::{Declaring, Inventory};
 use crate::wiring::policies::{PolicyInput, report_note};
 
 mod effect;
+mod narrowing;
 mod scope;
 mod unchecked;
 
@@ -22,8 +23,7 @@ use effect::Effect;
 use scope::Scope;
 
 const NO_TRAFFIC: &str = "no traffic is recorded, so it is unknown what this would break besides the declared connections";
-const NO_OBJECTS: &str =
-    "only workloads that proposals and policies name are compared; add --cluster-state";
+const NO_OBJECTS: &str = "only workloads that proposals and policies name are compared; give the workloads with --cluster-state";
 const NOT_AS_WRITTEN: &str =
     "the draft is not evaluated as it is written, so the result may be wrong";
 
@@ -91,7 +91,10 @@ impl Args {
             allowed,
             warnings: inventory.warnings().cloned().collect(),
         };
-        let unchecked = unchecked::warnings(&drafted, &scope, &effect, policies, &new);
+        let mut unchecked = unchecked::warnings(&drafted, &scope, &effect, policies, &new);
+        let (connections, reach) =
+            (inventory.unchecked_connections(), [&reach_before, &reach_after]);
+        unchecked.extend(narrowing::warnings(connections, policies, reach, &new));
         let is_same = effect.is_empty() && unchecked.is_empty();
         // Other policies may change with the draft, such as those that Calico evaluates after it.
         let idle = &scope.selecting_nothing & &drafted.objects;
@@ -100,7 +103,8 @@ impl Args {
         }
         let warnings = &mut effect.warnings;
         warnings.extend(idle.iter().map(|object| {
-            format!("{object} selects no known workload; check its namespace, or add -n")
+            let mesh = if &*object.kind == "AuthorizationPolicy" { " in the mesh" } else { "" };
+            format!("{object} selects no known workload{mesh}; check its selector and namespace, or add -n")
         }));
         warnings.extend(unchecked);
         if !scope.changes_policies && is_same {

@@ -24,7 +24,7 @@ use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, report};
 use crate::wiring::cluster_state::ClusterObjects;
-use crate::wiring::declared::{Declarations, Declared};
+use crate::wiring::declared::{Declarations, Declared, UncheckedConnection};
 use crate::wiring::object_source;
 use crate::wiring::session::Session;
 
@@ -259,6 +259,11 @@ impl Inventory {
     /// What of the store could not be read, and what else is missing.
     pub(crate) fn warnings(&self) -> impl Iterator<Item = &String> {
         self.unread.iter().chain(&self.notes)
+    }
+
+    /// The declared connections that have no verdict.
+    pub(crate) fn unchecked_connections(&self) -> &[UncheckedConnection] {
+        &self.declared.unchecked
     }
 
     /// The policy of a diagnostic which says that it is not enforced, and the reason.

@@ -20,6 +20,11 @@ fn from_dev(ports: &str) -> String {
     policy("api", &format!("ingress: [{{from: [{DEV}], ports: [{ports}]}}]"))
 }
 
+fn from_env(operator: &str, values: &str) -> String {
+    let expression = format!("{{key: env, operator: {operator}, values: [{values}]}}");
+    from(&format!("{{namespaceSelector: {{matchExpressions: [{expression}]}}}}"))
+}
+
 fn from_entity(entity: &str) -> String {
     cilium(&format!("{WORLD}, {{fromEntities: [{entity}]}}"))
 }
@@ -46,6 +51,12 @@ fn istio(domain: &str) -> String {
 #[case::other_namespaces(from(DEV), from(&DEV.replace("dev", "test")), PEER)]
 #[case::fewer_namespaces(from(DEV), from(&DEV.replace("dev", "dev, team: a")), None)]
 #[case::more_namespaces(from(&DEV.replace("dev", "dev, team: a")), from(DEV), PEER)]
+#[case::fewer_values(from_env("In", "a, b"), from_env("In", "a"), None)]
+#[case::more_values(from_env("In", "a"), from_env("In", "a, b"), PEER)]
+#[case::one_value_of_all(from_env("Exists", ""), from_env("In", "a"), None)]
+#[case::more_exceptions(from_env("NotIn", "a"), from_env("NotIn", "a, b"), None)]
+#[case::fewer_exceptions(from_env("NotIn", "a, b"), from_env("NotIn", "a"), PEER)]
+#[case::pods_for_addresses(from(""), from_dev(""), PEER)]
 #[case::another_port(from_dev("{port: 80}"), from_dev("{port: 80}, {port: 22}"), PEER)]
 #[case::another_protocol(from_dev("{port: 80}"), from_dev("{port: 80, protocol: UDP}"), PEER)]
 #[case::a_longer_range(from_dev("{port: 80}"), from_dev("{port: 80, endPort: 90}"), PEER)]

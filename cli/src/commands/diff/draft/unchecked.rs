@@ -112,9 +112,9 @@ fn is_wider(
     removed: &[AllowedPeer<'_>],
 ) -> bool {
     let covering = old.iter().filter(|(_, wide)| *wide == peer || covers_peer(wide, peer));
-    // Only selectors can be compared. Any other peer may be a part of one that it replaces.
+    // Conditions and principals cannot be compared, so a peer that replaces one may be a part of it.
     let replaced =
-        removed.iter().filter(|(_, wide)| !matches!((wide, peer), (Peer::Pods(_), Peer::Pods(_))));
+        removed.iter().filter(|(_, wide)| matches!(wide, Peer::Matching(_) | Peer::Principal(_)));
     let rules: Vec<&Rule> = covering.chain(replaced).map(|(rule, _)| *rule).collect();
     !covers_ports(&rules, rule)
 }
