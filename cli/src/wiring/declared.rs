@@ -155,11 +155,7 @@ fn is_service_without_pods(derivation: &Derivation<'_>, end: &EdgeEnd) -> bool {
 
 /// The edge, as each of its workloads sees it.
 fn unchecked_connections(derivation: &Derivation<'_>, edge: &Edge) -> Vec<UncheckedConnection> {
-    let ports = edge.port.map_or_else(TransportSet::all, |port| {
-        let mut ports = TransportSet::default();
-        ports.insert(port.protocol, port.first..=port.last);
-        ports
-    });
+    let ports = netenf_derive::audit::to_set(edge.port);
     let sides = [
         (Direction::Egress, &edge.source, &edge.destination),
         (Direction::Ingress, &edge.destination, &edge.source),

@@ -319,7 +319,8 @@ fn has_ports(set: &TransportSet) -> bool {
     Protocol::ALL.into_iter().any(|protocol| set.ports(protocol).next().is_some())
 }
 
-fn to_set(port: Option<Port>) -> TransportSet {
+/// The ports of an edge; all if it names none.
+pub fn to_set(port: Option<Port>) -> TransportSet {
     let Some(port) = port else { return TransportSet::all() };
     let mut set = TransportSet::default();
     set.insert(port.protocol, port.first..=port.last);

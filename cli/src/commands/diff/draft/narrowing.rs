@@ -11,6 +11,7 @@ use netenf_policy::{
     PortRange, Rule, Tier, TransportSet, Truth,
 };
 
+use super::scope::selecting_policies;
 use crate::wiring::declared::UncheckedConnection;
 
 /// The rules of one layer for the ports of a connection at its known end, in the order of evaluation.
@@ -82,14 +83,8 @@ fn may_lose_a_peer(
 ) -> bool {
     let accept_all = Rule::accept(None, None);
     Layer::ALL.into_iter().any(|layer| {
-        let selecting = policies.map(|side| {
-            let all = side.iter().map(|policy| &**policy).filter(|policy| {
-                policy.tier.layer == layer
-                    && policy.rules(connection.direction).is_some()
-                    && policy.selects(pod)
-            });
-            all.collect::<Vec<_>>()
-        });
+        let selecting =
+            policies.map(|side| selecting_policies(side, pod, layer, connection.direction));
         if selecting[0] == selecting[1] {
             return false;
         }

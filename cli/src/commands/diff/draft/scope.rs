@@ -6,7 +6,7 @@ use std::sync::Arc;
 use netenf_analysis::reachability::waypoint;
 use netenf_learn::Workload;
 use netenf_objects::Index;
-use netenf_policy::{Action, Endpoint, Layer, Policy, PolicyObject};
+use netenf_policy::{Action, Direction, Endpoint, Layer, Policy, PolicyObject};
 
 /// What a draft can have an effect on.
 #[derive(Default)]
@@ -65,6 +65,19 @@ impl<'a> Scope<'a> {
         }
         scope
     }
+}
+
+/// The policies of one layer that apply to a pod in one direction.
+pub(super) fn selecting_policies<'a>(
+    policies: &'a [Arc<Policy>],
+    pod: &Endpoint,
+    layer: Layer,
+    direction: Direction,
+) -> Vec<&'a Policy> {
+    let applies = |policy: &&Policy| {
+        policy.tier.layer == layer && policy.rules(direction).is_some() && policy.selects(pod)
+    };
+    policies.iter().map(|policy| &**policy).filter(applies).collect()
 }
 
 /// The policies that `others` lacks, or has in another version.

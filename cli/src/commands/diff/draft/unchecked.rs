@@ -13,7 +13,7 @@ use netenf_policy::{
 };
 
 use super::effect::Effect;
-use super::scope::Scope;
+use super::scope::{Scope, selecting_policies};
 use crate::output;
 use crate::wiring::policies::overview::Drafted;
 
@@ -126,11 +126,10 @@ fn allowed_peers<'a>(
     layer: Layer,
     direction: Direction,
 ) -> Option<Vec<AllowedPeer<'a>>> {
-    let selecting = policies.iter().filter(|policy| {
-        policy.tier.layer == layer && policy.rules(direction).is_some() && policy.selects(pod)
-    });
-    let is_isolated = selecting.clone().any(|policy| policy.tier.isolates());
-    is_isolated.then(|| selecting.flat_map(|policy| accepted(policy, direction)).collect())
+    let selecting = selecting_policies(policies, pod, layer, direction);
+    let is_isolated = selecting.iter().any(|policy| policy.tier.isolates());
+    is_isolated
+        .then(|| selecting.into_iter().flat_map(|policy| accepted(policy, direction)).collect())
 }
 
 fn accepted(policy: &Policy, direction: Direction) -> impl Iterator<Item = AllowedPeer<'_>> {
