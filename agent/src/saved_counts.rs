@@ -117,14 +117,14 @@ impl SavedCounts {
                     .status
                     .as_mut()
                     .filter(|status| is_unchanged(&status.learned_until))?;
-                saved.counts.add_to(&mut status.rules, &mut status.uncovered);
+                saved.counts.add_to(&mut status.rules, &mut status.uncovered, self.until);
                 status.learned_until = self.until.and_then(to_micro_time);
                 Some(proposal.into())
             }
             (None, Some(mut policy)) => {
                 let status =
                     policy.status.as_mut().filter(|status| is_unchanged(&status.learned_until))?;
-                saved.counts.add_to(&mut [], &mut status.uncovered);
+                saved.counts.add_to(&mut [], &mut status.uncovered, self.until);
                 status.learned_until = self.until.and_then(to_micro_time);
                 Some(policy.into())
             }

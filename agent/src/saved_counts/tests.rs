@@ -37,19 +37,15 @@ fn waiting() -> (SavedCounts, ObjectCache) {
     (counts, cache)
 }
 
-fn count(resource: Resource) -> i64 {
-    let Resource::Proposal(proposal) = resource else { panic!("not a proposal") };
-    proposal.status.as_ref().unwrap().rules[0].count
-}
-
 #[test]
 fn counts_are_added_once() {
     let (counts, mut cache) = waiting();
     let read = SavedCounts::decode(&counts.encode().0).unwrap();
     assert_eq!(read, counts);
     let restored = read.restore(&read.objects[0], &cache).unwrap();
-    assert_eq!(count(restored.clone()), 4);
     let Resource::Proposal(proposal) = restored else { panic!("not a proposal") };
+    let rule = &proposal.status.as_ref().unwrap().rules[0];
+    assert_eq!((rule.count, rule.last_seen.as_ref().unwrap().0.as_second()), (4, 1004));
     cache.proposals.insert(read.objects[0].key(), Compressed::new(&*proposal).unwrap());
     assert!(read.restore(&read.objects[0], &cache).is_none(), "the object has them already");
 }

@@ -4,8 +4,11 @@
 //! An entry is identified by a short hash, so that the counts of many objects fit into one. The hash
 //! is part of a stored format and must not change.
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{PeerRef, Protocol, RuleEvidence, UncoveredPeer};
+use netenf_learn::Timestamp;
 use netenf_learn::proposal::{ConnectionCounts, Proposal};
+use netenf_objects::time::{api_time, later};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
@@ -48,19 +51,27 @@ impl WaitingCounts {
 
     /// Adds the connections to the entries of a status. An entry that somebody removed or changed
     /// gets none.
-    pub fn add_to(&self, rules: &mut [RuleEvidence], uncovered: &mut [UncoveredPeer]) {
+    ///
+    /// Their own times are not saved, so they count as seen at `until`, the latest possible time.
+    /// An earlier one could make a rule that is in use look unused.
+    pub fn add_to(
+        &self,
+        rules: &mut [RuleEvidence],
+        uncovered: &mut [UncoveredPeer],
+        until: Option<Timestamp>,
+    ) {
         let mut counts = self.0.clone();
-        let mut take = |key: u32| {
-            let position = counts.iter().position(|(own, _)| *own == key);
-            let count = position.map_or(0, |position| counts.swap_remove(position).1);
-            i64::try_from(count).unwrap_or(i64::MAX)
+        let mut add = |key: u32, count: &mut i64, last_seen: &mut Option<Time>| {
+            let Some(position) = counts.iter().position(|(own, _)| *own == key) else { return };
+            *count = count.saturating_add_unsigned(counts.swap_remove(position).1);
+            *last_seen = later(last_seen.take(), until.and_then(api_time));
         };
         for rule in rules.iter_mut().filter(|rule| rule.end_port.is_none()) {
             let key = rule_key(&rule.peer, rule.port, rule.protocol);
-            rule.count = rule.count.saturating_add(take(key));
+            add(key, &mut rule.count, &mut rule.last_seen);
         }
         for item in uncovered {
-            item.count = item.count.saturating_add(take(uncovered_key(&item.id)));
+            add(uncovered_key(&item.id), &mut item.count, &mut item.last_seen);
         }
     }
 }

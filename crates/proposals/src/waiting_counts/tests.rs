@@ -1,5 +1,5 @@
-use netenf_learn::Timestamp;
 use netenf_learn::proposal::{Peer, Reason, Uncovered};
+use rstest::rstest;
 
 use super::*;
 use crate::fixture::learned;
@@ -36,7 +36,7 @@ fn adds_what_was_counted_since_the_last_write() {
     let mut status = stored.status.unwrap();
     let text = serde_json::to_string(&counts).unwrap();
     let counts: WaitingCounts = serde_json::from_str(&text).unwrap();
-    counts.add_to(&mut status.rules, &mut status.uncovered);
+    counts.add_to(&mut status.rules, &mut status.uncovered, None);
     let name = &after.evidence[0].peer.name;
     let count = |rule: &RuleEvidence| (rule.peer.name.as_deref() == name.as_deref(), rule.count);
     let mut found: Vec<_> = status.rules.iter().map(count).collect();
@@ -44,6 +44,25 @@ fn adds_what_was_counted_since_the_last_write() {
     assert_eq!(found, [(false, 3), (true, 10)], "the rule that is not stored yet gets no entry");
     assert_eq!(status.uncovered[0].count, 4);
     assert!(WaitingCounts::new(&after, &after.counts()).is_empty());
+}
+
+#[rstest]
+#[case::new_connections(4, Some(500), 500)]
+#[case::no_new_connection(3, Some(500), 100)]
+#[case::stored_time_is_later(4, Some(50), 100)]
+#[case::time_is_unknown(4, None, 100)]
+fn added_connections_advance_the_last_use(
+    #[case] count: u64,
+    #[case] until: Option<i64>,
+    #[case] expected: i64,
+) {
+    let time = |second| api_time(Timestamp::from_seconds(second));
+    let before = fresh("db:5432", 3);
+    let mut status = render::proposal(&before, None).status.unwrap();
+    (status.rules[0].last_seen, status.uncovered[0].last_seen) = (time(100), time(100));
+    let counts = WaitingCounts::new(&fresh("db:5432", count), &before.counts());
+    counts.add_to(&mut status.rules, &mut status.uncovered, until.map(Timestamp::from_seconds));
+    assert_eq!([&status.rules[0].last_seen, &status.uncovered[0].last_seen], [&time(expected); 2]);
 }
 
 /// Stored counts of an older version must find their rules.
