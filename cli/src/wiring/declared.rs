@@ -54,7 +54,7 @@ impl Declarations {
 
     /// Adds the objects of a text. Its problems are reported when it is read for the index.
     pub(super) fn read(&mut self, text: &[u8]) {
-        let _ = read_documents("", text, Detail::Declared, &mut |entry| {
+        let _ = read_documents("", text, Detail::DeclaredWithoutRules, &mut |entry| {
             if let RawEntry::Document { value, .. } = entry {
                 self.add(value);
             }

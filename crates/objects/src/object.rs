@@ -106,17 +106,13 @@ fn parse_document(location: &str, mut document: Value, sink: &mut dyn FnMut(Entr
         return sink(Entry::Diagnostic(diagnostic(message.to_owned())));
     }
     let name = text(&document, "/metadata/name");
-    let policy = (kind == "NetworkPolicy").then(|| document.clone());
+    let unknown = if kind == "NetworkPolicy" { unknown_field::find(&document) } else { Vec::new() };
     match parse_object(&kind, document) {
         Ok(object) => {
-            let unknown = match (&object, policy) {
-                (Object::NetworkPolicy(policy), Some(document)) => {
-                    unknown_field::check(location, &document, policy)
+            if let Object::NetworkPolicy(policy) = &object {
+                for path in &unknown {
+                    sink(Entry::Diagnostic(unknown_field::diagnostic(location, policy, path)));
                 }
-                _ => Vec::new(),
-            };
-            for one in unknown {
-                sink(Entry::Diagnostic(one));
             }
             sink(Entry::Object(object));
         }

@@ -41,6 +41,8 @@ pub enum Detail {
     Used,
     /// All fields that describe what runs: no status, and no schemas of CRDs.
     Declared,
+    /// The same, but only the metadata of NetworkPolicies.
+    DeclaredWithoutRules,
 }
 
 /// What a stream contains.

@@ -1,49 +1,75 @@
 //! Reports fields of a NetworkPolicy that the API does not have.
 
+use std::fmt::Display;
+
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use serde_json::Value;
 
 use super::Diagnostic;
+use super::fields::Fields::{self, All, Only};
 
-/// Members of every object. Some versions of the NetworkPolicy API had a `status`.
-const MEMBERS: [&str; 5] = ["apiVersion", "kind", "metadata", "spec", "status"];
+/// The fields of networking.k8s.io/v1. Some versions of it had a `status`.
+static POLICY: Fields =
+    Only(&[("apiVersion", All), ("kind", All), ("metadata", All), ("spec", SPEC), ("status", All)]);
 
-/// Reports the fields of a NetworkPolicy's document that are not in the typed `policy`. The API
-/// server drops them, so a misspelled selector is absent and selects everything.
-pub(super) fn check(location: &str, document: &Value, policy: &NetworkPolicy) -> Vec<Diagnostic> {
-    let known = serde_json::to_value(&policy.spec).unwrap_or_default();
-    let members = document.as_object().into_iter().flatten();
-    let unknown = members.filter(|(name, value)| !MEMBERS.contains(&&***name) && !value.is_null());
-    let mut paths: Vec<String> = unknown.map(|(name, _)| name.clone()).collect();
-    compare("spec", document.get("spec").unwrap_or(&Value::Null), &known, &mut paths);
-    let (namespace, name) = (policy.metadata.namespace.as_deref(), policy.metadata.name.as_deref());
-    let object =
-        format!("NetworkPolicy {}/{}", namespace.unwrap_or("default"), name.unwrap_or("?"));
-    let message = "is not known: the API server drops it, so it has no effect";
-    let diagnostic = |path| Diagnostic {
-        location: format!("{location}: {object}: {path}"),
-        message: message.to_owned(),
-    };
-    paths.into_iter().map(diagnostic).collect()
+const SPEC: Fields = Only(&[
+    ("podSelector", SELECTOR),
+    ("policyTypes", All),
+    ("ingress", Only(&[("from", PEER), ("ports", PORT)])),
+    ("egress", Only(&[("to", PEER), ("ports", PORT)])),
+]);
+
+const PEER: Fields = Only(&[
+    ("podSelector", SELECTOR),
+    ("namespaceSelector", SELECTOR),
+    ("ipBlock", Only(&[("cidr", All), ("except", All)])),
+]);
+
+const PORT: Fields = Only(&[("protocol", All), ("port", All), ("endPort", All)]);
+
+const SELECTOR: Fields = Only(&[
+    ("matchLabels", All),
+    ("matchExpressions", Only(&[("key", All), ("operator", All), ("values", All)])),
+]);
+
+/// The paths of the fields in a NetworkPolicy's document that the API does not have. The API server
+/// drops them, so a misspelled selector is absent and selects everything.
+pub(super) fn find(document: &Value) -> Vec<String> {
+    let mut paths = Vec::new();
+    collect(&"", document, &POLICY, &mut paths);
+    paths.iter().map(|path| path.strip_prefix('.').unwrap_or(path).to_owned()).collect()
+}
+
+/// Reports a path that [`find`] returned for the document of `policy`.
+pub(super) fn diagnostic(location: &str, policy: &NetworkPolicy, path: &str) -> Diagnostic {
+    let namespace = policy.metadata.namespace.as_deref().unwrap_or("default");
+    let name = policy.metadata.name.as_deref().unwrap_or("?");
+    Diagnostic {
+        location: format!("{location}: NetworkPolicy {namespace}/{name}: {path}"),
+        message: "is not known: the API server drops it, so it has no effect".to_owned(),
+    }
 }
 
 /// Collects the paths of fields that are in `written` and not in `known`; null counts as absent.
-fn compare(path: &str, written: &Value, known: &Value, paths: &mut Vec<String>) {
-    match (written, known) {
-        (Value::Object(written), Value::Object(known)) => {
-            for (name, value) in written.iter().filter(|(_, value)| !value.is_null()) {
-                let path = format!("{path}.{name}");
-                match known.get(name) {
-                    Some(known) => compare(&path, value, known, paths),
-                    None => paths.push(path),
+fn collect(path: &dyn Display, written: &Value, known: &Fields, paths: &mut Vec<String>) {
+    match written {
+        Value::Object(fields) => {
+            for (name, value) in fields.iter().filter(|(_, value)| !value.is_null()) {
+                match known.of(name) {
+                    Some(All) => {}
+                    Some(known) => collect(&format_args!("{path}.{name}"), value, known, paths),
+                    None => paths.push(format!("{path}.{name}")),
                 }
             }
         }
-        (Value::Array(written), Value::Array(known)) => {
-            for (index, (value, known)) in written.iter().zip(known).enumerate() {
-                compare(&format!("{path}[{index}]"), value, known, paths);
+        Value::Array(items) => {
+            for (index, item) in items.iter().enumerate() {
+                collect(&format_args!("{path}[{index}]"), item, known, paths);
             }
         }
         _ => {}
     }
 }
+
+#[cfg(test)]
+mod tests;
