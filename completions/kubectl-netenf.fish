@@ -27,7 +27,7 @@ end
 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -103,7 +103,7 @@ markdown\t''
 sarif\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -147,7 +147,7 @@ json\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l output-file -d 'File to write; - is standard output' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -216,7 +216,7 @@ json\t''
 name\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -307,7 +307,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s
 json\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -398,7 +398,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l 
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -455,7 +455,7 @@ go-template=\t''
 custom-columns=\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand get" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand get" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand get" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand get" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand get" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -505,7 +505,7 @@ dot\t''
 yaml\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -544,7 +544,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s h
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -l filter -d 'Show only proposals and policies that match, as the key / does' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -587,7 +587,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l 
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -631,7 +631,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ignore" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -673,7 +673,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -738,7 +738,7 @@ server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s o -l output -d 'Output: json (the preflight)' -r -f -a "json\t'JSON'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -785,7 +785,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -828,7 +828,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -893,7 +893,7 @@ go-template=\t''
 custom-columns=\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -941,7 +941,7 @@ server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s o -l output -d 'Output: name' -r -f -a "name\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -987,7 +987,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l into -d 'Add the rules to the NetworkPolicy or Cilium policy for the same pods in this file, and keep the rest of it' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1028,7 +1028,7 @@ egress\t'Out of the workload'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand history" -s o -l output -d 'Output: json' -r -f -a "json\t'JSON'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand history" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand history" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand history" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand history" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand history" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1069,7 +1069,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" 
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1109,7 +1109,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s o -l output -d 'Output: json' -r -f -a "json\t'JSON'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1150,7 +1150,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s o -l output -d 'Output: json' -r -f -a "json\t'JSON'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1224,7 +1224,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l 
 egress\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1269,7 +1269,7 @@ go-template=\t''
 custom-columns=\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1315,7 +1315,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1353,7 +1353,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall"
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1389,7 +1389,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and not __fish_seen_subcommand_from install" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and not __fish_seen_subcommand_from install" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and not __fish_seen_subcommand_from install" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and not __fish_seen_subcommand_from install" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and not __fish_seen_subcommand_from install" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1426,7 +1426,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and __fish_seen_subcommand_from install" -l bin-dir -d 'Folder for the script; by default the one on PATH that holds kubectl-netenf' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and __fish_seen_subcommand_from install" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and __fish_seen_subcommand_from install" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and __fish_seen_subcommand_from install" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and __fish_seen_subcommand_from install" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and __fish_seen_subcommand_from install" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1461,7 +1461,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand completion; and __fish_seen_subcommand_from install" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand options" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand options" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand options" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand options" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand options" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1497,7 +1497,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand options" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -s o -l output -d 'Output: json' -r -f -a "json\t'JSON'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1534,7 +1534,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand reference" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand reference" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand reference" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand reference" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand reference" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1569,7 +1569,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand reference"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand reference" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand man" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand man" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand man" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand man" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand man" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"
@@ -1604,7 +1604,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand man" -s A 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand man" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete" -l timeout -d 'How long a change waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
 always\t'Always'
 never\t'Never'"

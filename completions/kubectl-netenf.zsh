@@ -19,7 +19,7 @@ _kubectl-netenf() {
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -73,7 +73,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -121,7 +121,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -195,7 +195,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -283,7 +283,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -369,7 +369,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -423,7 +423,7 @@ egress\:"Out of the workload"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -480,7 +480,7 @@ egress\:"Out of the workload"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -526,7 +526,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -575,7 +575,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -627,7 +627,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -677,7 +677,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -737,7 +737,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -793,7 +793,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -844,7 +844,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -911,7 +911,7 @@ kindnet\:"Denies connections from the pod'\''s own node"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -969,7 +969,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1024,7 +1024,7 @@ wnp\:"WorkloadNetworkPolicy, which the agent enforces"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1074,7 +1074,7 @@ egress\:"Out of the workload"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1123,7 +1123,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1172,7 +1172,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1221,7 +1221,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1292,7 +1292,7 @@ netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1349,7 +1349,7 @@ custom-columns=\:""))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1398,7 +1398,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1442,7 +1442,7 @@ server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1485,7 +1485,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1536,7 +1536,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1581,7 +1581,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1624,7 +1624,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1667,7 +1667,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1708,7 +1708,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \
@@ -1750,7 +1750,7 @@ _arguments "${_arguments_options[@]}" : \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
-'--timeout=[How long a change waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m\]]:TIME:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
 '--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
 always\:"Always"
 never\:"Never"))' \

@@ -40,7 +40,7 @@ pub(crate) struct GlobalArgs {
     /// Work in all namespaces and ignore -n
     #[arg(short = 'A', long, global = true, help_heading = GLOBAL)]
     pub(crate) all_namespaces: bool,
-    /// How long a change waits for the agent's answer; 0s does not wait [default: 30s, for install 5m]
+    /// How long a command waits for the agent's answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]
     #[arg(long, global = true, help_heading = GLOBAL, value_name = "TIME", value_parser = crate::clock::parse_seconds)]
     pub(crate) timeout: Option<i64>,
     /// When to colour the output

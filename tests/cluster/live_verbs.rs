@@ -3,7 +3,9 @@
 
 use std::fs;
 use std::io::Read as _;
+use std::net::TcpListener;
 use std::process::{Command, Stdio};
+use std::time::Instant;
 
 use netenf_testkit::background::Background;
 use netenf_testkit::control_plane::Client;
@@ -58,11 +60,13 @@ fn the_plugin_shows_what_the_agent_receives_and_learns() {
     let live = Namespace::new(plane.admin(), "live", (&feed, &agent));
 
     learns(&plugin, &live);
+    says_why_counts_may_be_old(&plugin);
     follows(&plugin, &live);
     ends_when_the_pipe_is_closed(&plugin, &live);
     matches_the_recording(&plugin, &live);
     agent.stop();
     plugin.direct = None;
+    plugin.start("get -n live --timeout=1m").ends(0, &["an hour: no agent is running"]);
     explains_the_lease(&plugin);
 }
 
@@ -83,6 +87,19 @@ fn learns(plugin: &Plugin<'_>, live: &Namespace<'_>) {
     let status: Value = serde_json::from_str(&plugin.output("status -A -o json")).unwrap();
     assert_eq!((&status["received"], &status["problems"]), (&json!(2), &json!([])));
     plugin.start("version --agent").ends(0, &[concat!("agent ", env!("CARGO_PKG_VERSION"))]);
+}
+
+fn says_why_counts_may_be_old(plugin: &Plugin<'_>) {
+    let current = plugin.output("get -n live --timeout=1m");
+    assert!(!current.contains("minutes behind"), "{current}");
+    let silent = TcpListener::bind("127.0.0.1:0").unwrap();
+    let plugin = Plugin { direct: Some(silent.local_addr().unwrap().to_string()), ..*plugin };
+    for (flag, seconds) in [("", 2), (" --timeout=0s", 0), (" --timeout=4s", 4)] {
+        let start = Instant::now();
+        let cause = format!("did not send its flows in {seconds}s; wait longer with --timeout");
+        plugin.start(&format!("get -n live{flag}")).ends(0, &["minutes behind", &cause]);
+        assert!(start.elapsed().as_secs() >= seconds, "{flag}");
+    }
 }
 
 fn follows(plugin: &Plugin<'_>, live: &Namespace<'_>) {

@@ -31,7 +31,7 @@ fn an_application_is_protected_by_the_hints_and_works_after_rollouts() {
     });
 
     wait("diff counts connections that the agent has not written yet", || {
-        let diff = plugin("diff deployment-front-egress").1;
+        let diff = plugin("diff deployment-front-egress --timeout=2m").1;
         let rule = diff.lines().find(|line| line.contains("deployment/web ")).unwrap_or_default();
         let shown = rule.split(' ').find_map(|word| word.strip_suffix('x')?.parse::<u64>().ok());
         let proposal = shop.get("wnpp/deployment-front-egress");

@@ -25,6 +25,7 @@ fn each_step_needs_its_role_and_protection_ends_without_a_confirmation() {
     await_equal(|| shop.violations(), &["guest > db:8080 x1"]);
 
     run_from("viewer", "violations", "roles/deployment/guest");
+    run_from("viewer", "get --timeout=1m", "needs the role flow-reader");
     run_from("reviewer", "ack --all --yes --reason known", "acknowledged");
     run_from("viewer", &format!("history {POLICY}"), "roles-reviewer");
     run_from("promoter", "promote deployment/web", "promoted (monitor)");

@@ -7,18 +7,19 @@ use std::time::{Duration, Instant};
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{Direction, PeerRef, Protocol};
-use netenf_client::{FlowEvent, FlowStream};
+use netenf_client::{ClientError, FlowEvent, FlowStream};
 use netenf_proposals::lifecycle::peer::address_blocks;
 use netenf_proto::netenf::v1;
 use netenf_store::Resource;
+use netenf_workflow::Level;
 
 use super::Session;
 use crate::args::GlobalArgs;
-use crate::output::report;
+use crate::output::report_message;
 use crate::wiring::live_flows;
 
-/// How long a listing waits for the agent.
-const TIME_LIMIT: Duration = Duration::from_secs(2);
+/// How long a listing waits for the agent without `--timeout`.
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The flows of one workload in one direction, each with its peer.
 type Flows<'a> = Vec<(&'a v1::Peer, &'a v1::Observation)>;
@@ -30,10 +31,13 @@ impl Session {
         if self.cluster().is_none() || self.listing.objects.is_empty() {
             return;
         }
-        let Some(flows) = read_flows(global) else {
-            return report(
-                "note: the agent cannot be asked, so counts and times may be ten minutes behind, those of policies an hour",
-            );
+        let flows = match read_flows(global) {
+            Ok(flows) => flows,
+            Err(cause) => {
+                return report_message(Level::Note.message(format!(
+                    "counts and times may be ten minutes behind, those of policies an hour: {cause}"
+                )));
+            }
         };
         let mut by_workload: HashMap<_, Flows<'_>> = HashMap::new();
         for flow in flows.iter().filter(|flow| flow.verdict() != v1::Verdict::Deny) {
@@ -70,15 +74,26 @@ impl Session {
     }
 }
 
-fn read_flows(global: &GlobalArgs) -> Option<Vec<v1::Observation>> {
+/// The agent's latest connections, or why they cannot be read.
+fn read_flows(global: &GlobalArgs) -> Result<Vec<v1::Observation>, String> {
+    let describe = |error: ClientError| match error.code() {
+        Some(403) => "reading the agent's latest flows needs the role flow-reader".to_owned(),
+        _ => error.to_string(),
+    };
+    let timeout = global.timeout_or(DEFAULT_TIMEOUT);
     let request = live_flows::request(global.selected_namespace());
+    let mut stream = FlowStream::start(live_flows::agent(global).map_err(describe)?, request);
     let (start, mut flows) = (Instant::now(), Vec::new());
-    for event in FlowStream::start(live_flows::agent(global).ok()?, request) {
-        if let FlowEvent::Flow(flow) = event.ok().filter(|_| start.elapsed() < TIME_LIMIT)? {
-            flows.extend(live_flows::is_new_connection(&flow).then_some(*flow));
+    while start.elapsed() < timeout {
+        let Some(event) = stream.next() else { return Ok(flows) };
+        if let FlowEvent::Flow(flow) = event.map_err(describe)?
+            && live_flows::is_new_connection(&flow)
+        {
+            flows.push(*flow);
         }
     }
-    Some(flows)
+    let seconds = timeout.as_secs();
+    Err(format!("the agent did not send its flows in {seconds}s; wait longer with --timeout"))
 }
 
 fn update(object: &mut Resource, flows: &Flows<'_>) {
