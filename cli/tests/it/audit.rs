@@ -235,6 +235,29 @@ fn the_guide_explains_every_check() {
     }
 }
 
+#[rstest]
+#[case::dual_stack("::/0", "{ip: 10.0.0.1}, {ip: 'fd00::1'}", 0)]
+#[case::global_addresses("2000::/3", "{ip: 'fd00::1'}", 0)]
+#[case::no_address_yet("::/0", "", 0)]
+#[case::only_ipv4("::/0", "{ip: 10.0.0.1}", 1)]
+#[case::one_network("2001:db8::/32", "{ip: 'fd00::1'}", 1)]
+fn the_internet_includes_ipv6(
+    #[case] block: &str,
+    #[case] addresses: &str,
+    #[case] protected: u64,
+) {
+    let environment = Environment::new();
+    let pod = format!(
+        "{{apiVersion: v1, kind: Pod, metadata: {{name: db, namespace: shop, labels: {{app: db}}}},
+          spec: {{containers: [{{name: db}}]}}, status: {{podIPs: [{addresses}]}}}}\n"
+    );
+    let rules = format!("ingress: [{{from: [{{ipBlock: {{cidr: '{block}'}}}}]}}]");
+    environment.write("db.yaml", pod + &policy("db", &rules));
+    let audit: Value =
+        serde_json::from_str(&environment.run_ok("audit -f db.yaml -o json")).unwrap();
+    assert_eq!(audit["namespaces"][0]["ingress"]["protected"], protected, "{audit}");
+}
+
 #[test]
 fn a_workload_that_is_open_to_the_internet_is_not_protected() {
     let environment = with_policy(

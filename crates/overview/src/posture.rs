@@ -18,6 +18,7 @@ use crate::traffic::Traffic;
 mod probes;
 
 use probes::Probes;
+pub(crate) use probes::{PUBLIC_IPV4, PUBLIC_IPV6};
 
 /// The rank of a step for a workload that has no proposal.
 const WITHOUT_PROPOSAL: u8 = 4;

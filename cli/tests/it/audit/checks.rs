@@ -122,6 +122,26 @@ fn host_pods() -> String {
     object("projectcalico.org/v3", "NetworkPolicy", "ingress: [{action: Deny, protocol: TCP, destination: {ports: [23]}}, {action: Allow}]"),
     &["high allows-everything other spec.ingress[1]"]
 )]
+#[case::everyone_but_one_address(
+    calico("ingress: [{action: Deny, source: {nets: [192.0.2.1/32]}}, {action: Allow}]"),
+    &["high allows-everything other spec.ingress[1]"]
+)]
+#[case::everyone_in_one_network(
+    calico("ingress: [{action: Deny, source: {notNets: [10.0.0.0/8]}}, {action: Allow}]"),
+    &["low allows-everything other spec.ingress[1]"]
+)]
+#[case::everyone_but_one_workload(
+    cilium("ingress: [{fromEntities: [all]}], ingressDeny: [{fromEndpoints: [{matchLabels: {app: web}}]}]"),
+    &["high allows-everything other spec.ingress[0]"]
+)]
+#[case::everyone_but_the_world(
+    cilium("ingress: [{fromEntities: [all]}], ingressDeny: [{fromEntities: [world]}]"),
+    &["low allows-everything other spec.ingress[0]"]
+)]
+#[case::ipv6_without_the_internet(
+    calico("ingress: [{action: Deny, source: {nets: ['2000::/3']}}, {action: Allow, source: {nets: ['::/0']}}]"),
+    &["low allows-everything other spec.ingress[1]"]
+)]
 #[case::everything_out(egress("api", &["{}"]), &["medium allows-everything api spec.egress[0]"])]
 #[case::one_port_for_everyone(ingress("api", &["{ports: [{port: 8080}]}"]), &[])]
 #[case::shadowed_by_a_later_rule(

@@ -1,22 +1,28 @@
 //! Finds policies that nothing enforces, and rules that allow everything.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 use netenf_api::{Backend, Mode};
 use netenf_learn::ClusterLookup as _;
 use netenf_objects::Enforcer;
 use netenf_policy::{
-    Action, Direction, Layer, MeshMode, Peer, Policy, PolicyObject, Protocol, Rule,
+    Action, Direction, Endpoint, Entity, Layer, MeshMode, Peer, Policy, PolicyObject, Protocol,
+    Rule, Truth,
 };
 use netenf_proposals::native_policy::unenforceable_targets;
 
 use super::Audit;
 use super::selectors::{Outcome, judge_subject};
 use crate::input::Completeness;
+use crate::posture::{PUBLIC_IPV4, PUBLIC_IPV6};
 use crate::report::{Check, Severity};
 use crate::rule::{Breadth, WrittenRule, breadth};
 
 pub(super) const NOT_ENFORCED: (Check, Severity) = (Check::NotEnforced, Severity::High);
+
+/// The rules of each policy that deny every port.
+type Denials<'a> = BTreeMap<(PolicyObject, Direction), Vec<&'a Rule>>;
 
 pub(super) fn check(audit: &mut Audit<'_>) {
     let (cluster, input) = (audit.cluster, audit.cluster.input);
@@ -89,9 +95,13 @@ pub(super) fn check(audit: &mut Audit<'_>) {
         );
     }
     // Cilium's denials are a policy of their own in the model, and come before all that it allows.
-    let denying = audit.rules().filter(|rule| denies_every_port(rule.parts[0]));
-    let denying: BTreeSet<_> =
-        denying.map(|rule| (rule.policy.object.whole(), rule.direction)).collect();
+    let mut denying = Denials::new();
+    for rule in audit.rules().filter(|rule| denies_every_port(rule.parts[0])) {
+        denying
+            .entry((rule.policy.object.whole(), rule.direction))
+            .or_default()
+            .extend(&rule.parts);
+    }
     for rule in audit.rules() {
         let is_idle = cluster.select(&rule.policy.subject).is_empty()
             && !cluster.with_labels(&rule.policy.subject).is_empty();
@@ -146,6 +156,19 @@ fn denies_every_port(rule: &Rule) -> bool {
     rule.action == Action::Deny && rule.transports(&[]).has_all_ports(Protocol::Tcp)
 }
 
+/// Whether a peer of the rule may have an address outside the cluster.
+fn may_match(rule: &Rule, address: IpAddr) -> bool {
+    rule.peers.iter().any(|peer| match peer {
+        Peer::Entity(entity) => *entity != Entity::Cluster,
+        Peer::Networks { blocks, except } => {
+            blocks.iter().any(|block| block.contains(&address))
+                && !except.iter().any(|block| block.contains(&address))
+        }
+        Peer::Matching(condition) => condition.evaluate(&Endpoint::Address(address)) != Truth::No,
+        _ => false,
+    })
+}
+
 /// Whether a rule allows every port with half of all addresses or more, whatever it excepts.
 fn allows_the_internet(rule: &Rule) -> bool {
     let is_huge = |peer: &Peer| matches!(peer, Peer::Networks { blocks, .. } if blocks.iter().any(|block| block.prefix_len() <= 1));
@@ -154,11 +177,7 @@ fn allows_the_internet(rule: &Rule) -> bool {
         && rule.peers.iter().any(is_huge)
 }
 
-fn check_breadth(
-    audit: &mut Audit<'_>,
-    rule: &WrittenRule<'_>,
-    denying: &BTreeSet<(PolicyObject, Direction)>,
-) {
+fn check_breadth(audit: &mut Audit<'_>, rule: &WrittenRule<'_>, denying: &Denials<'_>) {
     // In a mesh, the condition on the pod only says which proxy it has.
     let is_for_all = |part: &&&netenf_policy::Rule| {
         part.subject_condition().is_none()
@@ -181,16 +200,21 @@ fn check_breadth(
         (Direction::Egress, _) => (Severity::Medium, "to", "servers"),
     };
     let rules = rule.policy.rules(rule.direction).unwrap_or_default();
-    let mut earlier = rules.iter().take_while(|other| !std::ptr::eq(*other, rule.parts[0]));
-    let has_denials = if rule.policy.object.kind.starts_with("Cilium") {
-        denying.contains(&(rule.policy.object.whole(), rule.direction))
+    let earlier = rules.iter().take_while(|other| !std::ptr::eq(*other, rule.parts[0]));
+    let denials = if rule.policy.object.kind.starts_with("Cilium") {
+        denying.get(&(rule.policy.object.whole(), rule.direction)).cloned().unwrap_or_default()
     } else {
-        earlier.any(denies_every_port)
+        earlier.filter(|other| denies_every_port(other)).collect()
     };
+    let is_allowed = |address: &IpAddr| parts().any(|part| may_match(part, *address));
+    let public = [PUBLIC_IPV4, PUBLIC_IPV6].into_iter().find(is_allowed).unwrap_or(PUBLIC_IPV4);
+    // A list of blocked clients leaves a pod open to the rest of the internet.
+    let is_limited =
+        denials.iter().any(|denial| severity != Severity::High || may_match(denial, public));
     let is_for_nobody = matches!(judge_subject(audit.cluster, rule.policy), Outcome::Empty(_));
     let (severity, rest) = if is_for_nobody {
         (Severity::Low, ", as soon as it selects a pod")
-    } else if has_denials {
+    } else if is_limited {
         (Severity::Low, ", unless another of its rules denies it")
     } else if (rule.direction, breadth) == (Direction::Egress, Breadth::Everyone) {
         (severity, ", including the cloud's metadata address")

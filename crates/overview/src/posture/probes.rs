@@ -5,7 +5,7 @@
 //! out, a pod of the same namespace and the known workloads are tried too.
 
 use std::collections::BTreeMap;
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::sync::Arc;
 
 use netenf_policy::{
@@ -20,12 +20,17 @@ use crate::report::Posture;
 const UNUSUAL_PORT: (Protocol, u16) = (Protocol::Tcp, 4);
 
 /// A public address that no rule names.
-const STRANGER: IpAddr = IpAddr::V4(Ipv4Addr::new(192, 88, 99, 77));
+pub(crate) const PUBLIC_IPV4: IpAddr = IpAddr::V4(Ipv4Addr::new(192, 88, 99, 77));
+
+/// The same in IPv6.
+pub(crate) const PUBLIC_IPV6: IpAddr =
+    IpAddr::V6(Ipv6Addr::new(0x2002, 0xc058, 0x634d, 0, 0, 0, 0, 1));
 
 /// The peers that are tried.
 pub(super) struct Probes<'a> {
     cluster: &'a Cluster<'a>,
     strangers: [Compiled; 2],
+    public_ipv6: Compiled,
     /// Whether these rules leave a known workload undecided. Many pods have the same guardrails, so
     /// that is asked once.
     leave_open: BTreeMap<SubjectRules, bool>,
@@ -34,8 +39,9 @@ pub(super) struct Probes<'a> {
 impl<'a> Probes<'a> {
     pub(super) fn new(cluster: &'a Cluster<'a>) -> Self {
         let strangers =
-            [unknown_pod(cluster, &"-".into()), cluster.compile(Endpoint::Address(STRANGER))];
-        Self { cluster, strangers, leave_open: BTreeMap::new() }
+            [unknown_pod(cluster, &"-".into()), cluster.compile(Endpoint::Address(PUBLIC_IPV4))];
+        let public_ipv6 = cluster.compile(Endpoint::Address(PUBLIC_IPV6));
+        Self { cluster, strangers, public_ipv6, leave_open: BTreeMap::new() }
     }
 
     pub(super) fn posture(&mut self, direction: Direction, pod: &Compiled) -> Posture {
@@ -52,7 +58,7 @@ impl<'a> Probes<'a> {
         let is_enforced = cluster.no_enforcer.is_none()
             || in_force().any(|policy| policy.tier.layer == Layer::Mesh);
         let enforced = match &verdicts {
-            _ if !is_enforced => Posture::Open,
+            _ if !is_enforced || self.is_open_over_ipv6(direction, pod) => Posture::Open,
             [_, Verdict::Allowed(outside)] if matches!(outside.reason, DecisionReason::Rule(_)) => {
                 Posture::Open
             }
@@ -72,6 +78,16 @@ impl<'a> Probes<'a> {
         };
         let is_monitored = isolating().any(|policy| policy.is_staged);
         if enforced == Posture::Open && is_monitored { Posture::Monitored } else { enforced }
+    }
+
+    /// Whether the pod may have an IPv6 address, and a rule allows the outside there.
+    fn is_open_over_ipv6(&self, direction: Direction, pod: &Compiled) -> bool {
+        let addresses = pod.endpoint.as_pod().map_or(&[][..], |pod| &pod.addresses);
+        if !addresses.is_empty() && addresses.iter().all(IpAddr::is_ipv4) {
+            return false;
+        }
+        let verdict = self.cluster.decide(direction, (pod, &self.public_ipv6), UNUSUAL_PORT);
+        matches!(verdict, Verdict::Allowed(by) if matches!(by.reason, DecisionReason::Rule(_)))
     }
 
     /// Whether a pod of its namespace or a known one passes without any rule.
@@ -98,7 +114,7 @@ impl<'a> Probes<'a> {
 fn unknown_pod(cluster: &Cluster<'_>, namespace: &Arc<str>) -> Compiled {
     let domain = cluster.input.context.trust_domain.unwrap_or(DEFAULT_TRUST_DOMAIN);
     let pod = PodEndpoint {
-        addresses: if cluster.index.is_for_cilium() { Vec::new() } else { vec![STRANGER] },
+        addresses: if cluster.index.is_for_cilium() { Vec::new() } else { vec![PUBLIC_IPV4] },
         identity: Some(format!("{domain}/ns/{namespace}/sa/-").into()),
         traits: PodTraits {
             account: Some("-".into()),
