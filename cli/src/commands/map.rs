@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped_line, pluralize, print, report};
+use crate::wiring::declared::UncheckedKind;
 use crate::wiring::policies::PolicyInput;
 use crate::wiring::policies::overview::{Declaring, Inventory};
 
@@ -106,7 +107,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 fn undrawn_note(inventory: &Inventory) -> Option<String> {
     let namespace = inventory.global.selected_namespace();
     let selected = inventory.unchecked_connections().iter().filter(|connection| {
-        namespace.is_none_or(|namespace| namespace == &*connection.workload.namespace)
+        connection.kind == UncheckedKind::Incomplete
+            && namespace.is_none_or(|namespace| namespace == &*connection.workload.namespace)
     });
     let texts: BTreeSet<&str> = selected.map(|connection| &*connection.text).collect();
     let (count, first) = (pluralize(texts.len(), "declared connection"), texts.first()?);

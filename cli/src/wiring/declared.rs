@@ -1,5 +1,6 @@
 //! The connections that the cluster's objects declare, as `derive` finds them.
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -8,11 +9,13 @@ use netenf_analysis::preflight::{DeclaredConnection, Host};
 use netenf_derive::{
     Derivation, Document, Documents, Edge, EdgeEnd, Options, Origin, Plugin, Rule, Symbol, Unknown,
 };
-use netenf_learn::{ClusterLookup as _, Workload};
+use netenf_learn::{AMBIENT_TUNNEL_PORT, ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_objects::object::{Detail, RawEntry, read_documents, take_items};
 use netenf_policy::dns::DomainName;
-use netenf_policy::{Direction, Endpoint, NamedPort, PodEndpoint, Protocol, TransportSet};
+use netenf_policy::{
+    Direction, Endpoint, MeshMode, NamedPort, PodEndpoint, Protocol, TransportSet,
+};
 use serde_json::Value;
 
 /// The objects that may declare connections.
@@ -32,9 +35,21 @@ pub(super) struct Declared {
     pub(super) unchecked: Vec<UncheckedConnection>,
 }
 
-/// A declared connection that has no verdict, because its port or one of its ends is not known.
+/// Why a connection has no verdict.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum UncheckedKind {
+    /// Its port or one of its ends is not known.
+    Incomplete,
+    /// It may not exist: a hint, or an address in a Secret or `ConfigMap` that was not read.
+    Guess,
+    /// A mesh's proxy makes it, so only network policies apply.
+    Mesh,
+}
+
+/// A declared connection that has no verdict.
 #[derive(Debug)]
 pub(crate) struct UncheckedConnection {
+    pub(crate) kind: UncheckedKind,
     /// Its known end.
     pub(crate) workload: Workload,
     /// Its direction at that end.
@@ -45,6 +60,14 @@ pub(crate) struct UncheckedConnection {
     pub(crate) stand_ins: Vec<Endpoint>,
     /// Its ends and its port, as `derive` prints them.
     pub(crate) text: String,
+    /// What a person can do if it may be denied.
+    pub(crate) fix: &'static str,
+}
+
+/// Looks up once for each workload how it is in the mesh.
+struct MeshModes<'a> {
+    index: &'a Index,
+    known: BTreeMap<&'a Workload, Option<MeshMode>>,
 }
 
 impl Declarations {
@@ -101,21 +124,35 @@ impl Declarations {
             (workload.id.clone(), PodEndpoint { labels, ports: ports.collect(), ..pod })
         });
         let mut declared = Declared { operands: operands.collect(), ..Declared::default() };
-        let to_missing_services = derivation.gaps.iter().filter(|gap| {
-            gap.port.is_some() && matches!(gap.destination, EdgeEnd::Unknown(Unknown::Host(_)))
-        });
-        let edges = derivation.edges.iter().filter(is_wanted).chain(to_missing_services);
-        for edge in edges.filter(|edge| needs_verdict(edge)) {
-            let connection = connection(edge);
-            if connection.is_none() || is_service_without_pods(&derivation, &edge.destination) {
-                declared.unchecked.extend(unchecked_connections(&derivation, edge));
+        let to_unknown_hosts = derivation.gaps.iter().filter(|gap| is_to_unknown_host(gap));
+        let edges = derivation.edges.iter().filter(is_wanted).chain(to_unknown_hosts);
+        let mut meshes = MeshModes { index, known: BTreeMap::new() };
+        for edge in edges.filter(|edge| !edge.is_dns()) {
+            let mut add = |edge: &Edge, kind| {
+                declared.unchecked.extend(unchecked_connections(&derivation, edge, kind));
+            };
+            if edge.has_rule(Rule::Sidecar) {
+                add(edge, UncheckedKind::Mesh);
+            } else if is_guess(edge) {
+                add(edge, UncheckedKind::Guess);
+            } else {
+                let connection = connection(edge);
+                if connection.is_none()
+                    || is_to_unknown_host(edge)
+                    || is_service_without_pods(&derivation, &edge.destination)
+                {
+                    add(edge, UncheckedKind::Incomplete);
+                }
+                if let Some(tunnel) = meshes.tunnel(edge) {
+                    add(&tunnel, UncheckedKind::Mesh);
+                }
+                declared.connections.extend(connection);
             }
-            declared.connections.extend(connection);
         }
         declared
     }
 
-    /// Leaves out what only repeats the template of its owner, which is most of a cluster.
+    /// Adds an object or a list, except what only repeats its owner's template: most of a cluster.
     fn add(&mut self, mut value: Value) {
         if let Some(items) = take_items(&mut value) {
             return items.into_iter().for_each(|item| self.add(item));
@@ -143,9 +180,30 @@ impl Declarations {
     }
 }
 
-/// False for guesses, and for what the preflight checks in other ways.
-fn needs_verdict(edge: &Edge) -> bool {
-    !(edge.is_hint() || edge.has_rule(Rule::Dns) || edge.has_rule(Rule::Sidecar))
+impl<'a> MeshModes<'a> {
+    /// The edge as the network sees it, if it goes through a tunnel.
+    fn tunnel(&mut self, edge: &'a Edge) -> Option<Edge> {
+        let is_tunneled = edge.port?.protocol == Protocol::Tcp
+            && self.mode(&edge.destination)? == MeshMode::Ambient
+            && self.mode(&edge.source)? != MeshMode::Outside;
+        let port = Some(netenf_derive::Port::tcp(AMBIENT_TUNNEL_PORT));
+        is_tunneled.then(|| Edge { port, ..edge.clone() })
+    }
+
+    fn mode(&mut self, end: &'a EdgeEnd) -> Option<MeshMode> {
+        let EdgeEnd::Workload(workload) = end else { return None };
+        let find = || self.index.mesh_mode(self.index.endpoints_of(workload)?.first()?.as_pod()?);
+        *self.known.entry(workload).or_insert_with(find)
+    }
+}
+
+fn is_guess(edge: &Edge) -> bool {
+    edge.is_hint()
+        || (is_to_unknown_host(edge) && edge.port.is_none() && host(edge) == Host::Unknown)
+}
+
+fn is_to_unknown_host(edge: &Edge) -> bool {
+    matches!(edge.destination, EdgeEnd::Unknown(Unknown::Host(_)))
 }
 
 fn is_service_without_pods(derivation: &Derivation<'_>, end: &EdgeEnd) -> bool {
@@ -154,8 +212,24 @@ fn is_service_without_pods(derivation: &Derivation<'_>, end: &EdgeEnd) -> bool {
 }
 
 /// The edge, as each of its workloads sees it.
-fn unchecked_connections(derivation: &Derivation<'_>, edge: &Edge) -> Vec<UncheckedConnection> {
-    let ports = netenf_derive::audit::to_set(edge.port);
+fn unchecked_connections(
+    derivation: &Derivation<'_>,
+    edge: &Edge,
+    kind: UncheckedKind,
+) -> Vec<UncheckedConnection> {
+    let mut ports = netenf_derive::audit::to_set(edge.port);
+    let fix = match edge.port {
+        _ if kind == UncheckedKind::Mesh => "Istio needs it, so allow this port",
+        _ if kind == UncheckedKind::Guess => "this is a guess; see kubectl netenf derive --explain",
+        Some(port) if is_to_unknown_host(edge) => {
+            ports.insert(port.protocol, 1..=u16::MAX);
+            "the Service and its target port are unknown; add it with --cluster-state"
+        }
+        None if is_to_unknown_host(edge) => {
+            "add the port to the address, or the Service with --cluster-state"
+        }
+        _ => "check that a rule allows it",
+    };
     let sides = [
         (Direction::Egress, &edge.source, &edge.destination),
         (Direction::Ingress, &edge.destination, &edge.source),
@@ -168,22 +242,37 @@ fn unchecked_connections(derivation: &Derivation<'_>, edge: &Edge) -> Vec<Unchec
             netenf_derive::audit::endpoints(derivation, peer).unwrap_or_default()
         };
         let (workload, ports, text) = (workload.clone(), ports.clone(), edge.to_string());
-        Some(UncheckedConnection { workload, direction, ports, stand_ins, text })
+        Some(UncheckedConnection { kind, workload, direction, ports, stand_ins, text, fix })
     });
     connections.collect()
 }
 
 fn connection(edge: &Edge) -> Option<DeclaredConnection> {
-    let server = pattern(&edge.destination)?;
+    let server = pattern(&edge.destination).or_else(|| missing_service(edge))?;
     // The cluster's objects have the port of the API server.
-    let usual = (server == EndpointPattern::ApiServer).then_some((Protocol::Tcp, 443));
+    let default_port = (server == EndpointPattern::ApiServer).then_some((Protocol::Tcp, 443));
     Some(DeclaredConnection {
         client: pattern(&edge.source)?,
         server,
-        transport: edge.port.map(|port| (port.protocol, port.first)).or(usual)?,
+        transport: edge.port.map(|port| (port.protocol, port.first)).or(default_port)?,
         host: host(edge),
         place: edge.evidence.first()?.field(),
     })
+}
+
+/// The Service that an edge names, if it is not among the objects. Only its lookup has a verdict.
+fn missing_service(edge: &Edge) -> Option<EndpointPattern> {
+    let (EdgeEnd::Workload(client), EdgeEnd::Unknown(Unknown::Host(host))) =
+        (&edge.source, &edge.destination)
+    else {
+        return None;
+    };
+    let labels: Vec<&str> = host.split('.').take_while(|label| *label != "svc").collect();
+    let (name, namespace) = match labels[..] {
+        [.., name, namespace] => (name, namespace),
+        _ => (host.as_str(), &*client.namespace),
+    };
+    Some(EndpointPattern::from_workload(&Workload::new(namespace, "Service", name)))
 }
 
 fn host(edge: &Edge) -> Host {

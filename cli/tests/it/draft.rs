@@ -332,3 +332,12 @@ fn a_draft_that_corrects_a_fault_passes() {
         .run("diff --cluster-state state.yaml --cluster-state faulty.yaml --draft draft.yaml");
     assert!(run.code == 0 && !run.stderr.contains("/33"), "{run}");
 }
+
+#[test]
+fn a_policy_that_the_draft_has_twice_is_named() {
+    let environment = Environment::new();
+    environment.write("mailer.yaml", MAILER);
+    environment.write("draft.yaml", policy("mailer", "") + &policy("mailer", "ingress: [{}]"));
+    let run = environment.run("diff --cluster-state mailer.yaml --draft draft.yaml");
+    assert!(run.stderr.contains("NetworkPolicy shop/mailer is given more than once"), "{run}");
+}

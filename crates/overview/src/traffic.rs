@@ -125,10 +125,23 @@ impl Link<'_> {
 pub(crate) fn declared_edges<'c>(
     cluster: &'c Cluster<'_>,
 ) -> impl Iterator<Item = DeclaredEdge> + 'c {
+    edges_with_known_client(cluster).filter(|(_, edge)| is_known(cluster, &edge.destination.peer))
+}
+
+/// The declared connections whose client is known.
+pub(crate) fn edges_with_known_client<'c>(
+    cluster: &'c Cluster<'_>,
+) -> impl Iterator<Item = DeclaredEdge> + 'c {
     let numbered = cluster.input.declared.iter().zip(0..).enumerate();
     numbered.filter_map(|(position, (declared, number))| {
-        Some((position, declared_edge(cluster, declared, number)?))
+        let edge = declared_edge(cluster, declared, number)?;
+        is_known(cluster, &edge.source.peer).then_some((position, edge))
     })
+}
+
+/// False for a workload or Service whose pods are not among the objects.
+pub(crate) fn is_known(cluster: &Cluster<'_>, peer: &Peer) -> bool {
+    peer.namespace.is_none() || cluster.member(peer).is_some()
 }
 
 /// Finds the edge of each violation. A denied attempt is no recorded connection, so it is added.
@@ -189,7 +202,6 @@ fn declared_edge(
         Some(match pattern {
             EndpointPattern::Workload { namespace, kind, name } => {
                 let workload = Workload::new(namespace.as_deref()?, kind.as_str(), name.as_str());
-                cluster.position(&workload)?;
                 Peer {
                     namespace: Some(workload.namespace),
                     name: Some(workload.name),

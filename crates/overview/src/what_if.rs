@@ -16,7 +16,7 @@ use crate::dns::Dns;
 use crate::input::Input;
 use crate::lookups::{Lookup, LookupVerdict, declared_lookups, unlisted_names};
 use crate::rule;
-use crate::traffic::{DeclaredEdge, declared_edges, unknown_address, waypoint};
+use crate::traffic::{DeclaredEdge, edges_with_known_client, is_known, unknown_address, waypoint};
 
 /// Why the policies in force do not allow a connection.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -101,7 +101,7 @@ impl Outcome {
 /// Evaluates the recorded and the declared connections.
 pub fn evaluate(input: &Input<'_>) -> Outcomes {
     let cluster = Cluster::new(input);
-    let edges: Vec<_> = declared_edges(&cluster).collect();
+    let edges: Vec<_> = edges_with_known_client(&cluster).collect();
     Outcomes { recorded: recorded(&cluster, &edges), declared: declared(&cluster, &edges) }
 }
 
@@ -122,10 +122,10 @@ fn declared(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> BTreeMap<usize,
     }
     let input = cluster.input;
     let recorded: HashSet<_> = input.edges.iter().flat_map(keys).collect();
-    let edges: Vec<_> = declared
+    let (edges, to_unknown_pods): (Vec<_>, Vec<_>) = declared
         .iter()
         .filter(|(_, edge)| !keys(edge).any(|key| recorded.contains(&key)))
-        .collect();
+        .partition(|(_, edge)| is_known(cluster, &edge.destination.peer));
     let with_hosts: Vec<_> =
         edges.iter().map(|(position, edge)| (edge, &input.declared[*position].host)).collect();
     let judged = edges.iter().zip(outcomes(cluster, &with_hosts));
@@ -142,6 +142,12 @@ fn declared(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> BTreeMap<usize,
         let place = input.declared[*position].place.clone();
         (*position, Declared { edge: edge.clone(), place, outcome })
     });
+    let all = all.chain(to_unknown_pods.into_iter().map(|(position, edge)| {
+        let connection = &input.declared[*position];
+        let unlisted = unlisted_names(cluster, edge, &connection.host);
+        let outcome = Outcome { unlisted, ..Outcome::default() };
+        (*position, Declared { edge: edge.clone(), place: connection.place.clone(), outcome })
+    }));
     let lookups = declared_lookups(cluster, &Dns::find(cluster), declared);
     all.chain(lookups.into_iter().map(|lookup| to_declared(input, lookup))).collect()
 }

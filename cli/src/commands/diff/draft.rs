@@ -5,21 +5,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use netenf_analysis::reachability::{self, Reachability, ReachabilitySnapshot};
 use netenf_learn::Workload;
 use netenf_overview::what_if;
+use netenf_policy::PolicyObject;
 
 use super::{Args, Format};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{escaped, print, report};
 use crate::wiring::cluster_state::report_diagnostics;
+use crate::wiring::declared::UncheckedKind;
 use crate::wiring::policies::overview::{Declaring, Inventory};
 use crate::wiring::policies::{PolicyInput, report_note};
 
 mod effect;
 mod narrowing;
+mod rule_chain;
 mod scope;
 mod unchecked;
 
 use effect::Effect;
+use narrowing::Snapshot;
 use scope::Scope;
 
 const NO_TRAFFIC: &str = "no traffic is recorded, so it is unknown what this would break besides the declared connections";
@@ -31,12 +35,7 @@ impl Args {
     /// Prints what the draft would deny of the recorded and the declared connections, and what it
     /// would newly allow.
     pub(super) fn compare_draft(&self, global: &GlobalArgs) -> Result<Exit, CommandError> {
-        if matches!(self.output, Format::Dot | Format::Yaml) || !self.selection.names.is_empty() {
-            return Err(CommandError::usage(
-                "--draft and --delete take no workloads, and have no -o dot or yaml",
-            )
-            .with_hint("use -o text, markdown or json; the result is for all workloads"));
-        }
+        self.check_draft_flags()?;
         let input = PolicyInput {
             cluster_state: self.evaluation.cluster_state.clone(),
             ..PolicyInput::default()
@@ -48,6 +47,8 @@ impl Args {
         let old_outcomes = inventory.evaluate(&before, what_if::evaluate);
         let ignored_before = before.ignored().len();
         let problems_before: BTreeSet<_> = before.diagnostics().iter().cloned().collect();
+        let reach_before = Reachability::new(&old_policies);
+        let old_ends = Snapshot::new(&inventory, &old_policies, &reach_before, &before.index, &old);
         drop(before);
         let has_namespace = inventory.check_namespace();
         let drafted = inventory.apply(&self.draft)?;
@@ -62,7 +63,7 @@ impl Args {
         old.extend(new.iter().filter(|(workload, _)| !known.contains(workload)).cloned());
         let policies = [&old_policies[..], after.in_force()];
         let scope = Scope::new(&after.index, policies, [&old, &new]);
-        let (reach_before, reach_after) = (Reachability::new(&old_policies), after.reachability());
+        let reach_after = after.reachability();
         let allowed = reachability::newly_allowed(
             ReachabilitySnapshot { reach: &reach_before, index: &after.index, workloads: &old },
             ReachabilitySnapshot { reach: &reach_after, index: &after.index, workloads: &new },
@@ -92,9 +93,13 @@ impl Args {
             warnings: inventory.warnings().cloned().collect(),
         };
         let mut unchecked = unchecked::warnings(&drafted, &scope, &effect, policies, &new);
-        let (connections, reach) =
-            (inventory.unchecked_connections(), [&reach_before, &reach_after]);
-        unchecked.extend(narrowing::warnings(connections, policies, reach, &new));
+        let new_ends = Snapshot::new(&inventory, policies[1], &reach_after, &after.index, &new);
+        let (guesses, needed): (Vec<_>, Vec<_>) = inventory
+            .unchecked_connections()
+            .iter()
+            .partition(|connection| connection.kind == UncheckedKind::Guess);
+        unchecked.extend(narrowing::warnings(&needed, [&old_ends, &new_ends], &drafted));
+        effect.warnings.extend(narrowing::warnings(&guesses, [&old_ends, &new_ends], &drafted));
         let is_same = effect.is_empty() && unchecked.is_empty();
         // Other policies may change with the draft, such as those that Calico evaluates after it.
         let idle = &scope.selecting_nothing & &drafted.objects;
@@ -102,10 +107,7 @@ impl Args {
             has_namespace?;
         }
         let warnings = &mut effect.warnings;
-        warnings.extend(idle.iter().map(|object| {
-            let mesh = if &*object.kind == "AuthorizationPolicy" { " in the mesh" } else { "" };
-            format!("{object} selects no known workload{mesh}; check its selector and namespace, or add -n")
-        }));
+        warnings.extend(idle.iter().map(selects_nothing));
         warnings.extend(unchecked);
         if !scope.changes_policies && is_same {
             report_note("this changes no policy in force");
@@ -133,4 +135,19 @@ impl Args {
         }
         Ok(inventory.fail_if_unread(if is_same { Exit::Done } else { Exit::Negative }))
     }
+
+    fn check_draft_flags(&self) -> Result<(), CommandError> {
+        if matches!(self.output, Format::Dot | Format::Yaml) || !self.selection.names.is_empty() {
+            return Err(CommandError::usage(
+                "--draft and --delete take no workloads, and have no -o dot or yaml",
+            )
+            .with_hint("use -o text, markdown or json; the result is for all workloads"));
+        }
+        Ok(())
+    }
+}
+
+fn selects_nothing(object: &PolicyObject) -> String {
+    let mesh = if &*object.kind == "AuthorizationPolicy" { " in the mesh" } else { "" };
+    format!("{object} selects no known workload{mesh}; check its selector and namespace, or add -n")
 }

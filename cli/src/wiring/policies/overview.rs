@@ -12,11 +12,11 @@ use netenf_analysis::query::{ApplicablePolicies, PolicyScope};
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::suggestion::similar_names;
 use netenf_api::{Mode, Violation};
-use netenf_learn::ClusterLookup as _;
+use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::object::Kind;
 use netenf_objects::{Diagnostic, Object};
 use netenf_overview::{Completeness, Input, Overview, Source};
-use netenf_policy::{Peer, Policy, PolicyObject, Rule};
+use netenf_policy::{Endpoint, Peer, Policy, PolicyObject, Rule};
 use netenf_store::Severity;
 
 use super::{LoadedPolicies, PolicyInput, Sources, equal_priorities};
@@ -264,6 +264,12 @@ impl Inventory {
     /// The declared connections that have no verdict.
     pub(crate) fn unchecked_connections(&self) -> &[UncheckedConnection] {
         &self.declared.unchecked
+    }
+
+    /// The workloads that operators will create, each with a pod.
+    pub(crate) fn operands(&self) -> Vec<(Workload, Vec<Endpoint>)> {
+        let operands = self.declared.operands.iter().cloned();
+        operands.map(|(workload, pod)| (workload, vec![Endpoint::Pod(pod)])).collect()
     }
 
     /// The policy of a diagnostic which says that it is not enforced, and the reason.

@@ -8,12 +8,12 @@ use crate::dns::{Dns, uses_cluster_dns};
 use crate::lookups::{LookupVerdict, declared_lookups};
 use crate::posture::explain_command;
 use crate::report::{Connection, EdgeState};
-use crate::traffic::declared_edges;
+use crate::traffic::edges_with_known_client;
 
 pub(super) fn add(cluster: &Cluster<'_>, edges: &mut Edges) {
     let dns = Dns::find(cluster);
     let server = cluster.select(&dns.pods).first().copied();
-    let declared: Vec<_> = declared_edges(cluster).collect();
+    let declared: Vec<_> = edges_with_known_client(cluster).collect();
     for lookup in declared_lookups(cluster, &dns, &declared) {
         let LookupVerdict::Denied(direction, decision) = lookup.verdict else { continue };
         let client = &cluster.members[lookup.client];

@@ -1,181 +1,191 @@
-//! Whether a draft may deny a declared connection whose peer or port is not known.
+//! Whether a draft may deny a declared connection that has no verdict.
 
-use std::collections::BTreeMap;
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use netenf_analysis::reachability::Reachability;
+use netenf_analysis::reachability::{Reachability, waypoint};
 use netenf_learn::Workload;
-use netenf_overview::containment::{covers_peer, covers_ports};
+use netenf_objects::Index;
 use netenf_policy::{
-    Action, Condition, Direction, Endpoint, Layer, NamedPort, Peer, Policy, Port, PortMatch,
-    PortRange, Rule, Tier, TransportSet, Truth,
+    Action, Condition, Direction, Endpoint, Layer, Peer, PodSet, Policy, Selector, TransportSet,
+    Waypoint,
 };
 
+use super::rule_chain::RuleChain;
 use super::scope::selecting_policies;
-use crate::wiring::declared::UncheckedConnection;
+use crate::wiring::declared::{UncheckedConnection, UncheckedKind};
+use crate::wiring::policies::overview::{Drafted, Inventory};
 
-/// The rules of one layer for the ports of a connection at its known end, in the order of evaluation.
-#[derive(Default)]
-struct RuleChain<'a> {
-    accepting: Vec<AcceptingRule<'a>>,
-    blocking: Vec<BlockingRule<'a>>,
+/// The policies and the known ends of the connections, before or after a draft.
+pub(super) struct Snapshot<'a> {
+    policies: &'a [Arc<Policy>],
+    reach: &'a Reachability,
+    /// The same without the mesh's policies.
+    network_reach: OnceCell<Reachability>,
+    pods: BTreeMap<Workload, Vec<Pod>>,
 }
 
-struct AcceptingRule<'a> {
-    /// `None` after the last tier, where everything is accepted.
-    tier: Option<&'a Tier>,
-    rule: &'a Rule,
-    /// The ports of the connection that it has; `None` if that depends on the peer's named ports.
-    ports: Option<TransportSet>,
-    /// The number of blocking rules before it.
-    position: usize,
-}
-
-/// What keeps connections from later rules.
 #[derive(PartialEq)]
-enum BlockingRule<'a> {
-    /// A rule that denies or passes.
-    Written { tier: &'a Tier, action: Action, peers: &'a [Peer], ports: Option<&'a [Port]> },
-    /// The end of a tier that isolates the pod.
-    Isolation(&'a Tier),
+struct Pod {
+    endpoint: Endpoint,
+    /// Its waypoints, each with the ports that it is for.
+    waypoints: Vec<(Waypoint, TransportSet)>,
 }
 
-/// A warning for each connection that may be denied. The arrays are before and after the draft.
+/// A warning for each connection that may be denied. The snapshots are before and after the draft.
 pub(super) fn warnings(
-    connections: &[UncheckedConnection],
-    policies: [&[Arc<Policy>]; 2],
-    [before, after]: [&Reachability; 2],
-    workloads: &[(Workload, Vec<Endpoint>)],
-) -> Vec<String> {
-    let pods: BTreeMap<_, _> = workloads.iter().map(|(workload, pods)| (workload, pods)).collect();
-    let at_risk = connections.iter().filter(|connection| {
-        let Some(pods) = pods.get(&connection.workload) else { return false };
-        !allows_stand_ins(after, connection, pods)
-            && (allows_stand_ins(before, connection, pods)
-                || pods.iter().any(|pod| may_lose_a_peer(connection, pod, policies)))
-    });
-    let warning = |UncheckedConnection { text, .. }: &UncheckedConnection| {
-        format!("the draft may deny the declared connection {text}; check that a rule allows it")
+    connections: &[&UncheckedConnection],
+    snapshots: [&Snapshot<'_>; 2],
+    drafted: &Drafted,
+) -> BTreeSet<String> {
+    let warning = |connection: &UncheckedConnection| {
+        // This comes first, since the stand-ins have the old labels.
+        let lost = drafted.relabeled.iter().find(|pods| snapshots[1].may_cut_off(connection, pods));
+        let fix = match lost.and_then(|[pod, _]| pod.as_pod()) {
+            Some(pod) => format!("check that the peer is not in namespace {}", pod.namespace),
+            None if may_deny(connection, snapshots) => connection.fix.to_owned(),
+            None => return None,
+        };
+        Some(format!("the draft may deny the declared connection {}; {fix}", connection.text))
     };
-    at_risk.map(warning).collect()
+    connections.iter().copied().filter_map(warning).collect()
 }
 
-fn allows_stand_ins(
-    reach: &Reachability,
-    connection: &UncheckedConnection,
-    pods: &[Endpoint],
-) -> bool {
-    if connection.stand_ins.is_empty() {
-        return false;
+impl<'a> Snapshot<'a> {
+    pub(super) fn new(
+        inventory: &Inventory,
+        policies: &'a [Arc<Policy>],
+        reach: &'a Reachability,
+        index: &Index,
+        workloads: &[(Workload, Vec<Endpoint>)],
+    ) -> Self {
+        let connections = inventory.unchecked_connections();
+        let ends: BTreeSet<_> = connections.iter().map(|connection| &connection.workload).collect();
+        let pod = |endpoint: &Endpoint| Pod {
+            waypoints: endpoint.as_pod().map(|pod| index.waypoints(pod)).unwrap_or_default(),
+            endpoint: endpoint.clone(),
+        };
+        let operands = inventory.operands();
+        let known =
+            operands.iter().chain(workloads).filter(|(workload, _)| ends.contains(workload));
+        let pods = known.map(|(workload, pods)| (workload.clone(), pods.iter().map(pod).collect()));
+        Self { policies, reach, network_reach: OnceCell::new(), pods: pods.collect() }
     }
-    let allowed = match connection.direction {
-        Direction::Ingress => reach.allowed_transports(&connection.stand_ins, pods),
-        Direction::Egress => reach.allowed_transports(pods, &connection.stand_ins),
-    };
-    connection.ports.difference(&allowed.every_pair).is_empty()
-}
 
-/// Whether some peer may lose the ports of `connection` at `pod`.
-fn may_lose_a_peer(
-    connection: &UncheckedConnection,
-    pod: &Endpoint,
-    policies: [&[Arc<Policy>]; 2],
-) -> bool {
-    let accept_all = Rule::accept(None, None);
-    Layer::ALL.into_iter().any(|layer| {
-        let selecting =
-            policies.map(|side| selecting_policies(side, pod, layer, connection.direction));
-        if selecting[0] == selecting[1] {
+    fn chain(
+        &self,
+        connection: &UncheckedConnection,
+        pod: &Endpoint,
+        layer: Layer,
+    ) -> RuleChain<'a> {
+        let applies = connection.kind != UncheckedKind::Mesh || layer == Layer::Network;
+        let policies = if applies { self.policies } else { &[] };
+        let selecting = selecting_policies(policies, pod, layer, connection.direction);
+        RuleChain::new(selecting, pod, connection)
+    }
+
+    /// Whether the new labels of a namespace may deny the connection, if its peer is there.
+    fn may_cut_off(&self, connection: &UncheckedConnection, namespace: &[Endpoint; 2]) -> bool {
+        let pods = self.pods.get(&connection.workload).into_iter().flatten();
+        pods.flat_map(|pod| Layer::ALL.map(|layer| (&pod.endpoint, layer))).any(|(pod, layer)| {
+            let chain = self.chain(connection, pod, layer);
+            let is_open = chain.covers(&RuleChain::new(Vec::new(), pod, connection));
+            !is_open && chain.peers().any(|peer| may_lose_namespace(peer, namespace))
+        })
+    }
+
+    fn allows_stand_ins(&self, connection: &UncheckedConnection, pods: &[Pod]) -> bool {
+        if connection.stand_ins.is_empty() {
             return false;
         }
-        let [old, new] = selecting.map(|side| RuleChain::new(side, &accept_all, pod, connection));
-        !old.accepting
-            .iter()
-            .all(|accepting| new.keeps(accepting, &old.blocking[..accepting.position]))
-    })
-}
-
-impl<'a> RuleChain<'a> {
-    fn new(
-        mut policies: Vec<&'a Policy>,
-        accept_all: &'a Rule,
-        pod: &Endpoint,
-        connection: &UncheckedConnection,
-    ) -> Self {
-        policies.sort_by_key(|policy| policy.precedence());
-        let server = pod.as_pod().filter(|_| connection.direction == Direction::Ingress);
-        let named_ports = server.map(|pod| &pod.ports[..]);
-        let may_hold = |condition: &Condition| condition.evaluate(pod) != Truth::No;
-        let mut chain = Self::default();
-        for of_tier in policies.chunk_by(|policy, next| policy.tier == next.tier) {
-            let tier = &of_tier[0].tier;
-            let rules =
-                of_tier.iter().filter_map(|policy| policy.rules(connection.direction)).flatten();
-            for rule in rules.filter(|rule| rule.subject_condition().is_none_or(may_hold)) {
-                let ports = known_ports(rule, named_ports)
-                    .map(|ports| ports.intersection(&connection.ports));
-                if ports.as_ref().is_none_or(|ports| !ports.is_empty()) {
-                    chain.push(Some(tier), rule, ports);
-                }
-            }
-            chain.blocking.extend(tier.isolates().then_some(BlockingRule::Isolation(tier)));
-        }
-        chain.push(None, accept_all, Some(connection.ports.clone()));
-        chain
-    }
-
-    fn push(&mut self, tier: Option<&'a Tier>, rule: &'a Rule, ports: Option<TransportSet>) {
-        match tier.filter(|_| rule.action != Action::Accept) {
-            Some(tier) => self.blocking.push(BlockingRule::Written {
-                tier,
-                action: rule.action,
-                peers: &rule.peers,
-                ports: rule.ports.as_deref(),
+        let pods: Vec<_> = pods.iter().map(|pod| pod.endpoint.clone()).collect();
+        let reach = match connection.kind {
+            UncheckedKind::Mesh => self.network_reach.get_or_init(|| {
+                let network =
+                    self.policies.iter().filter(|policy| policy.tier.layer == Layer::Network);
+                Reachability::new(&network.cloned().collect::<Vec<_>>())
             }),
-            None => self.accepting.push(AcceptingRule {
-                tier,
-                rule,
-                ports,
-                position: self.blocking.len(),
-            }),
-        }
-    }
-
-    /// Whether all is still accepted that got past `earlier` and was accepted by `old`.
-    fn keeps(&self, old: &AcceptingRule<'a>, earlier: &[BlockingRule<'a>]) -> bool {
-        let passes = |rule: &BlockingRule<'_>| {
-            matches!(rule, BlockingRule::Written { action: Action::Pass, .. })
+            UncheckedKind::Incomplete | UncheckedKind::Guess => self.reach,
         };
-        let is_reached = |new: &&AcceptingRule<'a>| {
-            let blocking = &self.blocking[..new.position];
-            earlier.starts_with(blocking) && (new.tier == old.tier || !blocking.iter().any(passes))
+        let allowed = match connection.direction {
+            Direction::Ingress => reach.allowed_transports(&connection.stand_ins, &pods),
+            Direction::Egress => reach.allowed_transports(&pods, &connection.stand_ins),
         };
-        let reached: Vec<_> = self.accepting.iter().filter(is_reached).collect();
-        old.rule.peers.iter().all(|peer| reached.iter().any(|new| new.covers(old, peer)))
+        connection.ports.difference(&allowed.every_pair).is_empty()
     }
 }
 
-impl AcceptingRule<'_> {
-    /// Whether it accepts all that `narrow` accepts for `peer`.
-    fn covers(&self, narrow: &Self, peer: &Peer) -> bool {
-        let has_ports = || match (&self.ports, &narrow.ports) {
-            (Some(wide), Some(narrow)) => narrow.difference(wide).is_empty(),
-            _ => covers_ports(&[self.rule], narrow.rule),
-        };
-        (!self.rule.is_for_requests() || narrow.rule.is_for_requests())
-            && self.rule.peers.iter().any(|wide| wide == peer || covers_peer(wide, peer))
-            && has_ports()
+impl Pod {
+    /// The waypoints that a connection may pass.
+    fn waypoints_for(&self, connection: &UncheckedConnection) -> Vec<&Waypoint> {
+        let passed = self.waypoints.iter().filter(|(_, ports)| {
+            connection.direction == Direction::Ingress
+                && !ports.intersection(&connection.ports).is_empty()
+        });
+        passed.map(|(waypoint, _)| waypoint).collect()
     }
 }
 
-/// The ports of a rule; `None` if it has named ports and those of the server are not known.
-fn known_ports(rule: &Rule, named_ports: Option<&[NamedPort]>) -> Option<TransportSet> {
-    let is_numbered = |port: &Port| {
-        matches!(
-            port,
-            Port::Protocol(PortMatch { range: PortRange::Any | PortRange::Numbers(..), .. })
-        )
+fn may_deny(
+    connection: &UncheckedConnection,
+    snapshots @ [before, after]: [&Snapshot<'_>; 2],
+) -> bool {
+    let [Some(old), Some(new)] = snapshots.map(|side| side.pods.get(&connection.workload)) else {
+        return false;
     };
-    (named_ports.is_some() || rule.ports.iter().flatten().all(is_numbered))
-        .then(|| rule.transports(named_ports.unwrap_or_default()))
+    if after.allows_stand_ins(connection, new) {
+        return false;
+    }
+    // It is unknown which of the old pods a changed one replaces.
+    let is_narrowed = |pod: &Pod| {
+        if old.contains(pod) {
+            may_lose_a_peer(connection, snapshots, [pod, pod])
+        } else {
+            old.iter().any(|former| may_lose_a_peer(connection, snapshots, [former, pod]))
+        }
+    };
+    before.allows_stand_ins(connection, old) || new.iter().any(is_narrowed)
+}
+
+/// Whether some peer may lose the ports of `connection` at a pod or its waypoints.
+fn may_lose_a_peer(
+    connection: &UncheckedConnection,
+    [before, after]: [&Snapshot<'_>; 2],
+    [old, new]: [&Pod; 2],
+) -> bool {
+    let waypoints = new.waypoints_for(connection);
+    // On another route the pod sees another client, so the mesh's old rules prove nothing.
+    let is_rerouted = waypoints != old.waypoints_for(connection);
+    let is_narrowed = |old: &Endpoint, new: &Endpoint, layer| {
+        let old_chain = if is_rerouted && layer == Layer::Mesh {
+            RuleChain::new(Vec::new(), old, connection)
+        } else {
+            before.chain(connection, old, layer)
+        };
+        !after.chain(connection, new, layer).covers(&old_chain)
+    };
+    Layer::ALL.into_iter().any(|layer| is_narrowed(&old.endpoint, &new.endpoint, layer))
+        || waypoints.into_iter().any(|passed| {
+            let [old, new] = [old, new].map(|pod| waypoint::at(passed, &pod.endpoint));
+            is_narrowed(&old, &new, Layer::Mesh)
+        })
+}
+
+/// Whether a rule's peer may allow less for the pods of a namespace once it has its new labels.
+fn may_lose_namespace((action, peer): (Action, &Peer), [old, new]: &[Endpoint; 2]) -> bool {
+    let selects = |set: &PodSet| {
+        let all = PodSet { pods: Selector::default(), namespaces: set.namespaces.clone() };
+        [old, new].map(|pod| pod.as_pod().is_some_and(|pod| all.contains(pod.selectable())))
+    };
+    let differs = |set| matches!(selects(set), [true, false] | [false, true]);
+    match (action, peer) {
+        (Action::Accept, Peer::Pods(set)) => selects(set) == [true, false],
+        (Action::Deny, Peer::Pods(set)) => selects(set) == [false, true],
+        (_, Peer::Pods(set)) => differs(set),
+        _ => peer.conditions().any(|leaf| match leaf {
+            Condition::Pods(set) => differs(set),
+            _ => leaf.evaluate(old) != leaf.evaluate(new),
+        }),
+    }
 }

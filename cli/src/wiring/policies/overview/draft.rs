@@ -3,17 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use netenf_analysis::suggestion::similar_names;
 use netenf_api::Mode;
 use netenf_learn::Timestamp;
-use netenf_objects::Object;
 use netenf_objects::index::is_written_by_us;
 use netenf_objects::object::{Diagnostic, PolicyDocument};
-use netenf_policy::PolicyObject;
+use netenf_objects::{Index, Object};
+use netenf_policy::{Endpoint, PodEndpoint, PolicyObject};
 use serde_json::Value;
 
-use super::Inventory;
+use super::{Inventory, repeated};
 use crate::error::CommandError;
 use crate::wiring::cluster_state::ClusterObjects;
 use crate::wiring::declared::Declarations;
@@ -53,6 +54,8 @@ pub(crate) struct Drafted {
     pub(crate) objects: BTreeSet<PolicyObject>,
     /// Those of Cilium with a new or changed rule that requires mutual authentication.
     pub(crate) authenticating: Vec<PolicyObject>,
+    /// A pod of each namespace whose labels it changes, before and after.
+    pub(crate) relabeled: Vec<[Endpoint; 2]>,
     /// Whether one of its policies is not evaluated as it is written.
     pub(crate) has_fault: bool,
 }
@@ -91,10 +94,13 @@ impl Inventory {
             }
             changed.insert(wanted);
         }
+        let old_pods = namespace_pods(self.files.keys(), index);
         let mut objects = ClusterObjects::default();
         objects.index = std::mem::take(index);
         objects.declarations = Some(Declarations::new(namespace));
+        objects.origins = Some(Vec::new());
         objects.read(&draft.draft, "--draft", namespace)?;
+        self.notes.extend(repeated(objects.origins.iter().flatten()));
         if objects.declarations.as_ref().is_some_and(Declarations::has_workloads_or_services) {
             let text = "left out: the connections that the draft's own workloads declare, and its changes of Services and container ports; derive --against compares those";
             self.notes.push(text.to_owned());
@@ -136,8 +142,27 @@ impl Inventory {
         let has_fault = sources.diagnostics.iter().any(is_of_draft);
         sources.policies.append(&mut objects.policies);
         *index = objects.index;
-        Ok(Drafted { objects: &given | &changed, changed, authenticating, has_fault })
+        for (_, pod) in &mut self.declared.operands {
+            pod.namespace_labels = index.pod_in(&pod.namespace).namespace_labels;
+        }
+        let drafted = objects.origins.iter().flatten().map(|(object, _)| object);
+        let relabeled = namespace_pods(drafted, index).into_iter().filter_map(|(name, new)| {
+            let old =
+                old_pods.get(&name).cloned().unwrap_or_else(|| Index::default().pod_in(&name));
+            (old != new).then(|| [old, new].map(Endpoint::Pod))
+        });
+        let relabeled = relabeled.collect();
+        Ok(Drafted { objects: &given | &changed, changed, authenticating, relabeled, has_fault })
     }
+}
+
+/// A pod without labels in each of the Namespaces among `objects`.
+fn namespace_pods<'a>(
+    objects: impl Iterator<Item = &'a PolicyObject>,
+    index: &Index,
+) -> BTreeMap<Arc<str>, PodEndpoint> {
+    let namespaces = objects.filter(|object| &*object.kind == "Namespace");
+    namespaces.map(|object| (object.name.clone(), index.pod_in(&object.name))).collect()
 }
 
 /// A policy that is kept as a document, with the fields that hold its rules.
