@@ -1,6 +1,7 @@
 //! The section `overview`: audits and maps a cluster of 2,000 workloads, and one of ten times that.
 
 use std::fs;
+use std::process::Command;
 
 use anyhow::Context as _;
 use netenf_testkit::benchmark::{at_most, grouped, median, runs, scaled, table, targets};
@@ -26,7 +27,13 @@ struct Figures {
 
 pub(super) fn run(setup: &Setup) -> anyhow::Result<String> {
     let sizes = [scaled(WORKLOADS), 10 * scaled(WORKLOADS)];
-    let (small, large) = (measure_cluster(setup, sizes[0])?, measure_cluster(setup, sizes[1])?);
+    let mut commands = prepare(setup, sizes[0])?;
+    commands.extend(prepare(setup, sizes[1])?);
+    // The sizes alternate, so a change in the machine's speed does not count as growth.
+    let mut small = measure::in_turn(RUNS, &commands)?;
+    let large = small.split_off(VERBS.len());
+    let (small, large) =
+        (measure_page(setup, sizes[0], small)?, measure_page(setup, sizes[1], large)?);
     let (mut rows, mut pages) = (Vec::new(), Vec::new());
     for (workloads, figures) in sizes.into_iter().zip([&small, &large]) {
         let size = format!("{} | {}", grouped(workloads), grouped(workloads * EDGES_PER_WORKLOAD));
@@ -52,17 +59,25 @@ pub(super) fn run(setup: &Setup) -> anyhow::Result<String> {
         + &targets(limits))
 }
 
-fn measure_cluster(setup: &Setup, workloads: usize) -> anyhow::Result<Figures> {
-    fs::write(setup.work.join("state.json"), with_policies::objects(workloads))?;
+/// Writes a cluster and its folder, and returns the command of each of the [`VERBS`].
+fn prepare(setup: &Setup, workloads: usize) -> anyhow::Result<Vec<Command>> {
+    let state = format!("state-{workloads}.json");
+    fs::write(setup.work.join(&state), with_policies::objects(workloads))?;
     fs::write(setup.work.join("flows.jsonl"), with_policies::flows(workloads))?;
-    let input = format!("--cluster-state state.json --dir folder-{workloads}");
+    let input = format!("--cluster-state {state} --dir folder-{workloads}");
     output(&mut setup.plugin(&format!("learn --input-file flows.jsonl {input}")))?;
-    let commands = [
+    Ok(vec![
         setup.plugin(&format!("audit {input}")),
-        setup.plugin(&format!("map {input} --output-file map.html")),
-    ];
-    let measured = measure::in_turn(RUNS, &commands)?;
-    let page = setup.work.join("map.html");
+        setup.plugin(&format!("map {input} --output-file map-{workloads}.html")),
+    ])
+}
+
+fn measure_page(
+    setup: &Setup,
+    workloads: usize,
+    measured: Vec<Measurement>,
+) -> anyhow::Result<Figures> {
+    let page = setup.work.join(format!("map-{workloads}.html"));
     let mut browser = Browser::start().context("Chromium is missing: apt-get install chromium")?;
     let drawn = median((0..runs(RUNS)).map(|_| browser.open(&page)));
     Ok(Figures { runs: measured, size: measure::megabytes(fs::metadata(page)?.len()), drawn })
