@@ -13,7 +13,7 @@ PURE := netenf-policy netenf-api netenf-learn netenf-objects netenf-proposals ne
 LOCAL_CLUSTER := $${CARGO_TARGET_DIR:-target}/debug/local-cluster
 BENCH := $${CARGO_TARGET_DIR:-target}/debug/xtask bench
 
-RELEASE ?= 42a0bf9a
+RELEASE ?= 02cbc483
 
 HOST = $(shell rustc --print host-tuple)
 CA_BUNDLE ?= $(firstword $(wildcard /etc/pki/tls/certs/ca-bundle.crt) /etc/ssl/certs/ca-certificates.crt)
@@ -140,10 +140,11 @@ test-vm: deps ## The enforcer on Debian's kernel in an emulated machine, as root
 test-oldest: deps ## The chart and the whole workflow on the oldest supported Kubernetes, as root; not part of `make test`
 	@CI=1 NETENF_TEST_VERSIONS=oldest tests/run.sh oldest
 
-test-upgrade: deps ## The node agent of RELEASE, built from the history, with today's controller, as root; not part of `make test`
+test-upgrade: deps ## The node agent of RELEASE, built from the history, with today's controller and enforcer, as root; not part of `make test`
 	release=$$(tests/compat/build-release.sh $(RELEASE)); \
 	  $(CARGO) build --locked $(ALL) --bins --test kernel; \
-	  CI=1 NETENF_TEST_RELEASE=$$release $(CARGO) test --locked $(ALL) --bins --test kernel -- reporting::
+	  CI=1 NETENF_TEST_RELEASE=$$release $(CARGO) test --locked $(ALL) --bins --test kernel -- --include-ignored \
+	    reporting:: $(if $(wildcard tests/compat/$(RELEASE)/enforcer),upgrade::open_connections)
 
 test-image: deps image ## The tests of the Helm chart and the local cluster with the image of a release; not part of `make test`
 	$(CARGO) build --locked $(ALL) --bins --test chart

@@ -2,6 +2,7 @@
 
 use std::process::Command;
 
+use rstest::rstest;
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
@@ -10,9 +11,6 @@ use crate::{documents, items, read, repository, run, text, write};
 
 /// What the release before the chart installed and stored.
 const EARLIER: &str = "tests/compat/8909e62/cluster";
-
-/// The first release with a chart.
-const RELEASED: &str = "tests/compat/42a0bf9a";
 
 #[test]
 fn a_release_can_change_its_provider_collector_and_replicas() {
@@ -95,12 +93,20 @@ fn objects_survive_an_upgrade_an_uninstall_and_a_new_install() {
 }
 
 /// An upgrade that changes an immutable field, such as the selector of the node agents, fails.
-#[test]
-fn the_released_chart_is_upgraded_with_its_objects_and_certificates() {
+#[rstest]
+#[case::without_tokens("42a0bf9a", false)]
+#[case::with_tokens("02cbc483", true)]
+fn a_released_chart_is_upgraded_with_its_objects_and_certificates(
+    #[case] release: &str,
+    #[case] has_tokens: bool,
+) {
     let cluster = Cluster::start();
     let values = "controller.provider.name=node controller.replicas=2";
-    cluster.install_from(&format!("{RELEASED}/network-enforcer-0.1.0.tgz"), values).unwrap();
-    let files = ["objects", "revisions"].map(|name| format!("{RELEASED}/cluster/{name}.yaml"));
+    cluster
+        .install_from(&format!("tests/compat/{release}/network-enforcer-0.1.0.tgz"), values)
+        .unwrap();
+    let files =
+        ["objects", "revisions"].map(|name| format!("tests/compat/{release}/cluster/{name}.yaml"));
     let before = create_objects(&cluster, &[&files[0], &files[1]], 19);
     let kept = || {
         let keys = "secrets --field-selector=type=kubernetes.io/tls -o=jsonpath={..data}";
@@ -122,16 +128,16 @@ fn the_released_chart_is_upgraded_with_its_objects_and_certificates() {
             .kubectl("get -n=netenf configmaps,deployments -o=json")
             .contains("node-agent-account")
     };
-    assert!(!requires_token(), "the running node agents have none");
+    assert_eq!(requires_token(), has_tokens, "only if the running node agents have one");
     cluster.install(values).unwrap();
     assert!(requires_token());
     cluster.install(&format!("{values} nodeAgent.requireToken=false")).unwrap();
     assert!(!requires_token());
 }
 
-#[test]
-fn all_values_of_the_released_chart_are_accepted() {
-    let chart = format!("{RELEASED}/network-enforcer-0.1.0.tgz");
+#[rstest]
+fn all_values_of_a_released_chart_are_accepted(#[values("42a0bf9a", "02cbc483")] release: &str) {
+    let chart = format!("tests/compat/{release}/network-enforcer-0.1.0.tgz");
     let mut show = Command::new(&*helm::HELM);
     let defaults = run(show.args(["show", "values", &chart]).current_dir(repository())).unwrap();
     let file = tempfile::NamedTempFile::new().unwrap();

@@ -13,6 +13,7 @@ use crate::feed::Feed;
 use crate::kubectl::Kubectl;
 use crate::repository;
 
+mod companion;
 mod programs;
 mod record;
 mod revisions;
@@ -69,7 +70,7 @@ enum Setup {
 
 #[rstest]
 fn the_agent_continues_after_a_release(
-    #[values("8909e62", "42a0bf9a")] release: &str,
+    #[values("8909e62", "42a0bf9a", "02cbc483")] release: &str,
     #[values(Setup::NewCluster, Setup::Update)] setup: Setup,
 ) {
     let (definitions, rights) = match setup {

@@ -13,12 +13,12 @@ use crate::kubectl::Kubectl;
 use crate::new_plane;
 use crate::objects::{policy, proposal};
 
-const NAME: &str = "deployment-web-egress";
-const POLICY: &str = "wnp/deployment-web-egress";
-const NATIVE: &str = "networkpolicy/deployment-web-egress";
-const COMPANION: &str = "ciliumnetworkpolicy/deployment-web-egress";
+pub(crate) const NAME: &str = "deployment-web-egress";
+pub(crate) const POLICY: &str = "wnp/deployment-web-egress";
+pub(crate) const NATIVE: &str = "networkpolicy/deployment-web-egress";
+pub(crate) const COMPANION: &str = "ciliumnetworkpolicy/deployment-web-egress";
 
-fn with_rules(mut object: Value) -> Value {
+pub(crate) fn with_rules(mut object: Value) -> Value {
     let remote = json!({"cluster": "east", "namespace": "data", "podSelector": {"matchLabels": {"app": "db"}}});
     let peers = [
         json!({"entity": "ApiServer"}),

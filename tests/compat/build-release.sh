@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Usage: build-release.sh COMMIT
 #
-# Builds the plugin and the agent of a release from the history, and prints the folder for NETENF_TEST_RELEASE.
+# Builds the plugin and the agent of a release from the history, and prints the folder for NETENF_TEST_RELEASE. The
+# programs are in its folder `bin`. They are optimized as that release was, so benchmarks can compare with them.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 if ! commit=$(git rev-parse --quiet --verify "$1^{commit}"); then
@@ -18,5 +19,11 @@ if [[ ! -d $folder ]]; then
   mv -T "$part" "$folder"
 fi
 cd "$folder"
-cargo build --locked --target-dir target -p kubectl-netenf -p netenf-agent >&2
+for program in kubectl-netenf netenf-agent; do
+  [[ ! -x bin/$program ]] || continue
+  cargo build --locked --release --target-dir target -p $program >&2
+  mkdir -p bin
+  mv target/release/$program bin
+done
+rm -rf target
 pwd

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use netenf_testkit::background::Background;
@@ -20,10 +21,19 @@ pub(crate) fn start(host: &Namespace, capabilities: &str, flags: &str) -> Backgr
 
 /// The command that [`start`] runs.
 pub(crate) fn command(capabilities: &str, flags: &str) -> Command {
+    command_of(&program(), capabilities, flags)
+}
+
+/// The agent of `NETENF_TEST_RELEASE`, or else today's.
+pub(crate) fn program() -> PathBuf {
     let released = Release::from_environment().map(|release| release.program("netenf-agent"));
+    released.unwrap_or_else(|| workspace_program("netenf-agent"))
+}
+
+/// Like [`command`], for the agent at this path.
+pub(crate) fn command_of(program: &Path, capabilities: &str, flags: &str) -> Command {
     let mut command = Command::new("setpriv");
-    command.args(["--inh-caps=-all", &format!("--bounding-set=-all,{capabilities}")]);
-    command.arg(released.unwrap_or_else(|| workspace_program("netenf-agent")));
+    command.args(["--inh-caps=-all", &format!("--bounding-set=-all,{capabilities}")]).arg(program);
     command.args(["node", "--node-name=node-1"]).args(flags.split_whitespace());
     command
 }

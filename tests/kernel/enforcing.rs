@@ -12,4 +12,5 @@ mod open_connections;
 mod pods;
 mod policies;
 mod scale_benchmark;
+mod upgrade;
 mod virtual_machine;

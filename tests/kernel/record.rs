@@ -15,7 +15,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use crate::agent::{self, Recorder};
 use crate::dns::answer;
-use crate::namespace::exchange;
+use crate::namespace::{Namespace, exchange};
 use crate::node::{Node, SERVICE};
 use crate::wait;
 
@@ -23,7 +23,7 @@ const FLAGS: &str = "--report-interval=500ms --dns-servers=10.96.0.10";
 
 /// Acknowledges all reports, and keeps each one after its length.
 #[derive(Clone, Default)]
-struct Reports(Arc<Mutex<Vec<u8>>>);
+pub(crate) struct Reports(Arc<Mutex<Vec<u8>>>);
 
 #[test]
 #[ignore = "writes the files of a new release"]
@@ -38,16 +38,7 @@ fn record_a_release() {
     let _open_before = web.connect("10.244.0.3:5432").unwrap();
 
     let (runtime, reports) = (Runtime::new().unwrap(), Reports::default());
-    let incoming = host.enter(|| {
-        let _runtime = runtime.enter();
-        TcpIncoming::bind(([127, 0, 0, 1], 0).into()).unwrap()
-    });
-    let endpoint = incoming.local_addr().unwrap();
-    let service = NodeFlowsServer::new(reports.clone());
-    runtime.spawn(Server::builder().serve_with_incoming(service, incoming));
-    let flags = format!(
-        "{FLAGS} --provider-endpoint={endpoint} --provider-tls-mode=insecure --report-delay=1ms"
-    );
+    let flags = reports.serve(&host, &runtime);
     let reporter = agent::start(&host, "+net_admin,+net_raw", &flags);
     reporter.expect("observing connections");
     let recorder = Recorder::start(&host, FLAGS);
@@ -63,7 +54,27 @@ fn record_a_release() {
     reporter.stop(Signal::TERM);
     fs::create_dir_all(&folder).unwrap();
     fs::write(folder.join("flows.jsonl"), recorder.stop().text()).unwrap();
-    fs::write(folder.join("reports.bin"), &*reports.0.lock().unwrap()).unwrap();
+    fs::write(folder.join("reports.bin"), reports.bytes()).unwrap();
+}
+
+impl Reports {
+    /// Listens in the node's namespace, and returns the flags with which an agent reports to it.
+    pub(crate) fn serve(&self, host: &Namespace, runtime: &Runtime) -> String {
+        let incoming = host.enter(|| {
+            let _runtime = runtime.enter();
+            TcpIncoming::bind(([127, 0, 0, 1], 0).into()).unwrap()
+        });
+        let endpoint = incoming.local_addr().unwrap();
+        let service = NodeFlowsServer::new(self.clone());
+        runtime.spawn(Server::builder().serve_with_incoming(service, incoming));
+        format!(
+            "{FLAGS} --provider-endpoint={endpoint} --provider-tls-mode=insecure --report-delay=1ms"
+        )
+    }
+
+    pub(crate) fn bytes(&self) -> Vec<u8> {
+        self.0.lock().unwrap().clone()
+    }
 }
 
 #[tonic::async_trait]

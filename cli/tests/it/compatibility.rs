@@ -65,6 +65,7 @@ fn with_files_of(release: &str) -> Environment {
 #[rstest]
 #[case("8909e62", &INTENDED)]
 #[case("42a0bf9a", &[CORRECTED, LAST_USE])]
+#[case("02cbc483", &[])]
 fn a_released_folder_and_its_commands_still_work(#[case] release: &str, #[case] intended: &[&str]) {
     let environment = with_files_of(release);
     let commands = environment.read("commands.txt");
@@ -83,7 +84,10 @@ fn a_released_folder_and_its_commands_still_work(#[case] release: &str, #[case] 
         let is_own =
             |path: &PathBuf| path.file_name().unwrap().to_string_lossy().starts_with(&prefix);
         let Some(path) = expected.find(is_own) else { continue };
-        let old = documents(&path, &std::fs::read_to_string(&path).unwrap());
+        // SARIF has the version of the program.
+        let version = concat!('"', env!("CARGO_PKG_VERSION"), '"');
+        let old = std::fs::read_to_string(&path).unwrap().replace("\"0.1.0\"", version);
+        let old = documents(&path, &old);
         let new = documents(&path, &run.stdout);
         let found = missing_values(&old.into(), &new.into(), &["message", "hint"]);
         changed.extend(found.into_iter().map(|change| format!("{arguments}: {change}")));
@@ -94,9 +98,11 @@ fn a_released_folder_and_its_commands_still_work(#[case] release: &str, #[case] 
 }
 
 /// The name of the file of decisions is part of the format: it is a hash of the folder's path.
-#[test]
-fn pending_decisions_of_a_released_review_are_written() {
-    let environment = with_files_of("42a0bf9a");
+#[rstest]
+fn pending_decisions_of_a_released_review_are_written(
+    #[values("42a0bf9a", "02cbc483")] release: &str,
+) {
+    let environment = with_files_of(release);
     let folder = environment.path("policies").canonicalize().unwrap();
     let hash = Sha256::digest(folder.to_str().unwrap());
     let hash: String = hash[..8].iter().map(|byte| format!("{byte:02x}")).collect();
@@ -116,7 +122,7 @@ fn pending_decisions_of_a_released_review_are_written() {
 /// Programs for the release fail on a value that their enums do not contain, so none may be added.
 #[rstest]
 fn custom_resources_keep_the_fields_and_values_of_a_release(
-    #[values("8909e62", "42a0bf9a")] release: &str,
+    #[values("8909e62", "42a0bf9a", "02cbc483")] release: &str,
 ) {
     for entry in recorded(release).join("cluster/crds").read_dir().unwrap() {
         let file = &entry.unwrap().file_name();

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-/// The checkout of a release with its debug build, in a folder that is named like its commit.
+/// The checkout of a release with its programs, in a folder that is named like its commit.
 pub struct Release {
     /// The root folder.
     pub checkout: PathBuf,
@@ -18,7 +18,7 @@ impl Release {
 
     /// The path of one of its programs.
     pub fn program(&self, name: &str) -> PathBuf {
-        self.checkout.join("target/debug").join(name)
+        self.checkout.join("bin").join(name)
     }
 
     /// Its folder in `tests/compat`.

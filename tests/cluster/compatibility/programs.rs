@@ -4,6 +4,7 @@ use std::process::Command;
 
 use netenf_testkit::binary::example_program;
 use netenf_testkit::command::run;
+use netenf_testkit::compatibility::missing_values;
 use netenf_testkit::control_plane::ControlPlane;
 use netenf_testkit::pki::Pki;
 use serde_json::{Value, json};
@@ -28,12 +29,7 @@ fn a_program_for_the_first_release_works() {
 fn the_reports_of_a_released_node_agent_give_rules() {
     let (plane, pki) = (plane(), Pki::create().unwrap());
     let kubectl = Kubectl::new(plane.admin(), "default");
-    for (name, number) in [("web", 2), ("db", 3), ("dns", 4)] {
-        kubectl.run(&format!("run {name} --image={name}"));
-        let (ipv4, ipv6) = (format!("10.244.0.{number}"), format!("fd00:244::{number}"));
-        let status = json!({"podIP": ipv4, "podIPs": [{"ip": ipv4}, {"ip": ipv6}]});
-        kubectl.patch_status(&format!("pod/{name}"), &json!({"status": status}));
-    }
+    create_pods(&kubectl);
     let certificates = format!("--provider-tls-cert-dir={}", pki.server().display());
     let agent = start_agent(&plane, &[&certificates, "--learning-subjects=all"]);
     run(program(&plane, &agent, "42a0bf9a").arg(pki.client())).unwrap();
@@ -52,6 +48,31 @@ fn the_reports_of_a_released_node_agent_give_rules() {
             "u.test 443/TCP x1 External",
         ]
     );
+}
+
+#[test]
+fn the_denials_of_a_released_enforcer_give_violations() {
+    let plane = plane();
+    let shop = Kubectl::in_new_namespace(plane.admin(), "shop");
+    create_pods(&shop);
+    let agent = start_agent(&plane, &["--provider-tls-mode=insecure"]);
+    run(&mut program(&plane, &agent, "02cbc483")).unwrap();
+    agent.stop();
+
+    let violations = shop.get("wnp/db").unwrap()["status"]["violations"].take();
+    let expected = json!([{"source": {"name": "dns"}, "dstPort": 8080, "action": "protect"}]);
+    assert_eq!(missing_values(&expected, &violations, &[]), [""; 0]);
+}
+
+/// Creates the pods of the network namespaces in which the reports were recorded.
+fn create_pods(kubectl: &Kubectl<'_>) {
+    kubectl.run("wait --for=create serviceaccount/default");
+    for (name, number) in [("web", 2), ("db", 3), ("dns", 4)] {
+        kubectl.run(&format!("run {name} --image={name} --labels=app={name}"));
+        let (ipv4, ipv6) = (format!("10.244.0.{number}"), format!("fd00:244::{number}"));
+        let status = json!({"podIP": ipv4, "podIPs": [{"ip": ipv4}, {"ip": ipv6}]});
+        kubectl.patch_status(&format!("pod/{name}"), &json!({"status": status}));
+    }
 }
 
 fn start_agent(plane: &ControlPlane, arguments: &[&str]) -> Agent {

@@ -3,14 +3,13 @@
 use netenf_testkit::background::Background;
 use netenf_testkit::command::run;
 use netenf_testkit::compatibility::missing_values;
+use rstest::rstest;
 use serde_json::Value;
 
 use super::{changes, load, saved};
 use crate::agent::{Agent, account};
 use crate::kubectl::Kubectl;
 use crate::plane;
-
-const RELEASE: &str = "42a0bf9a";
 
 pub(super) const NAMESPACE: &str = "stock";
 
@@ -20,17 +19,17 @@ pub(super) const WAITING: &str = "deployment-web-egress";
 /// The policy whose time limit ended after the agent of the release stopped.
 pub(super) const EXPIRED: &str = "deployment-db-ingress";
 
-#[test]
-fn time_limits_hold_and_revisions_can_be_restored() {
+#[rstest]
+fn time_limits_hold_and_revisions_can_be_restored(#[values("42a0bf9a", "02cbc483")] release: &str) {
     let plane = plane();
     let (admin, account) = (plane.admin(), account(&plane));
     let stock = Kubectl::in_new_namespace(admin, NAMESPACE);
-    let objects = load(admin, &saved(RELEASE, "revisions.yaml"));
+    let objects = load(admin, &saved(release, "revisions.yaml"));
     assert_eq!(changes(admin, &objects, &[]), [""; 0], "the API server keeps all fields");
     let plugin = |words: &str| admin.plugin(&format!("{words} -n {NAMESPACE}"));
     let history = run(&mut plugin(&format!("history {WAITING} -o json"))).unwrap();
     let [old, new] =
-        [saved(RELEASE, "history.json"), history].map(|text| text.parse::<Value>().unwrap());
+        [saved(release, "history.json"), history].map(|text| text.parse::<Value>().unwrap());
     assert_eq!(missing_values(&old, &new, &[]), [""; 0]);
 
     let policy = |name| stock.get(&format!("wnp/{name}")).unwrap();

@@ -2,6 +2,7 @@
 
 use std::io::{self, Read as _, Write as _};
 use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::path::Path;
 use std::sync::Mutex;
 use std::{env, fs, thread};
 
@@ -161,12 +162,22 @@ impl Cluster {
 
     /// Starts an agent, and does not wait for it.
     pub(super) fn spawn_agent(&self, capabilities: &str, flags: &str) -> Agent<'_> {
+        self.spawn_program(&agent::program(), capabilities, flags)
+    }
+
+    /// Like [`Self::spawn_agent`], for the agent at this path.
+    pub(super) fn spawn_program(
+        &self,
+        program: &Path,
+        capabilities: &str,
+        flags: &str,
+    ) -> Agent<'_> {
         let log = if flags.contains("--log") { "" } else { "--log-level=info,netenf_node=debug" };
         let flags = format!(
             "--enforce --metrics-bind-address=127.0.0.1:0 --health-probe-bind-address=127.0.0.1:0 \
              {log} {flags}"
         );
-        let mut command = agent::command(capabilities, &flags);
+        let mut command = agent::command_of(program, capabilities, &flags);
         command.env("KUBECONFIG", self.admin.kubeconfig());
         Agent {
             process: self.node.host.enter(|| Background::start(command)),
