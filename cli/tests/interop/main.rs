@@ -54,10 +54,10 @@ fn ztunnel() -> Vec<String> {
     recording("cli/tests/testdata/ztunnel/flows.jsonl", "cli/tests/testdata/ztunnel/state.yaml")
 }
 
-/// The arguments of `learn` for a recording of the shared corpora, if these are available.
-fn corpus(flows: &str) -> Option<Vec<String>> {
-    let path = netenf_testkit::shared()?.join("corpora/flows").join(flows);
-    Some(vec!["--input-file".into(), path.to_str().unwrap().to_owned()])
+/// The arguments of `learn` for a recording that a real server made.
+fn sample(flows: &str) -> Vec<String> {
+    let path = root().join("crates/flows/tests/testdata").join(flows);
+    vec!["--input-file".into(), path.to_str().unwrap().to_owned()]
 }
 
 fn learned(recording: &[String], more: &[&str]) -> Folder {
@@ -123,14 +123,14 @@ fn accepts_the_demo_with_addresses_and_all_kinds() {
 
 #[test]
 fn accepts_policies_from_goldmane() {
-    let Some(recording) = corpus("goldmane.jsonl") else { return };
+    let recording = sample("goldmane.jsonl");
     assert_accepted_at_every_step(&recording, &[]);
     assert_accepted_at_every_step(&recording, &["--external", "addresses", "--subjects", "all"]);
 }
 
 #[test]
 fn accepts_policies_from_hubble() {
-    let Some(recording) = corpus("hubble-genuine.jsonl") else { return };
+    let recording = sample("hubble.jsonl");
     assert_accepted_at_every_step(&recording, &[]);
     assert_accepted_at_every_step(&recording, &["--external", "addresses", "--subjects", "all"]);
 }

@@ -42,7 +42,7 @@ pub(crate) fn update(old: &str, documents: &str) -> Validation {
 fn validate(documents: &str, old: Option<&Path>) -> Validation {
     let mut command = Command::new(peer_program("kube-validate"));
     command.arg("-crds").arg(definitions());
-    if documents.contains("AuthorizationPolicy") {
+    if documents.contains("security.istio.io/") {
         command.arg("-crds").arg(istio_definition().expect("the test checks this first"));
     }
     if documents.contains("apiVersion: cilium.io/") {

@@ -235,8 +235,8 @@ fn a_kustomization_that_only_lists_its_files_is_a_folder() {
 #[case::unrendered("gitops")]
 #[case::closed_port_before_unknown_hosts("warning-order")]
 fn the_gravest_finding_is_first_and_repeats_are_merged(#[case] case: &str) {
-    let Some(shared) = netenf_testkit::shared() else { return };
-    let manifests = std::fs::read(shared.join(format!("reports/derive/{case}.yaml"))).unwrap();
+    let manifests =
+        std::fs::read(netenf_testkit::testdata(&format!("derive/{case}.yaml"))).unwrap();
     let command = "derive -f - --enforcer calico --form";
     let environment = Environment::new();
     let native = environment.run_with_input(&format!("{command} native"), &manifests);

@@ -54,6 +54,17 @@ impl Environment {
         environment
     }
 
+    /// Creates the same folder, and adds the files of a folder in `tests/testdata`.
+    pub(crate) fn with_testdata(folder: &str) -> Self {
+        let environment = Self::new();
+        for entry in netenf_testkit::testdata(folder).read_dir().unwrap() {
+            let path = entry.unwrap().path();
+            let name = path.file_name().unwrap().to_str().unwrap();
+            environment.write(name, fs::read(&path).unwrap());
+        }
+        environment
+    }
+
     /// The path of a file in the working directory of commands; `.` is the directory itself.
     pub(crate) fn path(&self, name: &str) -> PathBuf {
         let work = self.temp.path().join("work");

@@ -1,23 +1,13 @@
-//! Recordings and cluster states that were written after public reports (`reports/learn` of the
-//! shared test data), each with the right result.
+//! Recordings and cluster states that were written after public reports (`tests/testdata/learn`),
+//! each with the right result.
 
 use crate::environment::Environment;
 
 /// A folder in which `NAME.jsonl` was learned with `flags`; `None` if the files are missing.
-fn learn(name: &str, flags: &str) -> Option<Environment> {
-    let environment = with_reports()?;
+fn learn(name: &str, flags: &str) -> Environment {
+    let environment = Environment::with_testdata("learn");
     environment.run_ok(format!("learn --input-file {name}.jsonl --dir policies {flags}").trim());
-    Some(environment)
-}
-
-fn with_reports() -> Option<Environment> {
-    let environment = Environment::new();
-    for entry in netenf_testkit::shared()?.join("reports/learn").read_dir().unwrap() {
-        let path = entry.unwrap().path();
-        let name = path.file_name().unwrap().to_str().unwrap();
-        environment.write(name, std::fs::read(&path).unwrap());
-    }
-    Some(environment)
+    environment
 }
 
 #[track_caller]
@@ -31,7 +21,7 @@ fn assert_output(environment: &Environment, words: &str, parts: &[&str]) -> Stri
 #[test]
 fn the_next_revision_of_knative_stays_allowed() {
     for flags in ["--cluster-state knative.yaml", ""] {
-        let Some(environment) = learn("knative", flags) else { return };
+        let environment = learn("knative", flags);
         let check = "check --from shop/deployment/hello-00002-deployment --to shop/sts/db:5432 \
                      --cluster-state knative-next.yaml --assume-protect";
         assert_output(&environment, check, &["exit 0", "allowed"]);
@@ -43,7 +33,7 @@ fn the_next_revision_of_knative_stays_allowed() {
 #[test]
 fn the_tasks_of_a_restarted_airflow_stay_allowed() {
     for flags in ["--cluster-state airflow-live.yaml", "--cluster-state airflow.yaml", ""] {
-        let Some(environment) = learn("airflow", flags) else { return };
+        let environment = learn("airflow", flags);
         let check = "check --from shop/pod/orders-load-h4t6b5nc --to shop/sts/db:5432 \
                      --cluster-state airflow-next.yaml --assume-protect";
         assert_output(&environment, check, &["exit 0", "allowed"]);
@@ -55,19 +45,17 @@ fn the_tasks_of_a_restarted_airflow_stay_allowed() {
 #[test]
 fn pods_that_are_gone_give_the_same_rule_as_without_objects() {
     let spec = |flags| {
-        let list = learn("airflow", flags)?.run_ok("get shop/sts/db -o json --dir policies");
-        Some(list.parse::<serde_json::Value>().unwrap()["items"][0]["spec"].take())
+        let list = learn("airflow", flags).run_ok("get shop/sts/db -o json --dir policies");
+        list.parse::<serde_json::Value>().unwrap()["items"][0]["spec"].take()
     };
-    let Some(expected) = spec("") else { return };
+    let expected = spec("");
     assert_eq!(expected["kubernetes"]["ingress"].as_array().unwrap().len(), 1);
-    assert_eq!(spec("--cluster-state airflow.yaml"), Some(expected));
+    assert_eq!(spec("--cluster-state airflow.yaml"), expected);
 }
 
 #[test]
 fn the_pod_identity_agent_is_on_the_node() {
-    let Some(environment) = learn("pod-identity", "--cluster-state pod-identity.yaml") else {
-        return;
-    };
+    let environment = learn("pod-identity", "--cluster-state pod-identity.yaml");
     let parts = ["node/169.254.170.23", "allow it by an extended rule"];
     let diff = assert_output(&environment, "diff -A", &parts);
     assert!(!diff.contains("LinkLocal"), "{diff}");
@@ -86,7 +74,7 @@ fn the_pod_identity_agent_is_on_the_node() {
 
 #[test]
 fn random_ports_get_a_range_and_are_not_stable() {
-    let Some(environment) = learn("executors", "--cluster-state executors.yaml") else { return };
+    let environment = learn("executors", "--cluster-state executors.yaml");
     let get = "get shop/sts/worker -o yaml";
     assert_output(&environment, get, &["reason: EphemeralPorts", "port: 32768 endPort: 60999"]);
     assert_output(&environment, "diff -A", &["32768-60999"]);
@@ -101,16 +89,16 @@ fn random_ports_get_a_range_and_are_not_stable() {
 
 #[test]
 fn the_deployments_of_an_operator_are_workloads() {
-    let names = |flags| Some(learn("operator", flags)?.run_ok("get -A -o name --dir policies"));
-    let Some(without_objects) = names("") else { return };
-    let with_objects = names("--cluster-state operator.yaml").unwrap();
+    let names = |flags| learn("operator", flags).run_ok("get -A -o name --dir policies");
+    let without_objects = names("");
+    let with_objects = names("--cluster-state operator.yaml");
     assert_eq!(without_objects.lines().count(), 5);
     assert!(without_objects.lines().all(|name| with_objects.contains(name)), "{with_objects}");
 }
 
 #[test]
 fn the_gateway_of_cilium_is_no_node() {
-    let Some(environment) = learn("gateway", "--cluster-state gateway.yaml") else { return };
+    let environment = learn("gateway", "--cluster-state gateway.yaml");
     let diff =
         assert_output(&environment, "diff -A", &["entity/ingress", "allow it by an extended rule"]);
     assert!(!diff.contains("remote-node"), "{diff}");
@@ -125,7 +113,7 @@ fn the_gateway_of_cilium_is_no_node() {
 #[test]
 fn executors_are_not_named_like_their_driver() {
     for flags in ["--cluster-state spark.yaml --subjects all", "--subjects all"] {
-        let Some(environment) = learn("spark", flags) else { return };
+        let environment = learn("spark", flags);
         let executors = "get shop/childpods/etl-driver --direction egress -o yaml";
         assert_output(
             &environment,
@@ -139,7 +127,7 @@ fn executors_are_not_named_like_their_driver() {
 
 #[test]
 fn check_knows_the_port_of_linkerd() {
-    let Some(environment) = with_reports() else { return };
+    let environment = Environment::with_testdata("learn");
     let run = environment
         .run("check --from shop/deploy/web --to shop/sts/redis:6379 --cluster-state linkerd.yaml");
     assert!(run.to_string().contains("port 4143 of its proxy, which is denied"), "{run}");

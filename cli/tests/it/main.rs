@@ -54,6 +54,6 @@ mod progress;
 mod promote;
 mod recording;
 mod review;
-mod shared_inputs;
+mod small_inputs;
 mod status;
 mod violations;

@@ -1,31 +1,19 @@
 //! The preflight compares the recording with the cluster as it is now. The inputs are
-//! `reports/learn` of the shared test data.
+//! in `tests/testdata/learn`.
 
 use crate::environment::{Environment, Run};
 
 const PROTECT: &str =
     "promote --all --protect --dry-run --min-window 0s --quiet-period 0s --dir policies";
 
-/// A folder with the shared inputs; `None` if they are missing.
-fn inputs() -> Option<Environment> {
-    let folder = netenf_testkit::shared()?.join("reports/learn");
-    let environment = Environment::new();
-    for entry in std::fs::read_dir(folder).unwrap() {
-        let path = entry.unwrap().path();
-        environment
-            .write(path.file_name().unwrap().to_str().unwrap(), std::fs::read(&path).unwrap());
-    }
-    Some(environment)
-}
-
 /// A folder in which all that was learned from a recording monitors.
-fn monitoring(recording: &str, state: &str) -> Option<Environment> {
-    let environment = inputs()?;
+fn monitoring(recording: &str, state: &str) -> Environment {
+    let environment = Environment::with_testdata("learn");
     environment.run_ok(&format!(
         "learn --input-file {recording}.jsonl --cluster-state {state}.yaml --dir policies"
     ));
     environment.run_ok("promote --all --dir policies");
-    Some(environment)
+    environment
 }
 
 fn preflight(environment: &Environment, flags: &str) -> Run {
@@ -47,7 +35,7 @@ fn follow_hint(environment: &Environment, run: &Run, policy: &str) {
 
 #[test]
 fn a_rule_must_cover_the_current_addresses_of_the_api_server() {
-    let Some(environment) = monitoring("api-moved", "api-moved") else { return };
+    let environment = monitoring("api-moved", "api-moved");
     assert_eq!(preflight(&environment, "api-moved.yaml").code, 0);
     let run = preflight(&environment, "api-moved-next.yaml");
     insta::assert_snapshot!(run, @r#"
@@ -69,7 +57,7 @@ fn a_rule_must_cover_the_current_addresses_of_the_api_server() {
 
 #[test]
 fn a_cron_job_that_did_not_run_is_named_with_what_it_declares() {
-    let Some(environment) = monitoring("weekly", "weekly") else { return };
+    let environment = monitoring("weekly", "weekly");
     let run = preflight(&environment, "weekly.yaml");
     insta::assert_snapshot!(run, @r#"
     exit 0
@@ -95,7 +83,7 @@ fn a_cron_job_that_did_not_run_is_named_with_what_it_declares() {
 
 #[test]
 fn declarations_are_read_from_standard_input_too() {
-    let Some(environment) = monitoring("weekly", "weekly") else { return };
+    let environment = monitoring("weekly", "weekly");
     let state = environment.read("weekly.yaml");
     let run = environment.run_with_input(&format!("{PROTECT} --cluster-state -"), state.as_bytes());
     assert_eq!(run.stdout, preflight(&environment, "weekly.yaml").stdout);
@@ -103,7 +91,7 @@ fn declarations_are_read_from_standard_input_too() {
 
 #[test]
 fn a_policy_that_leaves_the_workload_open_is_named() {
-    let Some(environment) = monitoring("weekly", "chart-policy") else { return };
+    let environment = monitoring("weekly", "chart-policy");
     insta::assert_snapshot!(preflight(&environment, "chart-policy.yaml"), @"
     exit 0
     ----- stdout -----
@@ -124,7 +112,7 @@ fn a_policy_that_leaves_the_workload_open_is_named() {
 
 #[test]
 fn check_remarks_that_a_sidecar_cannot_reach_istiod() {
-    let Some(environment) = inputs() else { return };
+    let environment = Environment::with_testdata("learn");
     let check = "check --from shop/deploy/web --to shop/sts/db:5432 --cluster-state istiod.yaml";
     insta::assert_snapshot!(environment.run(check), @"
     exit 0
@@ -144,7 +132,7 @@ fn check_remarks_that_a_sidecar_cannot_reach_istiod() {
 #[case::istio("security.istio.io/tlsMode: istio", "istiod 15012/TCP")]
 #[case::linkerd("linkerd.io/control-plane-ns: linkerd", "linkerd-identity 8080/TCP")]
 fn an_egress_policy_must_let_the_sidecar_start(#[case] label: &str, #[case] server: &str) {
-    let Some(environment) = monitoring("weekly", "weekly") else { return };
+    let environment = monitoring("weekly", "weekly");
     let meshed = environment
         .read("weekly.yaml")
         .replace("labels: {app: web,", &format!("labels: {{app: web, {label},"));
@@ -171,7 +159,7 @@ fn a_rule_that_selects_no_pod_any_more_is_named(
     #[case] new: &str,
     #[case] ending: &str,
 ) {
-    let Some(environment) = inputs() else { return };
+    let environment = Environment::with_testdata("learn");
     let state = environment.read("weekly.yaml");
     environment.write("old.yaml", state.replace("app: web", old));
     environment

@@ -23,6 +23,11 @@ pub mod log_shipper;
 pub mod pki;
 pub mod tmux;
 
+/// The path of a file or folder in `tests/testdata`.
+pub fn testdata(path: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/testdata").join(path)
+}
+
 /// The folder of shared test data, `../shared` beside the checkout; `None` if it is missing.
 ///
 /// Without it, tests that read it are skipped. If the environment variable `CI` is set, a missing

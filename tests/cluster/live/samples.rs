@@ -62,9 +62,10 @@ fn give_the_same_proposals_as_through_a_file() {
         cluster.api.ensure_namespace(namespace);
         cluster.api.create_workload(namespace, workload, pod, &json!({"app": name}));
     }
-    hubble_flows(&cluster, &folder.join("hubble-genuine.jsonl"));
-    hubble_packets(&cluster, &folder);
-    goldmane(&cluster, &folder.join("goldmane.jsonl"));
+    let samples = crate::repository().join("crates/flows/tests/testdata");
+    hubble_flows(&cluster, &samples.join("hubble.jsonl"));
+    hubble_packets(&cluster, &netenf_testkit::testdata("hubble"));
+    goldmane(&cluster, &samples.join("goldmane.jsonl"));
     ztunnel(&cluster, &folder.join("ztunnel.jsonl"));
     hubble_flows(&cluster, &folder.join("hubble-public.jsonl"));
 }

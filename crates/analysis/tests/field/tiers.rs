@@ -69,8 +69,7 @@ fn json_of(path: &Path) -> Value {
 
 #[test]
 fn every_case_has_the_known_verdicts() {
-    let Some(shared) = netenf_testkit::shared() else { return };
-    let folder = shared.join("peers/knp-oracle/cases");
+    let folder = netenf_testkit::testdata("tiers");
     let list = json_of(&folder.join("index.json"));
     let cases = list.as_object().unwrap();
     assert_eq!(cases.len(), 27);

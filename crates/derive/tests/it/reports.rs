@@ -10,8 +10,8 @@ use crate::cilium::peers;
 use crate::manifest::*;
 
 fn check(name: &str, options: &Options, check: impl FnOnce(&Derivation<'_>)) {
-    let Some(shared) = netenf_testkit::shared() else { return };
-    let text = std::fs::read_to_string(shared.join(format!("reports/derive/{name}.yaml"))).unwrap();
+    let text =
+        std::fs::read_to_string(netenf_testkit::testdata(&format!("derive/{name}.yaml"))).unwrap();
     with(&text, "", options, check);
 }
 

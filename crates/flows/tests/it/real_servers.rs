@@ -31,9 +31,8 @@ fn count(flows: &[&Observation], is_counted: impl Fn(&Observation) -> bool) -> u
 #[test]
 fn decodes_hubble_of_public_clusters() {
     let Some(shared) = netenf_testkit::shared() else { return };
-    let folder = shared.join("corpora/flows");
-    let files = ["hubble-public.jsonl", "hubble-genuine.jsonl"];
-    let outcome = replay_strictly(files.map(|file| Input::File(folder.join(file))).into());
+    let files = [shared.join("corpora/flows/hubble-public.jsonl"), fixture("hubble.jsonl")];
+    let outcome = replay_strictly(files.map(Input::File).into());
     let flows = flows(&outcome);
     assert_eq!((outcome.records.len(), flows.len()), (128, 124));
 
@@ -183,14 +182,8 @@ fn decodes_ztunnel_of_the_repository() {
 
 #[test]
 fn decodes_flows_of_problem_reports() {
-    let Some(shared) = netenf_testkit::shared() else { return };
-    let cases = std::fs::read_to_string(shared.join("cases/cases.md")).unwrap();
-    let blocks = cases.split("```json\n").skip(1);
-    let inputs = blocks.enumerate().flat_map(|(number, block)| {
-        let json = block.split("```").next().unwrap_or_default();
-        let lines = json.lines().filter(|line| line.starts_with('{'));
-        lines.map(move |line| input(&format!("block {number}"), line))
-    });
+    let reports = lines("problem-reports.jsonl");
+    let inputs = reports.iter().map(|line| input("report", line.as_str()));
     let outcome = replay_strictly(inputs.collect());
     assert_eq!((outcome.summary.lines, outcome.records.len()), (65, 65));
 }

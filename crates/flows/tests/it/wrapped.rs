@@ -223,6 +223,10 @@ fn assert_equal_to_json(lines: &[String]) {
 #[test]
 fn the_text_log_of_ztunnel_gives_the_same_records_as_json() {
     assert_equal_to_json(&lines("ztunnel.jsonl"));
+}
+
+#[test]
+fn the_text_log_of_a_real_ztunnel_gives_the_same_records_as_json() {
     let Some(shared) = netenf_testkit::shared() else { return };
     let cases = std::fs::read_to_string(shared.join("corpora/flows/ztunnel.jsonl")).unwrap();
     let genuine = cases.lines().map(|case| {

@@ -88,7 +88,7 @@ fn outcomes(corpus: &Path) -> BTreeMap<String, Outcome> {
     let folder = corpus.with_file_name("applications");
     let text = |name: &str| std::fs::read_to_string(folder.join(format!("{name}.yaml"))).unwrap();
     let applications: BTreeMap<String, Application> =
-        serde_saphyr::from_str(&text("edges")).unwrap();
+        serde_saphyr::from_str(include_str!("applications.yaml")).unwrap();
     let scored = applications.into_iter().map(|(name, application)| {
         let mut manifests = Documents::default();
         // The database of one of them is in the default namespace.

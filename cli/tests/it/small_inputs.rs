@@ -1,5 +1,4 @@
-//! Small recordings and cluster states (`inputs` of the shared test data), each with the right
-//! result.
+//! Small recordings and cluster states (`tests/testdata/inputs`), each with the right result.
 
 use rstest::rstest;
 
@@ -14,17 +13,10 @@ const ZTUNNEL_PODS: &str = "
 {kind: Pod, metadata: {name: api-54845dfb75-4tsvd, namespace: shop, labels: {app: api}, ownerReferences: [{apiVersion: apps/v1, kind: Deployment, name: api, uid: a, controller: true}]}, spec: {containers: []}, status: {podIP: 10.244.3.8}}
 ";
 
-/// A folder with the shared inputs; `None` if they are missing.
-fn environment() -> Option<Environment> {
-    let inputs = netenf_testkit::shared()?.join("inputs");
-    let environment = Environment::new();
-    for entry in std::fs::read_dir(inputs).unwrap() {
-        let path = entry.unwrap().path();
-        let name = path.file_name().unwrap().to_str().unwrap();
-        environment.write(name, std::fs::read(&path).unwrap());
-    }
+fn environment() -> Environment {
+    let environment = Environment::with_testdata("inputs");
     environment.write("ztunnel-pods.yaml", ZTUNNEL_PODS);
-    Some(environment)
+    environment
 }
 
 /// Compares the start of each rule (`+`) and uncovered item (`?`), with single spaces.
@@ -72,7 +64,7 @@ fn environment() -> Option<Environment> {
     &["? uncovered -> network/pub 9100/TCP 4x"]
 )]
 fn learns(#[case] arguments: &str, #[case] expected: &[&str]) {
-    let Some(environment) = environment() else { return };
+    let environment = environment();
     environment.run_ok(&format!("learn --dir learned --input-file {arguments}"));
     let output = environment.run("diff --dir learned").stdout;
     let changes = output.lines().filter(|line| line.starts_with(['+', '?']));
@@ -85,7 +77,7 @@ fn learns(#[case] arguments: &str, #[case] expected: &[&str]) {
 
 #[test]
 fn names_the_nodes_that_a_public_address_may_be() {
-    let Some(environment) = environment() else { return };
+    let environment = environment();
     environment.run_ok(
         "learn --dir learned --input-file goldmane-pub.jsonl --cluster-state goldmane-state.yaml",
     );
@@ -161,7 +153,7 @@ fn answers(
     #[case] verdict: &str,
     #[case] note: &str,
 ) {
-    let Some(environment) = environment() else { return };
+    let environment = environment();
     let run = environment.run(&format!("check --from {from} --to {to} --cluster-state {state}"));
     assert_eq!(
         run.stdout.lines().find_map(|line| {
