@@ -24,16 +24,15 @@ DIST_BUILD ?= $(CURDIR)/target/dist-build
 # Where the archives will be published. Without it, krew needs --archive.
 DIST_URL ?= file://$(CURDIR)/target/dist
 
-.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance test-vm soak test-e2e test-kernel build static-agent image dist-tools dist demo fmt lint test test-unit test-cli test-fuzz test-interop test-cilium test-cluster test-image fuzz generate bench-tools bench bench-review bench-cluster bench-node score doc clean
+.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance test-vm soak test-e2e test-kernel build static-agent image dist-tools dist demo fmt lint test test-all test-rest test-extra test-unit test-cli test-fuzz test-interop test-cilium test-cluster test-image fuzz generate bench-tools bench bench-review bench-cluster bench-node score doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
 
 toolchain:
 	@tests/require.sh cargo gcc
-	@$(CARGO) fetch --locked --quiet
 
-deps: toolchain ## Check the compilers, fetch crates, and install the Debian packages that the tests lack (as root)
+deps: toolchain ## Check the compilers, and install the Debian packages that the tests lack (as root)
 	@bash crates/testkit/src/cluster/files/packages.sh
 
 build: toolchain ## Build the command line and the agent (debug)
@@ -103,11 +102,19 @@ lint: toolchain ## Format checks, clippy, the documentation, go vet, shellcheck 
 lint-crates: toolchain ## Check that each pure crate compiles without the features that other crates enable
 	@for crate in $(PURE); do $(CARGO) check --locked --quiet -p $$crate; done
 
-check: toolchain ## Before a commit: lint, and all tests that need no server and no program of another project
+check: toolchain ## Before a commit: `make lint` and `make test`
 	@tests/run.sh lint unit cli
 
-test: deps ## Everything that CI runs
-	@tests/run.sh lint unit cli fuzz interop cluster kernel e2e
+test: toolchain ## Unit, property, snapshot and command-line tests: Rust and gcc are enough
+	@tests/run.sh unit cli
+
+test-all: test test-rest ## Everything that CI runs; needs Go, micromamba, root and ../shared, and installs packages
+
+test-rest: deps
+	@tests/run.sh lint extra fuzz interop cluster kernel e2e
+
+test-extra: toolchain ## The tests that `make test` skips: they need tmux, Chromium, Graphviz or ../shared
+	@tests/run.sh extra
 
 test-unit: toolchain ## Unit, property, snapshot, drift and tidy tests: no network, no privileges
 	@tests/run.sh unit
@@ -121,7 +128,7 @@ test-fuzz: toolchain ## A short run of the fuzzers, with a fixed seed
 test-interop: toolchain ## Genuine Kubernetes code, kubectl, kube-network-policies and an OpenTelemetry Collector beside ours
 	@tests/run.sh interop
 
-test-cilium: toolchain ## A long comparison with Cilium's evaluator: 133,000 connections; not part of `make test`
+test-cilium: toolchain ## A long comparison with Cilium's evaluator: 133,000 connections; not part of `make test-all`
 	NETENF_CILIUM_CLUSTERS=1000 $(CARGO) test --locked $(ALL) --bins --test interop -- --nocapture cilium::
 
 test-cluster: toolchain ## The agent, the plugin and the chart against a genuine API server
@@ -133,20 +140,20 @@ test-e2e: deps ## On a local cluster with kubelets and pods, as root
 test-kernel: deps ## The node agent with real traffic in network namespaces, as root
 	@CI=1 tests/run.sh kernel
 
-test-vm: deps ## The enforcer on Debian's kernel in an emulated machine, as root; not part of `make test`
+test-vm: deps ## The enforcer on Debian's kernel in an emulated machine, as root; not part of `make test-all`
 	$(CARGO) build --locked $(ALL) --bins --test kernel
 	$(CARGO) test --locked $(ALL) --bins --test kernel -- --ignored --nocapture virtual_machine::run
 
-test-oldest: deps ## The chart and the whole workflow on the oldest supported Kubernetes, as root; not part of `make test`
+test-oldest: deps ## The chart and the whole workflow on the oldest supported Kubernetes, as root; not part of `make test-all`
 	@CI=1 NETENF_TEST_VERSIONS=oldest tests/run.sh oldest
 
-test-upgrade: deps ## The node agent of RELEASE, built from the history, with today's controller and enforcer, as root; not part of `make test`
+test-upgrade: deps ## The node agent of RELEASE, built from the history, with today's controller and enforcer, as root; not part of `make test-all`
 	release=$$(tests/compat/build-release.sh $(RELEASE)); \
 	  $(CARGO) build --locked $(ALL) --bins --test kernel; \
 	  CI=1 NETENF_TEST_RELEASE=$$release $(CARGO) test --locked $(ALL) --bins --test kernel -- --include-ignored \
 	    reporting:: $(if $(wildcard tests/compat/$(RELEASE)/enforcer),upgrade::open_connections)
 
-test-image: deps image ## The tests of the Helm chart and the local cluster with the image of a release; not part of `make test`
+test-image: deps image ## The tests of the Helm chart and the local cluster with the image of a release; not part of `make test-all`
 	$(CARGO) build --locked $(ALL) --bins --test chart
 	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked $(ALL) --bins --test chart --test e2e
 

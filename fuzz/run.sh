@@ -11,7 +11,7 @@ shift
 # the other tests.
 export RUSTC_WORKSPACE_WRAPPER=$PWD/fuzz/rustc.sh CARGO_PROFILE_DEV_OPT_LEVEL=1
 names=(packets recording objects manifests folder selector)
-cargo build --locked --quiet --workspace "${names[@]/#/--example=}"
+cargo build --locked --quiet --workspace --features netenf-fuzz/fuzzers "${names[@]/#/--example=}"
 [[ $start != build ]] || exit 0
 target=${CARGO_TARGET_DIR:-target}
 

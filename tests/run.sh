@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Usage: run.sh GROUP...
 #
-# Builds and runs groups of tests: lint, unit, cli, fuzz, interop, cluster, kernel, e2e, oldest. Prints a line for each
-# step, the output of those that fail, and at the end the slowest tests. The output of all steps is in target/test-logs.
+# Builds and runs groups of tests: unit and cli, which need only Rust and gcc; extra, which is those of their tests that
+# need more; lint, fuzz, interop, cluster, kernel, e2e and oldest. Prints a line for each step, the output of those that
+# fail, and at the end the slowest and the skipped tests. The output of all steps is in target/test-logs.
 #
 # `cargo test` runs one test program after the other, although those with servers mostly wait. Here they run side by
 # side, and the steps that only compute use the time that is left.
@@ -39,9 +40,12 @@ step() {
     echo "$name" >>"$logs/failed"
     grep -vE '^test .* \.\.\. (ok|ignored)|^lock |^ +(Compiling|Checking) ' "$log" || true
   fi
-  printf '%-6s %5d s  %s%s\n' "$result" $((SECONDS - start)) "$name" \
-    "$(sed -nE 's/^test result: \S+ ([0-9]+ passed); ([0-9]+ failed).*/: \1, \2/p' "$log")"
-  grep -oh 'SKIPPED: .*' "$log" | sort -u || true
+  printf '%-6s %5d s  %s%s\n' "$result" $((SECONDS - start)) "$name" "$(count_tests "$log" | sed 's/^/: /')"
+}
+
+# count_tests [reasons=1] LOG...
+count_tests() {
+  awk -f tests/count.awk "$@"
 }
 
 # Runs functions side by side. Each gets a process group, which lets `stop` end all of it.
@@ -74,11 +78,11 @@ show_unfinished_steps() {
   done
 }
 
-# Builds targets, and lists "FOLDER TARGET PROGRAM" for each test program.
+# Builds targets, and lists "FOLDER TARGET PROGRAM" for each test program. Cargo's progress goes to the terminal.
 build() {
   local pattern='.*"manifest_path":"([^"]*)/Cargo.toml".*"name":"([^"]*)".*"test":true\},"features".*"executable":"([^"]*)".*'
-  cargo build "${workspace[@]}" --message-format=json-render-diagnostics "$@" |
-    sed -nE "s#$pattern#\1\t\2\t\3#p" | sort >"$logs/programs"
+  cargo build "${workspace[@]}" --message-format=json-render-diagnostics "$@" 2>&7 |
+    sed -nE "s#$pattern#\1\t\2\t\3#p" | sort >>"$logs/programs"
 }
 
 # Prints the group of a test program, by its package and target.
@@ -89,22 +93,33 @@ group_of() {
   cluster/cluster | cluster/chart) echo cluster ;;
   cluster/kernel) echo kernel ;;
   cluster/e2e) echo e2e ;;
+  cluster/conformance) echo conformance ;;
   *) echo unit ;;
   esac
 }
 
+# Prints the tests of a program that are ignored because they need more than Rust and gcc.
+extra_tests() {
+  RUSTC_BOOTSTRAP=1 "$1" -Zunstable-options --list --format=json |
+    sed -nE 's/.*"name": "([^"]*)".*"ignore_message": "needs .*/\1/p'
+}
+
 # run_tests PATTERN LABEL ARGUMENTS...: runs the test programs whose "GROUP PACKAGE/TARGET" matches.
 run_tests() {
-  local pattern=$1 label=$2 folder target program name count=0
+  local pattern=$1 label=$2 folder target program name names=() count=0
   shift 2
   while IFS=$'\t' read -r -u 3 folder target program; do
     name="$(group_of "${folder##*/}/$target") ${folder##*/}/$target"
     [[ $name =~ $pattern ]] || continue
+    if [[ $label == extra ]]; then
+      mapfile -t names < <(extra_tests "$program")
+      ((${#names[@]} > 0)) || continue
+    fi
     count=$((count + 1))
     # The test harness of a stable compiler reports times only with RUSTC_BOOTSTRAP. Many Go servers run at once, and
     # need less CPU time with one thread each.
     step "$name${label:+ $label}" env --chdir="$folder" RUSTC_BOOTSTRAP=1 INSTA_WORKSPACE_ROOT="$PWD" \
-      GOMAXPROCS=1 GOGC=300 "$program" -Zunstable-options --report-time "$@"
+      GOMAXPROCS=1 GOGC=300 "$program" -Zunstable-options --report-time "$@" "${names[@]}" 7>&-
   done 3<"$logs/programs"
   ((count > 0)) || fail "no test program matches $pattern; see $logs/programs"
 }
@@ -125,9 +140,10 @@ fetch_peers() {
 
 build_tests() {
   local targets=()
-  if has unit cli interop; then targets+=(--tests); fi
+  if has unit cli extra; then step build build --bins --tests; fi
+  if has interop; then targets+=(--test={interop,collector}); fi
   if has cluster kernel e2e oldest; then targets+=(--test={cluster,chart,kernel,e2e,conformance} --example='program-*'); fi
-  if ((${#targets[@]} > 0)); then step build build --bins "${targets[@]}"; fi
+  if ((${#targets[@]} > 0)); then step "build suites" build --bins "${targets[@]}"; fi
 }
 
 with_nodes() {
@@ -139,15 +155,16 @@ with_nodes() {
 
 # These mostly compute, and have ample time limits.
 beside_nodes() {
-  if has unit; then run_tests '^unit ' ''; fi
-  if has cli; then run_tests '^cli ' ''; fi
+  if has unit; then NETENF_TEST_STANDALONE=1 run_tests '^unit ' ''; fi
+  if has cli; then NETENF_TEST_STANDALONE=1 run_tests '^cli ' ''; fi
+  if has extra; then run_tests '^(unit|cli) ' extra --ignored --exact; fi
   if has interop; then
     run_tests '/interop$' ''
     run_tests '/collector$' '' --test-threads=4
   fi
   if has cluster oldest; then run_tests '/chart$' '' --test-threads=3; fi
   if has kernel; then run_tests '^kernel ' '' --test-threads=2; fi
-  if has e2e; then run_tests '/conformance$' selection --ignored our_enforcer_passes_a_selection; fi
+  if has e2e; then run_tests '^conformance ' '' --include-ignored --skip the_upstream_suites; fi
 }
 
 with_api_servers() {
@@ -166,15 +183,17 @@ test_all() {
 
 lint_and_fuzz() {
   # Compilers have no time limit, so they get only the CPU time that the tests leave.
-  local idle=(nice -n 19)
+  local idle=(nice -n 19) all=("${workspace[@]}" --features netenf-fuzz/fuzzers)
   if has lint; then
     step "lint rustfmt" cargo fmt --all --check
     step "lint shell" tests/lint.sh shell
     step "lint script" tests/lint.sh script
     step "lint go" tests/lint.sh go
-    step "lint clippy" "${idle[@]}" cargo clippy "${workspace[@]}" --all-targets -- -D warnings
+    step "lint clippy" "${idle[@]}" cargo clippy "${all[@]}" --all-targets -- -D warnings
+    # --all-targets leaves out the suites that `cargo test` does not run.
+    step "lint clippy suites" "${idle[@]}" cargo clippy "${all[@]}" --bins --test '*' -- -D warnings
     step "lint doc" "${idle[@]}" env RUSTDOCFLAGS="-D warnings" \
-      cargo doc "${workspace[@]}" --no-deps --lib --bins --example=recording
+      cargo doc "${all[@]}" --no-deps --lib --bins --example=recording
   fi
   if has fuzz; then
     step "fuzz build" "${idle[@]}" bash fuzz/run.sh build
@@ -191,15 +210,15 @@ summarize() {
   [[ -z $slowest ]] || printf '\nThe ten slowest tests:\n%s\n' "$slowest"
   printf '\nAll steps took %d s.\n' $SECONDS
   [[ ! -e $logs/failed ]] || sed 's/^/failed step: /' "$logs/failed"
-  awk '/^test result:/ {passed += $4; failed += $6; skipped += $8; found = 1}
-    END {if (found) printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped}' "$logs"/*.log
+  count_tests reasons=1 "$logs"/*.log
 }
 
-[[ $groups =~ ^(\ (lint|unit|cli|fuzz|interop|cluster|kernel|e2e|oldest))+\ $ ]] || fail "unknown group in:$groups"
+[[ $groups =~ ^(\ (lint|unit|cli|extra|fuzz|interop|cluster|kernel|e2e|oldest))+\ $ ]] || fail "unknown group in:$groups"
 if has lint interop cluster kernel e2e oldest; then tests/require.sh go; fi
 if has lint fuzz; then tests/require.sh g++; fi
+tests/require.sh flock
 mkdir -p "$logs"
-exec 8>"$logs.lock"
+exec 7>&2 8>"$logs.lock"
 flock --nonblock 8 || fail "another run uses $logs; wait for it"
 rm -f "$logs"/*
 trap 'stop; show_unfinished_steps' EXIT

@@ -26,7 +26,7 @@ const PAGE: &str = "docs/conformance.md";
 const ENFORCERS: [(&str, Enforcer); 3] =
     [("netenf", Enforcer::Netenf), ("kube-router", Enforcer::KubeRouter), ("none", Enforcer::None)];
 
-/// The tests of network-policy-api that `make test` runs: all three tiers together, and the order of
+/// The tests of network-policy-api that `make test-all` runs: all three tiers together, and the order of
 /// policies.
 const SELECTION: [&str; 2] = ["CNPAdminTierIntegration", "CNPAdminTierPriorityField"];
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Gives each library one version in the Go modules that `make test` builds: the highest that any of them needs. Go then
+# Gives each library one version in the Go modules that `make test-all` builds: the highest that any of them needs. Go then
 # compiles it once for all of them. Run this after you change one of these modules.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"

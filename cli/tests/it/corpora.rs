@@ -90,6 +90,7 @@ fn run_on_set(environment: &Environment, words: &[&str], set: &[PathBuf]) -> Run
 }
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn checks_and_explains_every_set_of_manifests() {
     let Some(shared) = netenf_testkit::shared() else { return };
     let environment = Environment::new();

@@ -150,6 +150,7 @@ fn names_stay_text_and_what_is_unread_is_named(#[case] format: &str, #[case] mar
 }
 
 #[test]
+#[ignore = "needs Graphviz; `make test-all` runs it"]
 fn graphviz_draws_every_name_as_it_is() {
     let environment = with_hostile_names();
     let text = environment.run(&format!("{MAP} -f hostile.json -o dot")).stdout;

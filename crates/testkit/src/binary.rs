@@ -27,6 +27,7 @@ pub(crate) fn go_settings() -> impl Iterator<Item = (String, String)> {
 #[must_use]
 pub fn peer_program(name: &str) -> PathBuf {
     static FOUND: Mutex<BTreeMap<String, PathBuf>> = Mutex::new(BTreeMap::new());
+    crate::assert_may_use(name);
     let found = || FOUND.lock().unwrap_or_else(PoisonError::into_inner);
     if let Some(path) = found().get(name) {
         return path.clone();

@@ -41,6 +41,7 @@ pub struct Browser {
 impl Browser {
     /// Starts the browser. Without Chromium this is `None`, or a failure if `CI` is set.
     pub fn start() -> Option<Self> {
+        crate::assert_may_use("Chromium");
         if run(Command::new("sh").args(["-c", "command -v chromium"])).is_err() {
             crate::skip("needs chromium; run make deps as root");
             return None;

@@ -37,20 +37,31 @@ pub fn testdata(path: &str) -> PathBuf {
 /// If `CI` is set and the folder is missing.
 #[must_use]
 pub fn shared() -> Option<PathBuf> {
+    assert_may_use("../shared");
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared");
     if folder.join("corpora").is_dir() {
         return Some(folder);
     }
-    skip(&format!("needs the shared test data at {}", folder.display()));
+    skip("needs ../shared; see docs/test-data.md");
     None
 }
 
-/// Prints why a test is skipped.
+/// Prints why the current test is skipped. `tests/run.sh` then counts it as skipped, not as passed.
 ///
 /// # Panics
 /// If the variable `CI` is set.
 pub fn skip(reason: &str) {
     assert!(std::env::var_os("CI").is_none(), "no test is skipped in CI: {reason}");
+    let test = std::thread::current();
+    let line = format!("\nSKIPPED {}: {reason}\n", test.name().unwrap_or_default());
     // The test harness would hide the output of `eprintln!`.
-    let _ = writeln!(io::stderr(), "SKIPPED: {reason}");
+    let _ = io::stderr().write_all(line.as_bytes());
+}
+
+/// Fails in a test of `make test`, which may need only Rust and gcc, whatever the machine has.
+fn assert_may_use(what: &str) {
+    assert!(
+        std::env::var_os("NETENF_TEST_STANDALONE").is_none(),
+        "mark this test with #[ignore = \"needs {what}; `make test-all` runs it\"]"
+    );
 }

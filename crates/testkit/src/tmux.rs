@@ -35,6 +35,7 @@ pub struct Tmux {
 impl Tmux {
     /// Starts a shell in the home folder. Without tmux this is `None`, or a failure if `CI` is set.
     pub fn start(width: u16, height: u16) -> Option<Self> {
+        crate::assert_may_use("tmux");
         if run(Command::new("tmux").arg("-V")).is_err() {
             crate::skip("needs tmux");
             return None;

@@ -29,6 +29,7 @@ fn counts(environment: &Environment, arguments: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn the_findings_on_projects_and_examples_are_known() {
     let Some(shared) = netenf_testkit::shared() else { return };
     let environment = Environment::new();

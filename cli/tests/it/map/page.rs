@@ -8,6 +8,7 @@ use super::{MAP, with_hostile_names, with_violation};
 use crate::environment::Environment;
 
 #[test]
+#[ignore = "needs Chromium; `make test-all` runs it"]
 fn the_page_works_without_a_request_or_an_error() {
     let Some(mut browser) = Browser::start() else { return };
     let parts: [fn(&mut Browser); 6] = [

@@ -8,6 +8,7 @@ use crate::environment::{Environment, repository};
 const FENCE: &str = "```text\n";
 
 #[test]
+#[ignore = "needs tmux; `make test-all` runs it"]
 fn the_guide_shows_the_real_screens() {
     let environment = Environment::with_proposals();
     let Some(tmux) = terminal(&environment, 120, 22) else { return };

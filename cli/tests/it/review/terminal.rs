@@ -23,6 +23,7 @@ pub(super) fn review(tmux: &Tmux, variables: &str) {
 }
 
 #[test]
+#[ignore = "needs tmux; `make test-all` runs it"]
 fn every_exit_restores_the_terminal_and_keeps_the_decisions() {
     let environment = Environment::with_proposals();
     let Some(tmux) = terminal(&environment, 80, 24) else { return };
@@ -44,6 +45,7 @@ fn every_exit_restores_the_terminal_and_keeps_the_decisions() {
 }
 
 #[test]
+#[ignore = "needs tmux; `make test-all` runs it"]
 fn works_with_the_shell_the_pager_and_the_clipboard() {
     let environment = Environment::with_proposals();
     let Some(tmux) = terminal(&environment, 80, 24) else { return };
@@ -65,6 +67,7 @@ fn works_with_the_shell_the_pager_and_the_clipboard() {
 }
 
 #[test]
+#[ignore = "needs tmux; `make test-all` runs it"]
 fn does_not_promote_rules_that_the_user_has_not_seen() {
     let environment = Environment::with_proposals();
     let Some(tmux) = terminal(&environment, 80, 24) else { return };

@@ -95,6 +95,7 @@ fn expected(oracle: &Path, class: &str) -> Vec<(String, String)> {
 }
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn allows_the_same_connections_as_np_guard() {
     let Some(oracle) = oracle() else { return };
     let mut choices = BTreeSet::new();
@@ -113,6 +114,7 @@ fn allows_the_same_connections_as_np_guard() {
 }
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn names_the_same_policies_as_np_guard() {
     let Some(oracle) = oracle() else { return };
     for (folder, text) in expected(&oracle, "explain") {
@@ -126,6 +128,7 @@ fn names_the_same_policies_as_np_guard() {
 }
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn finds_the_same_exposure_as_np_guard() {
     let Some(oracle) = oracle() else { return };
     for (folder, text) in expected(&oracle, "exposure") {

@@ -286,6 +286,7 @@ impl Recipe {
 }
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn every_recipe_has_the_documented_effect() {
     let Some(shared) = netenf_testkit::shared() else { return };
     let written = written(&shared.join("corpora/manifests/_recipes"));

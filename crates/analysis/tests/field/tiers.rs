@@ -155,6 +155,7 @@ const TOLD: [(&str, &str, usize); 3] = [
 ];
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn reads_published_policies() {
     let Some(shared) = netenf_testkit::shared() else { return };
     let mut files = Vec::new();

@@ -168,6 +168,7 @@ fn names(links: &BTreeSet<Link>) -> BTreeSet<String> {
 }
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn all_declared_edges_are_found_and_hardly_any_other() {
     let Some(corpus) = corpus() else { return };
     let (mut labels, mut predicted, mut wrong) = (labels(), 0, 0);
@@ -188,6 +189,7 @@ fn all_declared_edges_are_found_and_hardly_any_other() {
 }
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn the_policies_of_every_set_allow_each_edge_that_is_not_uncovered() {
     let Some(corpus) = corpus() else { return };
     let inputs = SETS
@@ -212,6 +214,7 @@ fn the_policies_of_every_set_allow_each_edge_that_is_not_uncovered() {
 }
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn the_pods_of_rook_may_do_what_its_own_egress_rules_name() {
     let Some(corpus) = corpus() else { return };
     let manifests = read(&corpus.join("rook/input"), |_| true);
@@ -258,6 +261,7 @@ fn np_guard_set(corpus: &Path, set: &str) -> (Documents, Vec<Policy>) {
 }
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn every_set_of_np_guard_gets_its_edges_and_no_more_open_ports() {
     let Some(corpus) = corpus() else { return };
     for set in NP_GUARD_SETS.into_iter().chain(["acs-security-demos"]) {

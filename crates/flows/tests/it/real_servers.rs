@@ -29,6 +29,7 @@ fn count(flows: &[&Observation], is_counted: impl Fn(&Observation) -> bool) -> u
 }
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn decodes_hubble_of_public_clusters() {
     let Some(shared) = netenf_testkit::shared() else { return };
     let files = [shared.join("corpora/flows/hubble-public.jsonl"), fixture("hubble.jsonl")];
@@ -126,6 +127,7 @@ fn decodes_goldmane() {
 }
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn both_goldmane_recordings_are_equal() {
     let Some(shared) = netenf_testkit::shared() else { return };
     let text = std::fs::read_to_string(shared.join("corpora/flows/goldmane.jsonl")).unwrap();
@@ -133,6 +135,7 @@ fn both_goldmane_recordings_are_equal() {
 }
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn decodes_ztunnel_with_and_without_container_prefix() {
     let Some(shared) = netenf_testkit::shared() else { return };
     let folder = shared.join("corpora/flows");

@@ -226,6 +226,7 @@ fn the_text_log_of_ztunnel_gives_the_same_records_as_json() {
 }
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn the_text_log_of_a_real_ztunnel_gives_the_same_records_as_json() {
     let Some(shared) = netenf_testkit::shared() else { return };
     let cases = std::fs::read_to_string(shared.join("corpora/flows/ztunnel.jsonl")).unwrap();

@@ -14,6 +14,7 @@ const REFUSED: &[(&str, &str)] = &[
 ];
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn every_policy_is_read_or_refused_for_the_reason_of_its_enforcer() {
     let Some(shared) = netenf_testkit::shared() else { return };
     let (mut count, mut refused) = (0, Vec::new());

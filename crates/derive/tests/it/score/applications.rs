@@ -115,6 +115,7 @@ pub(super) fn table(corpus: &Path) -> String {
 }
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn all_declared_edges_are_found_few_are_false_and_no_miss_is_silent() {
     let Some(corpus) = corpus() else { return };
     let (outcomes, mut derived, mut wrong) = (outcomes(&corpus), 0, Vec::new());

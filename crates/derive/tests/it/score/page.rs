@@ -119,6 +119,7 @@ fn write() {
 }
 
 #[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
 fn the_page_has_the_current_scores() {
     let Some(corpus) = corpus() else { return };
     let page = std::fs::read_to_string(PAGE).unwrap();

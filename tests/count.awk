@@ -1,0 +1,17 @@
+# Counts the tests in the output of test programs. With reasons=1, it also prints why tests were skipped.
+#
+# A test that finds at run time that it cannot run prints "SKIPPED NAME: REASON", and the harness reports it as passed.
+
+/^test result:/ { passed += $4; failed += $6; skipped += $8; has_results = 1 }
+
+/^test .* \.\.\. ignored, / { sub(/^test .* \.\.\. ignored, /, ""); by_reason[$0]++ }
+
+/^SKIPPED [^ ]*: / && !seen[FILENAME, $2]++ { sub(/^SKIPPED [^ ]*: /, ""); by_reason[$0]++; passed--; skipped++ }
+
+END {
+  if (reasons) {
+    for (reason in by_reason) printf "%4d skipped: %s\n", by_reason[reason], reason | "sort -k3"
+    close("sort -k3")
+  }
+  if (has_results) printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped
+}
