@@ -23,8 +23,10 @@ DIST_TOOLS ?= $(CURDIR)/target/dist-tools
 DIST_BUILD ?= $(CURDIR)/target/dist-build
 # Where the archives will be published. Without it, krew needs --archive.
 DIST_URL ?= file://$(CURDIR)/target/dist
+# Where the agent's image will be published, without a tag. The plugin and the chart use it by default.
+DIST_IMAGE ?=
 
-.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance test-vm soak test-e2e test-kernel build static-agent image dist-tools dist demo fmt lint test test-all test-rest test-extra test-unit test-cli test-fuzz test-interop test-cilium test-cluster test-image fuzz generate bench-tools bench bench-review bench-cluster bench-node score doc clean
+.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance test-vm soak test-e2e test-kernel build static-agent image dist-tools dist chart version demo fmt lint test test-all test-rest test-extra test-unit test-cli test-fuzz test-interop test-cilium test-cluster test-image fuzz generate bench-tools bench bench-review bench-cluster bench-node score doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -43,9 +45,9 @@ build: toolchain ## Build the command line and the agent (debug)
 static-agent: ## Build the agent for the image: target/image/netenf-agent
 	@{ echo 'glibc 2.34'; getconf GNU_LIBC_VERSION; } | sort -CV || { echo "error: this needs Linux with glibc 2.34 or newer; use the Dockerfile" >&2; exit 3; }
 	crates=$${CARGO_HOME:-$$HOME/.cargo}; SOURCE_DATE_EPOCH=0 CFLAGS="-ffile-prefix-map=$$crates=/cargo" \
-	  RUSTFLAGS="-C target-feature=+crt-static -C strip=symbols --remap-path-prefix=$$crates=/cargo" \
-	  $(CARGO) build --locked --release -p netenf-agent --target $(HOST) --target-dir target
-	install -D target/$(HOST)/release/netenf-agent target/image/netenf-agent
+	  RUSTFLAGS="-C target-feature=+crt-static --remap-path-prefix=$$crates=/cargo" \
+	  $(CARGO) build --locked --profile release-lto -p netenf-agent --target $(HOST) --target-dir target
+	install -D target/$(HOST)/release-lto/netenf-agent target/image/netenf-agent
 
 image: static-agent ## Build the agent's image without Docker: the OCI archive target/image/netenf-agent.tar
 	$(CARGO) run --locked --quiet -p netenf-image -- target/image/netenf-agent $(CA_BUNDLE) target/image/netenf-agent.tar
@@ -59,8 +61,8 @@ dist-tools: toolchain
 # Zig compiles the C code and links for all platforms. xtask/frameworks replaces the SDK of macOS.
 dist: dist-tools ## Build and check the plugin's archives, checksums and krew manifest in target/dist; DIST_URL is where you will publish them
 	for target in $(DIST_TARGETS); do \
-	  PATH="$(DIST_TOOLS)/bin:$$PATH" CARGO_PROFILE_RELEASE_STRIP=symbols RUSTFLAGS="--remap-path-prefix=$${CARGO_HOME:-$$HOME/.cargo}=/cargo" \
-	    cargo-zigbuild rustc --locked --release -p kubectl-netenf --bin kubectl-netenf --target $$target --target-dir "$(DIST_BUILD)" \
+	  PATH="$(DIST_TOOLS)/bin:$$PATH" $(if $(DIST_IMAGE),NETENF_DEFAULT_IMAGE="$(DIST_IMAGE)") RUSTFLAGS="--remap-path-prefix=$${CARGO_HOME:-$$HOME/.cargo}=/cargo" \
+	    cargo-zigbuild rustc --locked --profile release-lto -p kubectl-netenf --bin kubectl-netenf --target $$target --target-dir "$(DIST_BUILD)" \
 	    -- $$([[ $$target != *-darwin ]] || echo -Lframework=xtask/frameworks); \
 	done
 	rm -rf target/dist "$(DIST_BUILD)/man"
@@ -70,10 +72,19 @@ dist: dist-tools ## Build and check the plugin's archives, checksums and krew ma
 	  $${CARGO_TARGET_DIR:-target}/debug/xtask dist "$(DIST_BUILD)" target/dist "$$krew" "$(DIST_URL)" $(DIST_TARGETS)
 	@ls target/dist/*
 
+chart: ## Package the Helm chart in target/chart, with DIST_IMAGE as its image
+	rm -rf target/chart
+	mkdir -p target/chart
+	cp -r charts/network-enforcer target/chart
+	sed 's|repository: ""|repository: "$(DIST_IMAGE)"|' charts/network-enforcer/values.yaml >target/chart/network-enforcer/values.yaml
+	helm=$$(command -v helm || tests/peers/build.sh helm); "$$helm" package target/chart/network-enforcer --destination target/chart
+
+version: ## Print the version of the crates, the chart and the image
+	@sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml
+
 demo: toolchain ## Run the tutorial on a recording in this repository: no cluster needed
-	@echo 'Building kubectl-netenf; the first time this takes a few minutes'
-	@$(CARGO) build --locked --quiet --release -p kubectl-netenf
-	@bash docs/demo/demo.sh "$$($(CARGO) metadata --format-version 1 --no-deps | sed -E 's/.*"target_directory":"([^"]*)".*/\1/')/release"
+	$(CARGO) build --locked --profile demo -p kubectl-netenf
+	@bash docs/demo/demo.sh "$$($(CARGO) metadata --format-version 1 --no-deps | sed -E 's/.*"target_directory":"([^"]*)".*/\1/')/demo"
 
 local-cluster: toolchain
 	@$(CARGO) build --locked -p netenf-testkit --bin local-cluster
@@ -96,7 +107,7 @@ demo-cluster: local-cluster ## Install the chart in that cluster, learn from the
 fmt: ## Format the code
 	$(CARGO) fmt --all
 
-lint: toolchain ## Format checks, clippy, the documentation, go vet, shellcheck and Biome
+lint: toolchain ## Format checks, clippy, the documentation, go vet, shellcheck, Biome, actionlint and cargo-deny
 	@tests/run.sh lint
 
 lint-crates: toolchain ## Check that each pure crate compiles without the features that other crates enable

@@ -1303,7 +1303,7 @@ false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l check -d 'Exit with 1 if nothing was learned, or after errors, losses, missing nodes or exceeded limits; on a cluster also if the agent or its source is down, or of another version'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l image -d 'Image of the agent; its tag is the version of this plugin by default' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l image -d 'Image of the agent, which the plugin of a release knows; its tag is the version of this plugin by default' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l provider -d 'Source of the flows; a new installation takes the first that the cluster has' -r -f -a "auto\t''
 cilium\t''
 calico\t''

@@ -1388,7 +1388,7 @@ never\:"Never"))' \
 ;;
 (install)
 _arguments "${_arguments_options[@]}" : \
-'--image=[Image of the agent; its tag is the version of this plugin by default]:REPOSITORY[:TAG][@DIGEST]:_default' \
+'--image=[Image of the agent, which the plugin of a release knows; its tag is the version of this plugin by default]:REPOSITORY[:TAG][@DIGEST]:_default' \
 '--provider=[Source of the flows; a new installation takes the first that the cluster has]:NAME:(auto cilium calico istio node)' \
 '*-f+[File with values of the chart (repeatable)]:FILE:_files' \
 '*--filename=[File with values of the chart (repeatable)]:FILE:_files' \

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Usage: lint.sh go|shell|script
+# Usage: lint.sh go|shell|script|workflows|dependencies
 #
-# Checks the Go files with gofmt and go vet, the shell scripts with shellcheck, or the map's script with Biome.
+# Checks the Go files with gofmt and go vet, the shell scripts with shellcheck, the map's script with Biome, the
+# workflows with actionlint, or the licences and sources of dependencies with cargo-deny.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -25,22 +26,38 @@ lint_go() {
   done
 }
 
-lint_shell() {
-  local program=shellcheck
+# Prints the path of a linter: the pinned version if micromamba can install it, or else the one on the PATH.
+linter() {
   if command -v micromamba >/dev/null; then
-    program=$(NETENF_TEST_VERSIONS=current tests/peers/build.sh shellcheck)
+    NETENF_TEST_VERSIONS=current tests/peers/build.sh "$1"
+  else
+    tests/require.sh "$1" && command -v "$1"
   fi
-  tests/require.sh "$program"
-  files '*.sh' | xargs "$program" .ci/run
+}
+
+lint_shell() {
+  local shellcheck
+  shellcheck=$(linter shellcheck)
+  files '*.sh' | xargs "$shellcheck" .ci/run
 }
 
 lint_script() {
-  local program=biome
-  if command -v micromamba >/dev/null; then
-    program=$(NETENF_TEST_VERSIONS=current tests/peers/build.sh biome)
-  fi
-  tests/require.sh "$program"
-  env --chdir=crates/map "$program" lint --error-on-warnings src/page/script.js
+  local biome
+  biome=$(linter biome)
+  env --chdir=crates/map "$biome" lint --error-on-warnings src/page/script.js
+}
+
+lint_workflows() {
+  local actionlint shellcheck
+  actionlint=$(linter actionlint)
+  shellcheck=$(linter shellcheck)
+  "$actionlint" -shellcheck "$shellcheck" .github/workflows/*.yaml
+}
+
+lint_dependencies() {
+  local deny
+  deny=$(linter cargo-deny)
+  "$deny" --locked check licenses sources
 }
 
 "lint_$1"

@@ -10,7 +10,7 @@ for program in "$@"; do
   cargo | rustup) command="curl -sSf https://sh.rustup.rs | sh" ;;
   go | gofmt) command="curl -L https://go.dev/dl/go1.26.8.linux-amd64.tar.gz | tar -xz -C /usr/local; PATH+=:/usr/local/go/bin" ;;
   micromamba) command="curl -L https://micro.mamba.pm/install.sh | bash" ;;
-  biome) command="micromamba install --channel conda-forge biome" ;;
+  actionlint | biome | cargo-deny) command="micromamba install --channel conda-forge $program" ;;
   flock) command="apt-get install util-linux" ;;
   *) command="apt-get install $program" ;;
   esac

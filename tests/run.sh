@@ -188,6 +188,8 @@ lint_and_fuzz() {
     step "lint rustfmt" cargo fmt --all --check
     step "lint shell" tests/lint.sh shell
     step "lint script" tests/lint.sh script
+    step "lint workflows" tests/lint.sh workflows
+    step "lint dependencies" tests/lint.sh dependencies
     step "lint go" tests/lint.sh go
     step "lint clippy" "${idle[@]}" cargo clippy "${all[@]}" --all-targets -- -D warnings
     # --all-targets leaves out the suites that `cargo test` does not run.

@@ -2,8 +2,9 @@ apiVersion: v2
 name: network-enforcer
 description: Learns network policies from the traffic of Cilium, Calico or Istio, monitors them and enforces them
 type: application
-version: 0.1.0
-appVersion: "0.1.0"
+# `make generate` copies both versions from Cargo.toml.
+version: 0.2.0
+appVersion: "0.2.0"
 # ValidatingAdmissionPolicy is stable since Kubernetes 1.30.
 kubeVersion: ">=1.30.0-0"
 keywords: [network-policy, cilium, calico, istio]

@@ -8,7 +8,7 @@ kubernetesClusterDomain: cluster.local
 # The agent.
 controller:
   image:
-    # Required. No image is published: build one with `make image` and push it to your registry.
+    # Required. If it is empty, build an image with `make image` and push it to your registry.
     repository: ""
     # Default: the appVersion of the chart.
     tag: ""

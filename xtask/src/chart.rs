@@ -40,7 +40,22 @@ pub fn generate(definitions: &[Generated]) -> anyhow::Result<Vec<Generated>> {
     let kinds = Kind::for_enforcing().map(Kind::resource).chain([DEFINITIONS]);
     let content = format!("{header}\n{}", rules(kinds, "list, watch"));
     files.push(Generated { path: folder.join("node-enforcer-rules.yaml"), content });
+    files.push(with_current_version()?);
     Ok(files)
+}
+
+/// `Chart.yaml` with the version of the crates, which is also the default tag of the image.
+fn with_current_version() -> anyhow::Result<Generated> {
+    let path = Path::new(FOLDER).with_file_name("Chart.yaml");
+    let text =
+        std::fs::read_to_string(crate::root().join(&path)).context("cannot read Chart.yaml")?;
+    let version = env!("CARGO_PKG_VERSION");
+    let lines = text.lines().map(|line| match line.split_once(": ") {
+        Some(("version", _)) => format!("version: {version}\n"),
+        Some(("appVersion", _)) => format!("appVersion: \"{version}\"\n"),
+        _ => format!("{line}\n"),
+    });
+    Ok(Generated { path, content: lines.collect() })
 }
 
 fn read_manifest(name: &str) -> anyhow::Result<String> {

@@ -84,7 +84,7 @@ impl Release {
 }
 
 fn contents(build: &Path, platform: &Platform) -> Result<Files> {
-    let program = build.join(platform.target).join("release").join(platform.program());
+    let program = build.join(platform.target).join("release-lto").join(platform.program());
     let completer = crate::root().join("completions").join(platform.completer());
     let mut files = Files::from([
         (platform.program().into(), (EXECUTABLE, read(&program)?)),

@@ -17,6 +17,9 @@ use crate::wiring::helm::{CHART_NAME, Helm, Release};
 
 static CHART: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../charts/network-enforcer");
 
+/// The repository of the agent's image, which the build of a release sets.
+const DEFAULT_IMAGE: Option<&str> = option_env!("NETENF_DEFAULT_IMAGE");
+
 const DEFAULT_NAMESPACE: &str = "netenf";
 
 /// Images are pulled in this time, and node agents are replaced a few at a time.
@@ -44,7 +47,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
   # Upgrade to the version of this plugin, and add a replica
   kubectl netenf install --set controller.replicas=2")]
 pub(crate) struct Args {
-    /// Image of the agent; its tag is the version of this plugin by default
+    /// Image of the agent, which the plugin of a release knows; its tag is the version of this
+    /// plugin by default
     #[arg(long, value_name = "REPOSITORY[:TAG][@DIGEST]")]
     image: Option<String>,
     /// Source of the flows; a new installation takes the first that the cluster has
@@ -76,7 +80,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         name: CHART_NAME.to_owned(),
         namespace: global.selected_namespace().unwrap_or(DEFAULT_NAMESPACE).to_owned(),
     });
-    let folder = unpack(&defaults).map_err(|error| {
+    let folder = unpack(&defaults, DEFAULT_IMAGE).map_err(|error| {
         CommandError::failed("cannot unpack the chart")
             .with_cause(error)
             .with_hint("set TMPDIR to a writable folder")
@@ -98,9 +102,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 impl Args {
     /// What a new release has instead of the chart's defaults. The collector would need cert-manager.
     fn first_values(&self) -> Result<Value, CommandError> {
-        if self.image.is_none() && self.filename.is_empty() && self.set.is_empty() {
+        let has_image = self.image.is_some() || DEFAULT_IMAGE.is_some();
+        if !has_image && self.filename.is_empty() && self.set.is_empty() {
             return Err(CommandError::usage(
-                "no image of the agent is given, and none is published",
+                "no image of the agent is given, and this plugin was built without one",
             )
             .with_hint("build one with make image, push it, and add --image REPOSITORY"));
         }
@@ -141,11 +146,17 @@ impl Args {
     }
 }
 
-fn unpack(defaults: &Value) -> io::Result<TempDir> {
+/// `image` becomes the chart's default, so that an upgrade keeps an image that the user chose.
+fn unpack(defaults: &Value, image: Option<&str>) -> io::Result<TempDir> {
     let folder = tempfile::tempdir()?;
     fs::write(folder.path().join("defaults.json"), defaults.to_string())?;
     fs::create_dir(folder.path().join(CHART_NAME))?;
     CHART.extract(folder.path().join(CHART_NAME))?;
+    if let Some(image) = image {
+        let path = folder.path().join(CHART_NAME).join("values.yaml");
+        let repository = format!("repository: {}", json!(image));
+        fs::write(&path, fs::read_to_string(&path)?.replace(r#"repository: """#, &repository))?;
+    }
     Ok(folder)
 }
 
@@ -210,3 +221,6 @@ fn await_agent(
         std::thread::sleep(POLL_INTERVAL);
     }
 }
+
+#[cfg(test)]
+mod tests;

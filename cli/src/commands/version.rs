@@ -8,8 +8,8 @@ use crate::output::{self, escaped, print, report};
 
 /// Print the version
 ///
-/// The output has the version of this program, and of the API objects that it reads and writes. No
-/// cluster is contacted without --agent.
+/// The output has the version and the commit of this program, and the version of the API objects
+/// that it reads and writes. No cluster is contacted without --agent.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Print the version
@@ -36,8 +36,10 @@ pub(crate) struct Args {
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let version = env!("CARGO_PKG_VERSION");
     let api = format!("{}/{}", netenf_api::GROUP, netenf_api::VERSION);
-    let mut text = format!("kubectl-netenf {version} ({api})\n");
-    let mut json = serde_json::json!({"version": version, "apiVersion": api});
+    let commit = option_env!("NETENF_COMMIT");
+    let origin = commit.map(|commit| format!(" commit {commit}")).unwrap_or_default();
+    let mut text = format!("kubectl-netenf {version} ({api}){origin}\n");
+    let mut json = serde_json::json!({"version": version, "commit": commit, "apiVersion": api});
     let leader = args.agent.then(|| Connection::open(&global.kube.options())?.leader());
     if let Some(Ok(leader)) = &leader {
         let version = leader.version.as_deref().unwrap_or("<unknown>");

@@ -129,19 +129,17 @@ fn completes_for_kubectl() {
 }
 
 #[test]
-fn prints_the_versions_of_program_and_api() {
+fn prints_the_versions_of_program_and_api_and_the_commit() {
     let environment = Environment::new();
-    insta::assert_snapshot!(environment.run("version"), @"
-    exit 0
-    ----- stdout -----
-    kubectl-netenf 0.1.0 (networkenforcer.kubewarden.io/v1alpha1)
-    ");
-    insta::assert_snapshot!(environment.run("version -o json"), @r#"
-    exit 0
-    ----- stdout -----
-    {
-      "apiVersion": "networkenforcer.kubewarden.io/v1alpha1",
-      "version": "0.1.0"
-    }
-    "#);
+    let (version, api) = (env!("CARGO_PKG_VERSION"), "networkenforcer.kubewarden.io/v1alpha1");
+    let commit = option_env!("NETENF_COMMIT");
+    let origin = commit.map(|commit| format!(" commit {commit}")).unwrap_or_default();
+    assert_eq!(
+        environment.run_ok("version"),
+        format!("kubectl-netenf {version} ({api}){origin}\n")
+    );
+    assert_eq!(
+        environment.run_ok("version -o json").parse::<serde_json::Value>().unwrap(),
+        serde_json::json!({"version": version, "commit": commit, "apiVersion": api})
+    );
 }

@@ -23,7 +23,7 @@ fn program(platform: &Platform) -> Vec<u8> {
 fn packed() -> (TempDir, Release) {
     let build = tempfile::tempdir().unwrap();
     for platform in PLATFORMS {
-        let folder = build.path().join(platform.target).join("release");
+        let folder = build.path().join(platform.target).join("release-lto");
         fs::create_dir_all(&folder).unwrap();
         fs::write(folder.join(platform.program()), program(&platform)).unwrap();
     }

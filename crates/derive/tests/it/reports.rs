@@ -1,4 +1,4 @@
-//! Small applications in the shared test data, each of which stands for a way to install software.
+//! Small applications in `tests/testdata/derive`, each of which stands for a way to install software.
 #![expect(clippy::disallowed_methods, reason = "the inputs are files")]
 
 use netenf_derive::audit::audit;
