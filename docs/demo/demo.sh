@@ -23,4 +23,7 @@ while read -r -a words; do
 done < <(grep -E '^(## |\$ kubectl netenf )' "$here/../tutorial.md")
 
 mv map.html "$1/netenf-map.html"
-printf '\n# Open the map in a browser: file://%s\n' "$1/netenf-map.html"
+rm -rf "$1/deploy"
+mv deploy "$1/deploy"
+printf '\n# The exported policy is in %s\n' "$1/deploy"
+printf '# Open the map in a browser: file://%s\n' "$1/netenf-map.html"

@@ -13,7 +13,7 @@ fn output_page() -> String {
 
 /// Runs the commands in the console blocks of a page, and returns the page with their real output.
 fn with_real_output(page: &str) -> String {
-    let environment = Environment::new();
+    let environment = Environment::of_demo();
     let mut result = String::new();
     let mut is_console = false;
     for line in page.lines() {
@@ -48,6 +48,10 @@ fn console_blocks_show_the_real_output(#[values("README.md", "docs/tutorial.md")
     let page = std::fs::read_to_string(&path).unwrap();
     assert!(page.contains("```console\n$ "), "{name} has no commands");
     let expected = with_real_output(&page);
+    assert!(
+        !expected.contains("\nwarning:") && !expected.contains("PREFLIGHT  warn"),
+        "{expected}"
+    );
     if std::env::var_os("UPDATE_EXPECTED").is_some() {
         return std::fs::write(path, expected).unwrap();
     }

@@ -33,8 +33,17 @@ pub(crate) struct Run {
 // === impl Environment ===
 
 impl Environment {
-    /// Creates a folder with the recordings, the manifests and the cluster's objects of the demo.
+    /// Creates a folder with the recordings, the manifests and the cluster's objects of the demo,
+    /// without its network plugin. Tests add the one that they are about.
     pub(crate) fn new() -> Self {
+        let environment = Self::of_demo();
+        let state = environment.read("state.yaml");
+        environment.write("state.yaml", state.split_once("---\n").unwrap().0);
+        environment
+    }
+
+    /// Creates a folder with the files of the demo as they are.
+    pub(crate) fn of_demo() -> Self {
         let environment = Self { temp: tempfile::tempdir().unwrap() };
         fs::create_dir(environment.path(".")).unwrap();
         for name in ["flows.jsonl", "later.jsonl", "state.yaml"] {
