@@ -68,7 +68,7 @@ const OTHER_SECTIONS: [Section; 8] = [
 ];
 
 /// The arguments of cargo that build all measured programs and the generators of their input.
-const BUILD: &str = "build --locked --release --bins \
+const BUILD: &str = "build --locked --profile release-lto --bins \
     -p kubectl-netenf -p netenf-agent -p netenf-testkit -p measure-engine";
 
 /// The arguments of cargo that build the tests, as the Makefile does. With other targets, cargo
@@ -115,7 +115,7 @@ pub fn run(names: &[&str]) -> anyhow::Result<()> {
             if !sections.iter().all(|(_, benchmark)| matches!(benchmark, ImageTest(_))) {
                 wait_for(cargo().args(BUILD.split(' ')).env("CARGO_TARGET_DIR", &target))?;
             }
-            target.join("release")
+            target.join("release-lto")
         }
     };
     run_each(&sections, |name, benchmark| {
