@@ -122,7 +122,7 @@ test: toolchain ## Unit, property, snapshot and command-line tests: Rust and gcc
 test-all: test test-rest ## Everything that CI runs; needs Go, micromamba, root and ../shared, and installs packages
 
 test-rest: deps
-	@tests/run.sh lint extra fuzz interop cluster kernel e2e
+	@tests/run.sh --continue lint extra fuzz interop cluster kernel e2e
 
 test-extra: toolchain ## The tests that `make test` skips: they need tmux, Chromium, Graphviz or ../shared
 	@tests/run.sh extra

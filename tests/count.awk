@@ -4,6 +4,9 @@
 
 /^test result:/ { passed += $4; failed += $6; skipped += $8; has_results = 1 }
 
+# With ran_extra=1, another step has run these.
+ran_extra && /^test .* ignored, needs .*`make test-all` runs it/ { skipped--; next }
+
 /^test .* \.\.\. ignored, / { sub(/^test .* \.\.\. ignored, /, ""); by_reason[$0]++ }
 
 /^SKIPPED [^ ]*: / && !seen[FILENAME, $2]++ { sub(/^SKIPPED [^ ]*: /, ""); by_reason[$0]++; passed--; skipped++ }

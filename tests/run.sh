@@ -1,14 +1,20 @@
 #!/usr/bin/env bash
-# Usage: run.sh GROUP...
+# Usage: run.sh [--continue] GROUP...
 #
 # Builds and runs groups of tests: unit and cli, which need only Rust and gcc; extra, which is those of their tests that
 # need more; lint, fuzz, interop, cluster, kernel, e2e and oldest. Prints a line for each step, the output of those that
 # fail, and at the end the slowest and the skipped tests. The output of all steps is in target/test-logs.
+# With --continue, the last run's output stays there, and its tests count in the summary.
 #
 # `cargo test` runs one test program after the other, although those with servers mostly wait. Here they run side by
 # side, and the steps that only compute use the time that is left.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+continues=0
+if [[ ${1:-} == --continue ]]; then
+  continues=1
+  shift
+fi
 groups=" $* "
 logs=$(realpath -m "${CARGO_TARGET_DIR:-target}/test-logs")
 # Every call of cargo selects all packages and a test or an example. Other selections enable other features, and compile
@@ -43,7 +49,7 @@ step() {
   printf '%-6s %5d s  %s%s\n' "$result" $((SECONDS - start)) "$name" "$(count_tests "$log" | sed 's/^/: /')"
 }
 
-# count_tests [reasons=1] LOG...
+# count_tests [VARIABLE=VALUE]... LOG...
 count_tests() {
   awk -f tests/count.awk "$@"
 }
@@ -212,7 +218,7 @@ summarize() {
   [[ -z $slowest ]] || printf '\nThe ten slowest tests:\n%s\n' "$slowest"
   printf '\nAll steps took %d s.\n' $SECONDS
   [[ ! -e $logs/failed ]] || sed 's/^/failed step: /' "$logs/failed"
-  count_tests reasons=1 "$logs"/*.log
+  count_tests reasons=1 ran_extra="$(has extra && echo 1)" "$logs"/*.log
 }
 
 [[ $groups =~ ^(\ (lint|unit|cli|extra|fuzz|interop|cluster|kernel|e2e|oldest))+\ $ ]] || fail "unknown group in:$groups"
@@ -222,7 +228,7 @@ tests/require.sh flock
 mkdir -p "$logs"
 exec 7>&2 8>"$logs.lock"
 flock --nonblock 8 || fail "another run uses $logs; wait for it"
-rm -f "$logs"/*
+if ((continues)); then rm -f "$logs"/{failed,programs}; else rm -f "$logs"/*; fi
 trap 'stop; show_unfinished_steps' EXIT
 run_lanes fetch_peers build_tests
 if [[ ! -e $logs/failed ]]; then run_lanes lint_and_fuzz test_all; fi

@@ -2,7 +2,8 @@
 # Runs the commands of the tutorial in a temporary folder. Called by `make demo`.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-export PATH="$1:$PATH"
+programs=$(cd "$1" && pwd)
+export PATH="$programs:$PATH"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cp "$here"/flows.jsonl "$here"/later.jsonl "$here"/state.yaml "$work"
@@ -22,8 +23,8 @@ while read -r -a words; do
   [ "$status" -le 1 ] || exit "$status"
 done < <(grep -E '^(## |\$ kubectl netenf )' "$here/../tutorial.md")
 
-mv map.html "$1/netenf-map.html"
-rm -rf "$1/deploy"
-mv deploy "$1/deploy"
-printf '\n# The exported policy is in %s\n' "$1/deploy"
-printf '# Open the map in a browser: file://%s\n' "$1/netenf-map.html"
+mv map.html "$programs/netenf-map.html"
+rm -rf "$programs/deploy"
+mv deploy "$programs/deploy"
+printf '\n# The exported policy is in %s\n' "$programs/deploy"
+printf '# Open the map in a browser: file://%s\n' "$programs/netenf-map.html"
