@@ -93,6 +93,12 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "man" 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "__complete" -d 'Print completion candidates for the last word'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l chart-version -d 'Version of the chart; by default the latest' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l values -d 'File with values of the chart (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l set -d 'Value of the chart, as for helm (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l fail-on -d 'Exit with 1 if there is a finding of this severity or a higher one that is not accepted' -r -f -a "low\t''
 medium\t''
@@ -138,6 +144,12 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l chart-version -d 'Version of the chart; by default the latest' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l values -d 'File with values of the chart (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l set -d 'Value of the chart, as for helm (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -s o -l output -d 'Output: html, svg, mermaid, dot or json' -r -f -a "html\t''
 svg\t''
@@ -1105,6 +1117,12 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l from -d 'Source of the connection' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l to -d 'Destination, with the port of the pod or Service: ENDPOINT:PORT[/PROTOCOL], IPv6 addresses in brackets' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l chart-version -d 'Version of the chart; by default the latest' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l values -d 'File with values of the chart (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l set -d 'Value of the chart, as for helm (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s o -l output -d 'Output: json' -r -f -a "json\t'JSON'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
@@ -1146,6 +1164,12 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l chart-version -d 'Version of the chart; by default the latest' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l values -d 'File with values of the chart (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l set -d 'Value of the chart, as for helm (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s o -l output -d 'Output: json' -r -f -a "json\t'JSON'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"

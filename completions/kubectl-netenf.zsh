@@ -66,6 +66,13 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
 '*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
+'--release=[Name of the chart'\''s release, which names and labels depend on]:NAME:_default' \
+'--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
+'*--values=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '--fail-on=[Exit with 1 if there is a finding of this severity or a higher one that is not accepted]:SEVERITY:(low medium high)' \
 '-o+[Output\: text, json, markdown (for a pull request) or sarif (for code scanning)]:FORMAT:(text json markdown sarif)' \
@@ -114,6 +121,13 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
 '*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
+'--release=[Name of the chart'\''s release, which names and labels depend on]:NAME:_default' \
+'--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
+'*--values=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '-o+[Output\: html, svg, mermaid, dot or json]:FORMAT:(html svg mermaid dot json)' \
 '--output=[Output\: html, svg, mermaid, dot or json]:FORMAT:(html svg mermaid dot json)' \
@@ -1166,6 +1180,13 @@ _arguments "${_arguments_options[@]}" : \
 '--to=[Destination, with the port of the pod or Service\: ENDPOINT\:PORT\[/PROTOCOL\], IPv6 addresses in brackets]:ENDPOINT:PORT:_default' \
 '*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
 '*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
+'--release=[Name of the chart'\''s release, which names and labels depend on]:NAME:_default' \
+'--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
+'*--values=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '-o+[Output\: json]:FORMAT:((json\:"JSON"))' \
 '--output=[Output\: json]:FORMAT:((json\:"JSON"))' \
@@ -1215,6 +1236,13 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
 '*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
+'--release=[Name of the chart'\''s release, which names and labels depend on]:NAME:_default' \
+'--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
+'*--values=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '-o+[Output\: json]:FORMAT:((json\:"JSON"))' \
 '--output=[Output\: json]:FORMAT:((json\:"JSON"))' \

@@ -17,6 +17,7 @@ pub(crate) mod policies;
 mod progress;
 pub(crate) mod recording;
 pub(crate) mod recording_report;
+pub(crate) mod renderer;
 pub(crate) mod selection;
 pub(crate) mod session;
 pub(crate) mod watch;

@@ -37,6 +37,11 @@ fn a_kubeconfig_is_enough_and_missing_rights_are_named() {
     let shop = Kubectl::in_new_namespace(admin, "shop");
     shop.apply(&deployment("web", &json!([{"name": "DB_URL", "value": "http://db:80"}])));
     shop.apply(&deployment("db", &json!([])));
+    assert_eq!(
+        json_of(admin, "check --from deploy/web --to deploy/db:1 -n shop")["verdict"],
+        "allow"
+    );
+    assert_eq!(run(admin, "explain deploy/db -n shop").0, 0);
     shop.apply(&json!({
         "apiVersion": "v1", "kind": "Service", "metadata": {"name": "db"},
         "spec": {"selector": {"app": "db"}, "ports": [{"port": 80, "targetPort": 5432}]},

@@ -17,6 +17,7 @@ use netenf_workflow::UserMessage;
 
 use super::declared::Declarations;
 use super::object_source::{self, Origin};
+use super::renderer::{RenderArgs, require_rendered};
 use crate::error::CommandError;
 use crate::output::Reporter;
 
@@ -185,36 +186,65 @@ impl ClusterObjects {
             .with_hint(format!("give the output of {GET_STATE}")))
     }
 
+    /// Adds the objects of a kustomization or a chart.
+    pub(super) fn render(
+        &mut self,
+        args: &RenderArgs,
+        namespace: Option<&str>,
+    ) -> Result<(), CommandError> {
+        for renderer in args.renderers(namespace.unwrap_or("default")) {
+            let (name, count) = (renderer.name(), self.count);
+            // Reading from memory does not fail.
+            drop(self.read_text(&name, &mut renderer.run()?.as_slice(), namespace));
+            if self.count == count {
+                return Err(CommandError::failed(format!("{name} has no Kubernetes objects"))
+                    .with_hint("check its resources or values"));
+            }
+        }
+        Ok(())
+    }
+
     fn read_path(
         &mut self,
         path: &Path,
         flag: &str,
         namespace: Option<&str>,
     ) -> Result<(), CommandError> {
+        require_rendered(path, Some(flag))?;
         read_files(path, flag, &mut |location, text| {
-            let known = self.policies.len();
-            let known_origins = self.origins.as_ref().map_or(0, Vec::len);
-            if self.declarations.is_none() {
-                read_objects(location, text, Detail::Used, &mut |entry| {
-                    self.add(entry, namespace);
-                })?;
-            } else {
-                // Standard input can be read only once.
-                let mut whole = Vec::new();
-                text.read_to_end(&mut whole)?;
-                self.declare(&whole);
-                read_objects(location, &whole[..], Detail::Used, &mut |entry| {
-                    self.add(entry, namespace);
-                })?;
-            }
-            let names = self.policies[known..].iter().filter_map(plugin_policy_name);
-            self.files.extend(names.map(|name| (name, location.to_owned())));
-            let origins = self.origins.iter_mut().flat_map(|origins| &mut origins[known_origins..]);
+            let known = self.origins.as_ref().map_or(0, Vec::len);
+            self.read_text(location, text, namespace)?;
+            let origins = self.origins.iter_mut().flat_map(|origins| &mut origins[known..]);
             for (_, source) in origins.filter(|_| path != Path::new("-")) {
                 source.file = Some(location.to_owned());
             }
             Ok(())
         })
+    }
+
+    fn read_text(
+        &mut self,
+        location: &str,
+        text: &mut dyn BufRead,
+        namespace: Option<&str>,
+    ) -> std::io::Result<()> {
+        let known = self.policies.len();
+        if self.declarations.is_none() {
+            read_objects(location, text, Detail::Used, &mut |entry| {
+                self.add(entry, namespace);
+            })?;
+        } else {
+            // Standard input can be read only once.
+            let mut whole = Vec::new();
+            text.read_to_end(&mut whole)?;
+            self.declare(&whole);
+            read_objects(location, &whole[..], Detail::Used, &mut |entry| {
+                self.add(entry, namespace);
+            })?;
+        }
+        let names = self.policies[known..].iter().filter_map(plugin_policy_name);
+        self.files.extend(names.map(|name| (name, location.to_owned())));
+        Ok(())
     }
 
     /// The problems of the policies in the index, each with its file if that is known.

@@ -15,6 +15,7 @@ use netenf_analysis::query::{
 use netenf_analysis::reachability::Reachability;
 use netenf_analysis::recorded_traffic::peer_selector;
 use netenf_api::PeerRef;
+use netenf_client::Connection;
 use netenf_learn::Workload;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::{Diagnostic, Index, Object};
@@ -22,6 +23,7 @@ use netenf_policy::{Labels, Layer, PodEndpoint, Policy};
 use netenf_store::{Resource, ResourceKey};
 
 use super::cluster_state::{ClusterObjects, GET_STATE, report_diagnostics};
+use super::renderer::{RenderArgs, require_rendered};
 use super::session::Session;
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
@@ -39,6 +41,8 @@ pub(crate) struct PolicyInput {
     /// --cluster-state; - is standard input (repeatable)
     #[arg(short = 'f', long = "filename", value_name = "PLACE")]
     pub(crate) filename: Vec<PathBuf>,
+    #[command(flatten)]
+    pub(crate) rendered: RenderArgs,
     /// File or folder with the cluster's objects; - is standard input (repeatable)
     #[arg(long, value_name = "PLACE")]
     pub(crate) cluster_state: Vec<PathBuf>,
@@ -82,9 +86,11 @@ struct Sources {
 // === impl PolicyInput ===
 
 impl PolicyInput {
-    /// The flags with the cluster as the store, unless files or a folder are given.
+    /// The flags with the cluster as the store, unless files or a folder are given. Fails if -f has
+    /// what needs -k or --chart.
     pub(crate) fn with_store(&self, global: &GlobalArgs) -> Result<GlobalArgs, CommandError> {
-        if !self.filename.is_empty() || !self.cluster_state.is_empty() {
+        if self.has_files() {
+            self.filename.iter().try_for_each(|path| require_rendered(path, None))?;
             return Ok(global.clone());
         }
         global.with_store().map_err(|error| {
@@ -138,6 +144,10 @@ impl PolicyInput {
         Ok((before, after))
     }
 
+    fn has_files(&self) -> bool {
+        !self.filename.is_empty() || !self.rendered.is_empty() || !self.cluster_state.is_empty()
+    }
+
     fn load(&self, global: &GlobalArgs) -> Result<LoadedPolicies, CommandError> {
         let scope =
             if self.assume_protect { PolicyScope::AssumeProtect } else { PolicyScope::InForce };
@@ -150,8 +160,10 @@ impl PolicyInput {
         known: Vec<Object>,
     ) -> Result<Sources, CommandError> {
         let has_store = global.folder().is_some() || global.cluster.is_some();
-        let session = has_store.then(|| Session::open(global)).transpose()?;
-        if session.is_none() && self.filename.is_empty() && self.cluster_state.is_empty() {
+        let is_installed =
+            global.cluster.as_ref().map_or(Ok(has_store), Connection::serves_our_resources)?;
+        let session = is_installed.then(|| Session::open(global)).transpose()?;
+        if !has_store && !self.has_files() {
             return Err(CommandError::usage("no policies are given").with_hint(format!(
                 "add --dir, -f or --cluster-state, for example with the output of {GET_STATE}"
             )));
@@ -185,6 +197,7 @@ impl PolicyInput {
         objects.read(&self.cluster_state, "--cluster-state", namespace)?;
         let in_state = objects.policies.len();
         objects.read(&self.filename, "--filename", namespace)?;
+        objects.render(&self.rendered, namespace)?;
         let (state, files) = objects.policies.split_at(in_state);
         report_replaced(state, files);
         if !objects.index.top_workloads().any(|workload| &*workload.namespace == "default") {

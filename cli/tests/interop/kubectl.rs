@@ -86,3 +86,15 @@ fn kubectl_builds_the_exported_kustomization() {
     run_ok(folder.path(), &["netenf", "demote", "--all", "--dir", "policies"]);
     assert_eq!(built(&[]), 0, "kustomize accepts the folder without policies");
 }
+
+#[test]
+fn the_audit_sees_the_patches_of_a_kustomization() {
+    let mut audit = Command::new(env!("CARGO_BIN_EXE_kubectl-netenf"));
+    audit.env_clear().env("PATH", PROGRAM.parent().unwrap());
+    audit
+        .args(["audit", "--fail-on=high", "-k"])
+        .arg(netenf_testkit::testdata("agreement/overlay"));
+    let output = audit.output().unwrap();
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    assert!(!String::from_utf8_lossy(&output.stdout).contains("1 protected"), "{output:?}");
+}

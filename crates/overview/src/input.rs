@@ -46,6 +46,8 @@ pub struct Input<'a> {
     pub store_flags: Vec<String>,
     /// The files of objects, each with the flag that names it in a suggested command.
     pub object_files: Vec<(&'static str, String)>,
+    /// The flags that name a kustomization or a chart in a suggested command.
+    pub render_flags: Vec<String>,
     /// Describes a peer of a rule.
     pub describe: fn(&Peer) -> String,
 }
@@ -54,7 +56,8 @@ impl Input<'_> {
     /// The files of objects for a suggested command, each after `flag` or else after its own.
     pub(crate) fn object_flags(&self, flag: Option<&str>) -> Vec<String> {
         let words = self.object_files.iter().flat_map(|(own, file)| [flag.unwrap_or(own), file]);
-        words.map(str::to_owned).collect()
+        let rendered = self.render_flags.iter().filter(|_| flag != Some("--cluster-state"));
+        words.map(str::to_owned).chain(rendered.cloned()).collect()
     }
 }
 

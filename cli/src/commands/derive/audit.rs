@@ -20,6 +20,7 @@ use crate::output::{self, escaped_line, pluralize, print, report};
 use crate::wiring::cluster_state::report_diagnostics;
 use crate::wiring::derivation::{Inputs, lacks_objects};
 use crate::wiring::policies::PolicyInput;
+use crate::wiring::renderer::require_rendered;
 
 /// A comparison writes no policy, so it needs no network plugin.
 pub(super) const ANY_ENFORCER: Plugin = Plugin::OTHER;
@@ -71,6 +72,7 @@ pub(super) fn run(
     let policies = match cluster {
         Some(cluster) => PolicyInput::default().read_beside(cluster, referenced)?,
         None => {
+            require_rendered(place, Some("--against"))?;
             let input = PolicyInput { filename: vec![place.to_owned()], ..PolicyInput::default() };
             input.read_beside(&GlobalArgs { dir: None, ..global.clone() }, referenced)?
         }

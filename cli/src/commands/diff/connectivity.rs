@@ -42,7 +42,7 @@ impl Args {
         let has_files = self.filename.is_some() || !self.evaluation.cluster_state.is_empty();
         let global = &if has_files { global.clone() } else { global.with_store()? };
         let EvaluationArgs { cluster_state, assume_protect } = self.evaluation.clone();
-        let input = PolicyInput { filename: Vec::new(), cluster_state, assume_protect };
+        let input = PolicyInput { cluster_state, assume_protect, ..PolicyInput::default() };
         let (before, after) = input.read_both(global, self.filename.as_deref())?;
         let (reach_before, reach_after) = (before.reachability(), after.reachability());
         let (mut old, mut new) = (

@@ -106,6 +106,7 @@ impl Inventory {
         objects.read(&input.cluster_state, "--cluster-state", namespace)?;
         let of_state = objects.origins.as_ref().map_or(0, Vec::len);
         objects.read(&input.filename, "--filename", namespace)?;
+        objects.render(&input.rendered, namespace)?;
         notes.extend(repeated(objects.origins.iter().flatten().skip(of_state)));
         let mut diagnostics = mem::take(&mut objects.diagnostics);
         diagnostics.extend(objects.policy_diagnostics());
@@ -216,6 +217,7 @@ impl Inventory {
                 paths.iter().map(move |path| (flag, path.display().to_string()))
             })
             .collect(),
+            render_flags: self.input.rendered.flags(),
             describe: |peer: &Peer| {
                 output::peers(&Rule::accept(Some(vec![peer.clone()]), None)).concat()
             },

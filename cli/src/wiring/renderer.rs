@@ -1,0 +1,209 @@
+//! Renders kustomizations and charts, whose files are not what gets installed.
+
+use std::borrow::Cow;
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use serde_json::Value;
+
+use crate::error::CommandError;
+use crate::output::{escaped, report};
+
+/// Kustomize quotes its input after these words.
+const QUOTING_PHRASES: [&str; 2] = ["literal source", "in object"];
+
+/// The names under which kustomize finds its file.
+const KUSTOMIZATIONS: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
+
+/// The fields of a kustomization that change no object.
+const PLAIN_FIELDS: [&str; 4] = ["apiVersion", "kind", "metadata", "resources"];
+
+/// The flags that name a kustomization or a chart.
+#[derive(Debug, Clone, Default, clap::Args)]
+pub(crate) struct RenderArgs {
+    /// Folder with a kustomization, which kubectl kustomize renders (repeatable)
+    #[arg(short = 'k', long, value_name = "DIR")]
+    kustomize: Vec<PathBuf>,
+    /// Chart that helm template renders: a folder, an archive or a reference
+    #[arg(long, value_name = "CHART", requires = "release")]
+    chart: Option<PathBuf>,
+    /// Name of the chart's release, which names and labels depend on
+    #[arg(long, value_name = "NAME", requires = "chart")]
+    release: Option<String>,
+    /// Version of the chart; by default the latest
+    #[arg(long, value_name = "VERSION", requires = "chart")]
+    chart_version: Option<String>,
+    /// File with values of the chart (repeatable)
+    #[arg(long, value_name = "FILE", requires = "chart")]
+    values: Vec<PathBuf>,
+    /// Value of the chart, as for helm (repeatable)
+    #[arg(long, value_name = "KEY=VALUE", requires = "chart")]
+    set: Vec<String>,
+}
+
+/// A program that prints manifests.
+pub(super) struct Renderer<'a> {
+    program: &'static str,
+    verb: &'static str,
+    /// What follows the verb.
+    arguments: Vec<OsString>,
+    /// What it renders.
+    input: &'a Path,
+}
+
+// === impl RenderArgs ===
+
+impl RenderArgs {
+    pub(super) fn is_empty(&self) -> bool {
+        self.kustomize.is_empty() && self.chart.is_none()
+    }
+
+    /// A program for each kustomization, and one for the chart.
+    pub(super) fn renderers(&self, namespace: &str) -> Vec<Renderer<'_>> {
+        let kustomizations = self.kustomize.iter().map(|folder| Renderer {
+            program: "kubectl",
+            verb: "kustomize",
+            arguments: vec!["--".into(), folder.into()],
+            input: folder,
+        });
+        kustomizations.chain(self.helm(namespace)).collect()
+    }
+
+    /// The flags for a suggested command. The values of `--set` may be secret, so they are left out.
+    pub(super) fn flags(&self) -> Vec<String> {
+        let paths = [
+            ("-k", &self.kustomize[..]),
+            ("--chart", self.chart.as_slice()),
+            ("--values", &self.values),
+        ];
+        let paths = paths.into_iter().flat_map(|(flag, paths)| {
+            paths.iter().map(move |path| (flag, path.display().to_string()))
+        });
+        let texts = [("--release", &self.release), ("--chart-version", &self.chart_version)];
+        let texts = texts.into_iter().filter_map(|(flag, text)| Some((flag, text.clone()?)));
+        let hidden = self.set.first().map(|_| ("--set", "KEY=VALUE".to_owned()));
+        paths
+            .chain(texts)
+            .chain(hidden)
+            .flat_map(|(flag, value)| [flag.to_owned(), value])
+            .collect()
+    }
+
+    pub(super) fn helm(&self, namespace: &str) -> Option<Renderer<'_>> {
+        let (chart, release) = self.chart.as_ref().zip(self.release.as_ref())?;
+        let mut arguments: Vec<OsString> =
+            ["--include-crds", "--namespace", namespace].map(OsString::from).into();
+        arguments.extend(
+            self.chart_version.iter().flat_map(|version| ["--version".into(), version.into()]),
+        );
+        arguments.extend(self.values.iter().flat_map(|file| ["--values".into(), file.into()]));
+        arguments.extend(self.set.iter().flat_map(|value| ["--set".into(), value.into()]));
+        arguments.extend(["--".into(), release.into(), chart.into()]);
+        Some(Renderer { program: "helm", verb: "template", arguments, input: chart })
+    }
+}
+
+// === impl Renderer ===
+
+impl Renderer<'_> {
+    /// Its name in messages. The arguments stay out of it, since values may be secret.
+    pub(super) fn name(&self) -> String {
+        format!("{} {} {}", self.program, self.verb, self.input.display())
+    }
+
+    /// Runs it, reports its messages, and returns its output.
+    pub(super) fn run(&self) -> Result<Vec<u8>, CommandError> {
+        let program = self.program;
+        let mut command = Command::new(program);
+        command.arg(self.verb).args(&self.arguments).stdin(Stdio::null());
+        let output = command.output().map_err(|error| {
+            CommandError::failed(format!("cannot run {program}"))
+                .with_cause(error)
+                .with_hint("install it, or pass the rendered manifests to -f")
+        })?;
+        for line in
+            String::from_utf8_lossy(&output.stderr).lines().filter(|line| !line.trim().is_empty())
+        {
+            report(&escaped(&format!("{program}: {}", without_values(line))));
+        }
+        if !output.status.success() {
+            return Err(CommandError::failed(format!(
+                "{} failed with {}",
+                self.name(),
+                output.status
+            ))
+            .with_hint(format!("correct what {program} names above, and run the command again")));
+        }
+        Ok(output.stdout)
+    }
+}
+
+/// A renderer's message up to where it quotes literals or an object, which may be a Secret.
+fn without_values(line: &str) -> Cow<'_, str> {
+    let ends = QUOTING_PHRASES.iter().filter_map(|phrase| Some(line.find(phrase)? + phrase.len()));
+    ends.min()
+        .map_or(line.into(), |end| format!("{} (the values are left out)", &line[..end]).into())
+}
+
+/// Fails for a chart or a kustomization at or below `path`, whose files are not what gets installed.
+/// What cannot be read is left to the reader of the files.
+/// `flag` names the path, unless that is the -f of a command that also has -k and --chart.
+pub(crate) fn require_rendered(path: &Path, flag: Option<&str>) -> Result<(), CommandError> {
+    let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
+    let folder = path.parent().filter(|folder| *folder != Path::new("")).unwrap_or(Path::new("."));
+    let shown = folder.display();
+    let hint = |own_flags: String, program: &str| match flag {
+        None => format!("use {own_flags}, or pass the output of {program} {shown} to -f -"),
+        Some(flag) => format!("pass the output of {program} {shown} to {flag} -"),
+    };
+    if path.is_dir() {
+        let entries = path.read_dir().into_iter().flatten().flatten();
+        let visible =
+            entries.filter(|entry| !entry.file_name().as_encoded_bytes().starts_with(b"."));
+        let mut paths: Vec<PathBuf> = visible.map(|entry| entry.path()).collect();
+        // The outermost one is named.
+        paths.sort_by_cached_key(|path| (path.is_dir(), path.clone()));
+        paths.iter().try_for_each(|path| require_rendered(path, flag))
+    } else if name == "Chart.yaml" && path.exists() {
+        Err(CommandError::usage(format!("{shown} is a Helm chart"))
+            .with_hint(hint(format!("--chart {shown} --release NAME"), "helm template")))
+    } else if KUSTOMIZATIONS.contains(&name) && !is_plain_kustomization(path, folder) {
+        Err(CommandError::usage(format!("{shown} is a kustomization that changes or adds objects"))
+            .with_hint(hint(format!("-k {shown}"), "kubectl kustomize")))
+    } else {
+        Ok(())
+    }
+}
+
+/// Whether it only lists files in its folder or below.
+fn is_plain_kustomization(file: &Path, folder: &Path) -> bool {
+    let Ok(bytes) = std::fs::read(file) else { return true };
+    let Ok(Value::Object(fields)) = serde_saphyr::from_str(&String::from_utf8_lossy(&bytes)) else {
+        return false;
+    };
+    let is_below = |resource: &Value| {
+        let name = resource.as_str().unwrap_or_default().trim_start_matches("./");
+        !name.contains("..") && Path::new(name).is_relative() && folder.join(name).is_file()
+    };
+    let resources = fields.get("resources").and_then(Value::as_array);
+    fields.keys().all(|field| PLAIN_FIELDS.contains(&field.as_str()))
+        && resources.into_iter().flatten().all(is_below)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_values_in_a_renderers_message_are_left_out() {
+        for line in [
+            "error: loading KV pairs: literal sources [password=hunter2 oops]: invalid literal source oops",
+            "error: missing metadata.name in object {{v1 Secret} map[password:hunter2]}",
+        ] {
+            let shown = without_values(line);
+            assert!(shown.starts_with("error: ") && !shown.contains("hunter2"), "{shown}");
+        }
+        assert_eq!(without_values("error: no such file"), "error: no such file");
+    }
+}
