@@ -1,5 +1,5 @@
 //! What the objects of a cluster show about its Istio: whether it honours dry runs of
-//! `AuthorizationPolicies`, and which namespace is its root namespace.
+//! `AuthorizationPolicies`, its root namespace, its trust domain and its revisions.
 //!
 //! In ambient mode, a dry run needs istiod and ztunnel 1.29, and a setting of istiod that is off by
 //! default. Older ztunnels enforce the policy instead, and so does every ztunnel of an istiod up to
@@ -7,8 +7,10 @@
 //! enough to rule out dry runs.
 
 use k8s_openapi::api::core::v1::{Container, EnvVar, PodSpec};
+use netenf_policy::DEFAULT_TRUST_DOMAIN;
 use serde_json::Value;
 
+use crate::mesh_settings::{MeshConfig, REVISION_LABEL};
 use crate::object::Object;
 
 /// The root namespace, unless the mesh configuration names another one.
@@ -100,8 +102,15 @@ pub fn detection_fields(container: &Container) -> (Option<String>, Option<Vec<En
     (container.image.clone(), (!settings.is_empty()).then_some(settings))
 }
 
-/// The root namespace in Istio's mesh configuration, if `object` is that `ConfigMap`.
-pub(crate) fn configured_root_namespace(object: &Object) -> Option<String> {
+/// The revision of an istiod, if `object` is its Deployment.
+pub(crate) fn revision(object: &Object) -> Option<String> {
+    let Object::Deployment(deployment) = object else { return None };
+    detect_component(object).filter(|component| component.kind == ComponentKind::Istiod)?;
+    deployment.metadata.labels.as_ref()?.get(REVISION_LABEL).cloned()
+}
+
+/// Istio's mesh configuration, if `object` is that `ConfigMap`.
+pub(crate) fn mesh_config(object: &Object) -> Option<MeshConfig> {
     let Object::Other(document) = object else { return None };
     let text = |path: &str| document.pointer(path).and_then(Value::as_str);
     let name = text("/metadata/name").filter(|_| text("/kind") == Some("ConfigMap"))?;
@@ -110,8 +119,15 @@ pub(crate) fn configured_root_namespace(object: &Object) -> Option<String> {
         return None;
     }
     let mesh: Value = serde_saphyr::from_str(text("/data/mesh")?).ok()?;
-    let configured = mesh.get("rootNamespace").and_then(Value::as_str);
-    Some(configured.filter(|it| !it.is_empty()).unwrap_or(DEFAULT_ROOT_NAMESPACE).to_owned())
+    let field = |name: &str, default| {
+        mesh[name].as_str().filter(|value| !value.is_empty()).unwrap_or(default).to_owned()
+    };
+    let aliases = mesh["trustDomainAliases"].as_array().into_iter().flatten();
+    Some(MeshConfig {
+        root_namespace: field("rootNamespace", DEFAULT_ROOT_NAMESPACE),
+        trust_domain: field("trustDomain", DEFAULT_TRUST_DOMAIN),
+        trust_domain_aliases: aliases.filter_map(Value::as_str).map(str::to_owned).collect(),
+    })
 }
 
 /// The last part of the image's path for istiod.

@@ -14,6 +14,7 @@ pub mod enforcer;
 pub mod index;
 pub mod istio;
 mod label;
+mod mesh_settings;
 pub mod object;
 mod plugin;
 pub mod time;

@@ -21,6 +21,9 @@ pub struct Plugin {
     pub has_sctp: bool,
     /// Whether an `ipBlock` matches the addresses of nodes and pods.
     pub blocks_match_nodes: bool,
+    /// Whether policies apply when a Service sends a pod's connection back to that pod; `None` if
+    /// that was not measured.
+    pub restricts_hairpin: Option<bool>,
     /// How it deviates from Kubernetes' rules.
     pub compat: Compat,
     /// The names of its `DaemonSets`.
@@ -86,14 +89,19 @@ impl Plugin {
     };
 
     /// `netenf-agent node --enforce`, which is recognized by its arguments.
-    pub const NODE_AGENT: Self = Self::standard("node", "netenf", &[]);
+    pub const NODE_AGENT: Self =
+        Self { restricts_hairpin: Some(false), ..Self::standard("node", "netenf", &[]) };
 
-    pub(crate) const CALICO: Self = Self::standard("calico", "Calico", &["calico-node"]);
+    pub(crate) const CALICO: Self = Self {
+        restricts_hairpin: Some(true),
+        ..Self::standard("calico", "Calico", &["calico-node"])
+    };
 
     pub(crate) const CILIUM: Self = Self {
         language: Language::Cilium,
         has_sctp: false,
         blocks_match_nodes: false,
+        restricts_hairpin: Some(false),
         ..Self::standard("cilium", "Cilium", &["cilium"])
     };
 
@@ -150,6 +158,7 @@ impl Plugin {
             has_port_ranges: true,
             has_sctp: true,
             blocks_match_nodes: true,
+            restricts_hairpin: None,
             compat: NO_DEVIATION,
             daemon_sets,
         }

@@ -36,8 +36,10 @@ fn no_modules_import_each_other() {
     let mut folders: Vec<_> = crates.map(|entry| entry.unwrap().path()).collect();
     folders.extend(["agent", "cli", "xtask"].map(|name| crate::root().join(name)));
     assert!(folders.len() > 10, "{folders:?}");
+    let mut folders: Vec<_> = folders.iter().map(|folder| folder.join("src")).collect();
+    folders.push(crate::root().join("crates/objects/src/translation"));
     let found = |folder: &PathBuf| {
-        let cycles = import_cycles(&folder.join("src")).unwrap();
+        let cycles = import_cycles(folder).unwrap();
         (!cycles.is_empty()).then(|| (folder.clone(), cycles))
     };
     assert_eq!(folders.iter().filter_map(found).collect::<Vec<_>>(), []);

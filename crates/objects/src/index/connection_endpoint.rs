@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use netenf_learn::{ClusterLookup as _, Workload};
-use netenf_policy::{Endpoint, PodEndpoint};
+use netenf_policy::{Endpoint, Labels, PodEndpoint, Selector};
 
 use super::{
     Index, IndexedNode, MAX_OWNER_DEPTH, NamedPort, NodeAddress, ObjectKey, Pod, WorkloadEntry,
@@ -49,6 +49,12 @@ impl Index {
         } else {
             endpoints
         })
+    }
+
+    /// The endpoints of the workloads of a namespace whose pods have these labels.
+    pub fn endpoints_with_labels(&self, namespace: &Arc<str>, labels: Labels) -> Vec<Endpoint> {
+        let workloads = self.selected_by(namespace, &Selector::of_labels(labels));
+        workloads.iter().filter_map(|workload| self.endpoints_of(workload)).flatten().collect()
     }
 
     /// The endpoints of a workload without running pods. On the host's network they may start on
@@ -138,7 +144,7 @@ impl Index {
     }
 
     /// Those of a pod's addresses that policies match.
-    fn matched_pod_addresses(&self, addresses: &[IpAddr]) -> Vec<IpAddr> {
+    pub(super) fn matched_pod_addresses(&self, addresses: &[IpAddr]) -> Vec<IpAddr> {
         let is_matched = self.address_matching.map_or_else(
             || self.translation().matches_by_address("pods"),
             |matching| matching.pods,

@@ -7,6 +7,7 @@ use netenf_policy::Selector;
 
 use super::{Index, ObjectKey};
 use crate::istio::{self, Component, ComponentKind, DryRunSupport};
+use crate::mesh_settings::{MeshConfig, MeshSettings};
 use crate::object::{Kind, Object};
 
 /// The objects of an Istio installation.
@@ -14,8 +15,8 @@ use crate::object::{Kind, Object};
 #[cfg_attr(test, derive(PartialEq))]
 pub(super) struct IstioObjects {
     components: BTreeMap<(Kind, ObjectKey), Component>,
-    /// The root namespace in each mesh configuration.
-    root_namespaces: BTreeMap<(Kind, ObjectKey), String>,
+    configs: BTreeMap<(Kind, ObjectKey), MeshConfig>,
+    revisions: BTreeMap<(Kind, ObjectKey), String>,
     /// The root namespace, if it is given instead of the mesh configuration.
     given_root_namespace: Option<String>,
 }
@@ -28,16 +29,37 @@ impl IstioObjects {
             Some(component) => drop(self.components.insert(key.clone(), component)),
             None => drop(self.components.remove(&key)),
         }
-        match istio::configured_root_namespace(object) {
-            Some(namespace) => drop(self.root_namespaces.insert(key, namespace)),
-            None => drop(self.root_namespaces.remove(&key)),
+        match istio::revision(object) {
+            Some(revision) => drop(self.revisions.insert(key.clone(), revision)),
+            None => drop(self.revisions.remove(&key)),
+        }
+        match istio::mesh_config(object) {
+            Some(config) => drop(self.configs.insert(key, config)),
+            None => drop(self.configs.remove(&key)),
         }
     }
 
     pub(super) fn remove(&mut self, kind: &Kind, key: &ObjectKey) {
         let key = (kind.clone(), key.clone());
         self.components.remove(&key);
-        self.root_namespaces.remove(&key);
+        self.configs.remove(&key);
+        self.revisions.remove(&key);
+    }
+
+    pub(super) fn settings(&self) -> MeshSettings {
+        MeshSettings {
+            config: self.config().cloned(),
+            revisions: self.revisions.values().cloned().collect(),
+        }
+    }
+
+    /// A mesh configuration, if all have the same trust domain.
+    fn config(&self) -> Option<&MeshConfig> {
+        let first = self.configs.values().next()?;
+        self.configs
+            .values()
+            .all(|config| config.trust_domain == first.trust_domain)
+            .then_some(first)
     }
 }
 
@@ -56,17 +78,22 @@ impl Index {
     /// Whether this is Istio's root namespace, whose policies select pods of all namespaces. Without
     /// the mesh configuration it is `istio-system`, or the namespace of istiod.
     pub fn is_istio_root_namespace(&self, namespace: &str) -> bool {
-        let IstioObjects { components, root_namespaces, given_root_namespace } = &self.istio;
+        let IstioObjects { components, configs, given_root_namespace, .. } = &self.istio;
         if let Some(given) = given_root_namespace {
             return given == namespace;
         }
-        if !root_namespaces.is_empty() {
-            return root_namespaces.values().any(|root| root == namespace);
+        if !configs.is_empty() {
+            return configs.values().any(|config| config.root_namespace == namespace);
         }
         let is_of_istiod = |((_, key), component): (&(Kind, ObjectKey), &Component)| {
             component.kind == ComponentKind::Istiod && *key.0 == *namespace
         };
         namespace == istio::DEFAULT_ROOT_NAMESPACE || components.iter().any(is_of_istiod)
+    }
+
+    /// The trust domain in Istio's mesh configuration, if that is among the objects.
+    pub fn trust_domain(&self) -> Option<&str> {
+        Some(&self.istio.config()?.trust_domain)
     }
 
     /// The namespaces in which istiod runs, and so has its mesh configuration.

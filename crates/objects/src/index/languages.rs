@@ -16,6 +16,7 @@ use serde_json::Value;
 use super::apply::object_key;
 use super::{Index, NodeAddress, ObjectKey, Service, Target, is_written_by_us};
 use crate::enforcer::DetectedPlugin;
+use crate::mesh_settings::MeshSettings;
 use crate::object::{Diagnostic, Kind, Object, PolicyDocument, PolicyKind};
 use crate::plugin::Plugin;
 use crate::translation::{
@@ -59,12 +60,12 @@ impl Index {
 
     /// The policies of Cilium, Calico and Istio, including staged ones.
     pub fn plugin_policies(&self) -> &[Arc<Policy>] {
-        &self.translation().policies
+        &self.translation().output.policies
     }
 
     /// Those policies of Cilium, Calico and Istio that are evaluated only in part.
     pub fn partly_evaluated_policies(&self) -> &[UnsupportedPolicy] {
-        &self.translation().unevaluated
+        &self.translation().output.unevaluated
     }
 
     /// Whether policies are evaluated as Cilium does.
@@ -87,7 +88,12 @@ impl Index {
     /// The policies for nodes themselves, each with the condition for its nodes. They select every
     /// pod, so that a pod can stand for a node.
     pub fn node_policies(&self) -> &[(Condition, Arc<Policy>)] {
-        &self.translation().node_policies
+        &self.translation().output.node_policies
+    }
+
+    /// The same for the packets that nodes forward to and from their pods.
+    pub fn forward_policies(&self) -> &[(Condition, Arc<Policy>)] {
+        &self.translation().output.forward_policies
     }
 
     /// The names that Cilium's DNS rules let a pod look up; none if it has no such rules.
@@ -97,7 +103,7 @@ impl Index {
 
     /// Whether a policy is for waypoints.
     pub fn has_waypoint_policies(&self) -> bool {
-        self.translation().has_waypoint_policies
+        self.translation().output.has_waypoint_policies
     }
 
     pub(super) fn translation(&self) -> &Translation {
@@ -111,7 +117,7 @@ impl Index {
             let cluster_wide = self.policies().filter(|policy| policy.object.namespace.is_none());
             let ignored: Vec<_> =
                 cluster_wide.filter(|policy| translation.adapt(policy).is_none()).collect();
-            translation.diagnostics.extend(ignored.into_iter().map(|policy| {
+            translation.output.diagnostics.extend(ignored.into_iter().map(|policy| {
                 Diagnostic {
                     location: policy.object.to_string(),
                     message: "decides nothing: Cilium does not enforce this kind with its settings"
@@ -355,6 +361,10 @@ impl Lookup for Index {
 
     fn labels_of_namespace(&self, namespace: &str) -> Labels {
         self.namespace_labels(namespace)
+    }
+
+    fn mesh_settings(&self) -> MeshSettings {
+        self.istio.settings()
     }
 
     fn is_root_namespace(&self, namespace: &str) -> bool {

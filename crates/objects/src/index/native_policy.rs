@@ -38,7 +38,7 @@ impl Index {
         let names = native_names(ours.clone());
         let others = self.policies.values().filter(|policy| !is_replaced(policy, &names));
         let ours = ours.into_iter().filter_map(|policy| self.adapt(&self.with_mesh_scope(policy)));
-        let of_plugins = self.translation().policies.iter().filter(|policy| {
+        let of_plugins = self.translation().output.policies.iter().filter(|policy| {
             let key = policy.object.key();
             !(*policy.object.kind == *COMPANION_KIND
                 && names.contains(&key)

@@ -9,7 +9,7 @@ use netenf_policy::{
     Waypoint,
 };
 
-use super::{Index, ServiceResolution, Target};
+use super::{Index, Service, ServiceResolution, Target};
 
 const USE_WAYPOINT: &str = "istio.io/use-waypoint";
 
@@ -19,7 +19,9 @@ impl Index {
     #[must_use]
     pub fn with_traits(&self, mut pod: PodEndpoint, account: Option<Arc<str>>) -> PodEndpoint {
         let translation = self.translation();
-        if translation.policies.is_empty() && !translation.is_for_cilium() {
+        if translation.output.policies.is_empty() && !translation.is_for_cilium() {
+            // Network policies see the tunnels of a mesh.
+            pod.traits.mesh = self.mesh_mode(&pod).filter(|mode| *mode != MeshMode::Outside);
             return pod;
         }
         let in_identity = || Some(pod.identity.as_deref()?.rsplit_once("/sa/")?.1.into());
@@ -32,10 +34,11 @@ impl Index {
             mesh: self.mesh_mode(&pod),
             ..PodTraits::default()
         };
-        if !translation.restricting_own_node.is_empty() {
+        if !translation.output.restricting_own_node.is_empty() {
             let endpoint = Endpoint::Pod(pod.clone());
             let selects = |pods: &Condition| pods.evaluate(&endpoint) != Truth::No;
-            pod.traits.restricts_own_node = translation.restricting_own_node.iter().any(selects);
+            pod.traits.restricts_own_node =
+                translation.output.restricting_own_node.iter().any(selects);
         }
         pod
     }
@@ -63,6 +66,29 @@ impl Index {
         })
     }
 
+    /// The name and the port of each Service with an address that leads to this port of a pod.
+    pub fn services_to(&self, pod: &PodEndpoint, transport: (Protocol, u16)) -> Vec<(&str, u16)> {
+        let services = self.services_selecting(pod);
+        let ports =
+            services.flat_map(|(name, service)| service.ports.iter().map(move |port| (name, port)));
+        let leading = ports.filter(|(_, port)| {
+            port.protocol == transport.0 && target_port(&port.target, pod) == Some(transport.1)
+        });
+        leading.map(|(name, port)| (name, port.port)).collect()
+    }
+
+    /// The Services with an address that select a pod.
+    fn services_selecting(&self, pod: &PodEndpoint) -> impl Iterator<Item = (&str, &Service)> {
+        let services = self.services.range((pod.namespace.clone(), Arc::from(""))..);
+        let services = services.take_while(|((namespace, _), _)| *namespace == pod.namespace);
+        let selecting = services.filter(|(_, service)| {
+            matches!(service.resolution, ServiceResolution::ClusterAddress)
+                && !service.selector.is_empty()
+                && pod.labels.contains_all(&service.selector)
+        });
+        selecting.map(|((_, name), service)| (&**name, service))
+    }
+
     /// The waypoints in front of a pod, each with the pod's ports that clients reach through it.
     pub fn waypoints(&self, pod: &PodEndpoint) -> Vec<(Waypoint, TransportSet)> {
         let tcp = |ports: &mut dyn Iterator<Item = (u16, u16)>| {
@@ -70,18 +96,10 @@ impl Index {
             ports.for_each(|(first, last)| set.insert(Protocol::Tcp, first..=last));
             set
         };
-        let services = self.services.range((pod.namespace.clone(), Arc::from(""))..);
-        let services = services.take_while(|((namespace, _), _)| *namespace == pod.namespace);
-        let selecting = services.filter(|(_, service)| {
-            !service.selector.is_empty() && pod.labels.contains_all(&service.selector)
-        });
-        let of_services = selecting.filter_map(|((_, name), service)| {
-            let waypoint = self.waypoint(pod, Some(name)).filter(|own| own.service.is_some())?;
+        let of_services = self.services_selecting(pod).filter_map(|(name, service)| {
+            let waypoint = self.waypoint(pod, Some(name))?;
             let ports = service.ports.iter().filter(|port| port.protocol == Protocol::Tcp);
-            let numbers = ports.filter_map(|port| match &port.target {
-                Target::Number(number) => Some(*number),
-                Target::Name(name) => Some(pod.ports.iter().find(|own| own.name == *name)?.number),
-            });
+            let numbers = ports.filter_map(|port| target_port(&port.target, pod));
             Some((waypoint, tcp(&mut numbers.map(|number| (number, number)))))
         });
         let own = self.waypoint(pod, None);
@@ -121,6 +139,13 @@ impl Index {
         }
         let is_ambient = self.is_in_ambient_mode(&pod.namespace, own)?;
         Some(if is_ambient { MeshMode::Ambient } else { MeshMode::Outside })
+    }
+}
+
+fn target_port(target: &Target, pod: &PodEndpoint) -> Option<u16> {
+    match target {
+        Target::Number(number) => Some(*number),
+        Target::Name(name) => Some(pod.ports.iter().find(|port| port.name == *name)?.number),
     }
 }
 

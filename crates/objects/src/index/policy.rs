@@ -37,7 +37,7 @@ impl Index {
         self.policies
             .values()
             .flat_map(|policy| &policy.diagnostics)
-            .chain(&self.translation().diagnostics)
+            .chain(&self.translation().output.diagnostics)
     }
 
     pub(super) fn apply_network_policy(&mut self, policy: NetworkPolicy) {

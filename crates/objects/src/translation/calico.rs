@@ -2,11 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use netenf_policy::{Condition, Direction, Policy, PolicyObject, Property, Tier};
+use netenf_policy::{
+    Condition, DefaultAction, Direction, Layer, Policy, PolicyObject, Property, Tier,
+};
 
 use super::field::{Field, Problem};
-use super::languages::{Dialect, Findings, Translation};
 use super::lookup::Lookup;
+use super::output::{Findings, Output};
 use super::{PolicyDocument, condition, network_policy};
 
 mod endpoint;
@@ -37,6 +39,9 @@ const SPEC_MEMBERS: [&str; 13] = [
 
 const STAGED_KUBERNETES: &str = "StagedKubernetesNetworkPolicy";
 
+/// Policies with `preDNAT` or `doNotTrack` come first, and deny nothing by default.
+const BEFORE_TRACKING: Tier = Tier::named(Layer::Network, i32::MIN, "preDNAT", DefaultAction::Pass);
+
 /// Translates one policy.
 struct Translator<'a> {
     others: &'a OtherEndpoints,
@@ -46,14 +51,14 @@ struct Translator<'a> {
     namespace: Option<&'a str>,
 }
 
-/// Translates Calico's objects.
+/// Translates Calico's objects, and returns their order.
 pub(super) fn translate(
     documents: &[&PolicyDocument],
     lookup: &dyn Lookup,
-    output: &mut Translation,
-) {
+    output: &mut Output,
+) -> Order {
     let documents = each_once(documents);
-    let (order, others) = (Order::new(&documents), OtherEndpoints::new(&documents, lookup));
+    let order = Order::new(&documents, OtherEndpoints::new(&documents, lookup));
     for document in documents.into_iter().filter(|document| document.kind.has_rules()) {
         output.add(document, |findings| {
             let object = document.object();
@@ -69,14 +74,14 @@ pub(super) fn translate(
                 }
                 _ => {
                     let namespace = object.namespace.as_deref();
-                    Translator { others: &others, lookup, findings, namespace }
+                    Translator { others: &order.others, lookup, findings, namespace }
                         .policy(document, &order)?
                 }
             };
             Ok(vec![Policy { is_staged, ..policy }])
         });
     }
-    output.dialect = Dialect::Calico(order);
+    order
 }
 
 /// The policy that a staged one would replace.
@@ -140,7 +145,13 @@ impl Translator<'_> {
         let (has_ingress, has_egress) = directions(document, &spec)?;
         let (ingress, egress) =
             (self.rules(Direction::Ingress, &spec)?, self.rules(Direction::Egress, &spec)?);
+        let (ingress, egress) = (has_ingress.then_some(ingress), has_egress.then_some(egress));
+        let policy = Policy { priority, ingress, egress, ..policy };
         if nodes != Condition::NEVER {
+            let is_in_force = !document.kind.name().starts_with("Staged");
+            if is_in_force && spec.flag("applyOnForward")? == Some(true) {
+                self.findings.add_for_forwarding(nodes.clone(), forwarding(&policy, &spec)?);
+            }
             let reason = "it selects a HostEndpoint, for which Felix's settings decide too";
             let nodes = Condition::all([nodes, Condition::Unknown(reason.into())]);
             let isolating = Policy {
@@ -148,15 +159,9 @@ impl Translator<'_> {
                 egress: has_egress.then(Vec::new),
                 ..condition::policy(document.object(), Tier::NETWORK_POLICY, Condition::ALWAYS)
             };
-            let is_in_force = !document.kind.name().starts_with("Staged");
             self.findings.add_for_nodes(&spec, &nodes, is_in_force.then_some(isolating));
         }
-        Ok(Policy {
-            priority,
-            ingress: has_ingress.then_some(ingress),
-            egress: has_egress.then_some(egress),
-            ..policy
-        })
+        Ok(policy)
     }
 
     /// The pods and the nodes that the policy applies to.
@@ -173,7 +178,7 @@ impl Translator<'_> {
         let nodes =
             if self.namespace.is_none() { self.others.hosts(&selected) } else { Condition::NEVER };
         // These only apply to host endpoints.
-        if spec.flag("preDNAT")? == Some(true) || spec.flag("doNotTrack")? == Some(true) {
+        if is_before_tracking(spec)? {
             return Ok((Condition::NEVER, nodes));
         }
         let namespace = self.namespace.map(|name| condition::equals(Property::Namespace, name));
@@ -200,6 +205,17 @@ impl Translator<'_> {
             ))),
         }
     }
+}
+
+fn is_before_tracking(spec: &Field<'_>) -> Result<bool, Problem> {
+    Ok(spec.flag("preDNAT")? == Some(true) || spec.flag("doNotTrack")? == Some(true))
+}
+
+/// A policy of host endpoints as it applies to any pod whose packets they forward.
+fn forwarding(policy: &Policy, spec: &Field<'_>) -> Result<Policy, Problem> {
+    let tier = if is_before_tracking(spec)? { BEFORE_TRACKING } else { policy.tier.clone() };
+    let Policy { object, priority, ingress, egress, .. } = policy.clone();
+    Ok(Policy { priority, ingress, egress, ..condition::policy(object, tier, Condition::ALWAYS) })
 }
 
 /// Whether the policy applies to ingress, and whether to egress.

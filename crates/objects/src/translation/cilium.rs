@@ -12,8 +12,8 @@ use netenf_policy::{
 };
 
 use super::field::{Field, Problem};
-use super::languages::{self, CILIUM_SETTINGS, Dialect, Findings, Translation};
 use super::lookup::Lookup;
+use super::output::{self, Findings, Output};
 use super::{PolicyDocument, condition};
 
 mod dns;
@@ -25,6 +25,9 @@ mod settings;
 
 pub(super) use dns::DnsRules;
 pub(super) use settings::Settings;
+
+/// The `ConfigMap` with Cilium's settings, which is in the namespace of its `DaemonSet`.
+pub const CILIUM_SETTINGS: &str = "cilium-config";
 
 /// Denials, and then permissions that do not isolate.
 const NOT_ISOLATING: Tier =
@@ -70,21 +73,21 @@ struct Translator<'a> {
     acceptance: Condition,
 }
 
-/// Translates Cilium's objects.
+/// Translates Cilium's objects, and returns the DNS rules that it enforces.
 pub(super) fn translate(
     documents: &[&PolicyDocument],
-    settings: Settings,
+    settings: &Settings,
     lookup: &dyn Lookup,
-    output: &mut Translation,
-) {
+    output: &mut Output,
+) -> DnsRules {
     let (policies, groups): (Vec<_>, Vec<_>) =
         documents.iter().copied().partition(|document| document.kind.has_rules());
-    let mut context = Context { settings: &settings, lookup, groups, dns: DnsRules::default() };
+    let mut context = Context { settings, lookup, groups, dns: DnsRules::default() };
     // Names need a DNS rule of any policy that Cilium accepts.
     let mut dns = DnsRules::default();
     for document in policies.iter().filter(|document| dns::has_rules(document)) {
         if read(document, &context, &mut Findings::default()).is_ok() {
-            dns.add(document, &settings);
+            dns.add(document, settings);
         }
     }
     context.dns = dns;
@@ -92,11 +95,8 @@ pub(super) fn translate(
     for document in policies.into_iter().filter(|_| settings.is_enforcing()) {
         output.add(document, |findings| read(document, &context, findings));
     }
-    if settings.is_enforcing() {
-        output.dns_rules = context.dns;
-    }
-    add_defaults(&settings, output);
-    output.dialect = Dialect::Cilium(settings);
+    add_defaults(settings, output);
+    if settings.is_enforcing() { context.dns } else { DnsRules::default() }
 }
 
 /// One of Kubernetes' policies as Cilium evaluates it; `None` if Cilium ignores it.
@@ -182,7 +182,7 @@ fn check_status(document: &PolicyDocument) -> Result<(), Problem> {
 }
 
 /// Adds what the settings decide: isolation of all pods, and the permission for a pod's own node.
-fn add_defaults(settings: &Settings, output: &mut Translation) {
+fn add_defaults(settings: &Settings, output: &mut Output) {
     let object =
         |part| PolicyObject { part, ..PolicyObject::cluster_wide("ConfigMap", CILIUM_SETTINGS) };
     if settings.isolates_all() {
@@ -209,7 +209,7 @@ fn add_defaults(settings: &Settings, output: &mut Translation) {
     output.restricting_own_node =
         denying.map(|policy| Condition::Pods(policy.subject.clone())).collect();
     if !output.restricting_own_node.is_empty() {
-        let rule = languages::rule(
+        let rule = output::rule(
             (0, "allow-localhost"),
             Action::Accept,
             condition::peers(Condition::OwnNode),

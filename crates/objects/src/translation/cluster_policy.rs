@@ -6,9 +6,10 @@
 //! understood, or that the API refuses.
 
 use netenf_policy::{Action, Direction, Peer, PodSet, Policy, PolicyObject, Rule, Selector, Tier};
+use serde_json::Value;
 
 use super::field::{Diagnostics, Field, Problem};
-use super::{PolicyDocument, selector};
+use super::selector;
 use crate::diagnostic::Diagnostic;
 
 mod peer;
@@ -18,16 +19,25 @@ mod schema;
 
 use schema::Schema;
 
-pub(super) fn admin_network_policy(object: &PolicyDocument) -> (Policy, Vec<Diagnostic>) {
-    translate(object, Schema::Admin)
+pub(super) fn admin_network_policy(
+    object: PolicyObject,
+    document: &Value,
+) -> (Policy, Vec<Diagnostic>) {
+    translate(object, document, Schema::Admin)
 }
 
-pub(super) fn baseline_admin_network_policy(object: &PolicyDocument) -> (Policy, Vec<Diagnostic>) {
-    translate(object, Schema::Baseline)
+pub(super) fn baseline_admin_network_policy(
+    object: PolicyObject,
+    document: &Value,
+) -> (Policy, Vec<Diagnostic>) {
+    translate(object, document, Schema::Baseline)
 }
 
-pub(super) fn cluster_network_policy(object: &PolicyDocument) -> (Policy, Vec<Diagnostic>) {
-    translate(object, Schema::Cluster)
+pub(super) fn cluster_network_policy(
+    object: PolicyObject,
+    document: &Value,
+) -> (Policy, Vec<Diagnostic>) {
+    translate(object, document, Schema::Cluster)
 }
 
 /// Translates a cluster-wide policy.
@@ -36,17 +46,16 @@ pub(super) fn cluster_network_policy(object: &PolicyDocument) -> (Policy, Vec<Di
 /// allows nothing: it applies to every pod, comes first in the Admin tier, and only its Deny rules
 /// are kept. The API server refuses a misspelled field, so such an object is in a cluster only if
 /// the API is newer than this crate. Ignoring the policy would open what an administrator closed.
-fn translate(object: &PolicyDocument, schema: Schema) -> (Policy, Vec<Diagnostic>) {
-    let kind = object.kind;
-    let diagnostics = Diagnostics::new(format!("{kind} {}", object.name()));
+fn translate(object: PolicyObject, document: &Value, schema: Schema) -> (Policy, Vec<Diagnostic>) {
+    let diagnostics = Diagnostics::new(object.to_string());
     let mut translator = Translator { schema, diagnostics, kept_rules: KeptRules::All };
-    let spec = Field::of(&object.document, "spec");
-    translator.check_spec_and_name(object, &spec);
+    let spec = Field::of(document, "spec");
+    translator.check_spec_and_name(&object, &spec);
     let tier = translator.tier(&spec);
     let priority = translator.priority(&spec);
     let subject = translator.subject(&spec);
     let policy = Policy {
-        object: PolicyObject::cluster_wide(kind.name(), object.name()),
+        object,
         is_staged: false,
         tier,
         priority,
@@ -75,11 +84,11 @@ enum KeptRules {
 
 impl Translator {
     /// Reports what is wrong around the rules and has no effect on verdicts.
-    fn check_spec_and_name(&mut self, object: &PolicyDocument, spec: &Field<'_>) {
+    fn check_spec_and_name(&mut self, object: &PolicyObject, spec: &Field<'_>) {
         for unknown in spec.unknown_members(self.schema.fields()).unwrap_or_default() {
             self.diagnostics.report(&unknown, "the API server drops it, so it has no effect");
         }
-        if self.schema == Schema::Baseline && object.name() != "default" {
+        if self.schema == Schema::Baseline && &*object.name != "default" {
             let what = "is not \"default\", which the API refuses".to_owned();
             let problem = Problem { path: "metadata.name".to_owned(), what };
             self.diagnostics.report(&problem, "the policy is evaluated anyway");

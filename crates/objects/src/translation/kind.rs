@@ -11,7 +11,7 @@ use super::cluster_policy;
 use crate::diagnostic::Diagnostic;
 
 /// Translates a document to the model.
-type Translate = fn(&PolicyDocument) -> (Policy, Vec<Diagnostic>);
+type Translate = fn(PolicyObject, &Value) -> (Policy, Vec<Diagnostic>);
 
 const KINDS: &[Row] = &[
     Row::kubernetes(
@@ -360,7 +360,15 @@ impl PolicyDocument {
     }
 
     pub(crate) fn labels(&self) -> Labels {
-        let labels = self.document["metadata"]["labels"].as_object().into_iter().flatten();
+        let metadata = &self.document["metadata"];
+        // Calico's API server stores the labels of an object in this annotation.
+        let moved = metadata["annotations"]["projectcalico.org/metadata"].as_str();
+        let moved: Value = moved
+            .filter(|_| self.is_stored())
+            .and_then(|text| text.parse().ok())
+            .unwrap_or_default();
+        let labels = [&moved, metadata].map(|metadata| metadata["labels"].as_object());
+        let labels = labels.into_iter().flatten().flatten();
         labels.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?))).collect()
     }
 
@@ -378,7 +386,7 @@ impl PolicyDocument {
     /// Translates it; `None` if that needs the other objects of its family.
     pub fn translate(&self) -> Option<(Policy, Vec<Diagnostic>)> {
         match self.kind.row().role {
-            Role::Independent(translate) => Some(translate(self)),
+            Role::Independent(translate) => Some(translate(self.object(), &self.document)),
             Role::Policy | Role::Referenced => None,
         }
     }

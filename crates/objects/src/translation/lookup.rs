@@ -9,6 +9,8 @@ use std::sync::Arc;
 
 use netenf_policy::{Labels, Port, Protocol};
 
+use crate::mesh_settings::MeshSettings;
+
 /// Answers questions about the objects of a cluster.
 pub(crate) trait Lookup {
     /// The network plugin.
@@ -22,6 +24,9 @@ pub(crate) trait Lookup {
     fn api_server_addresses(&self) -> Vec<(IpAddr, Option<Arc<str>>)>;
     /// The labels of a namespace.
     fn labels_of_namespace(&self, namespace: &str) -> Labels;
+    /// Istio's trust domain and revisions.
+    fn mesh_settings(&self) -> MeshSettings;
+
     /// Whether this is Istio's root namespace.
     fn is_root_namespace(&self, namespace: &str) -> bool;
 }
@@ -72,6 +77,7 @@ pub(crate) struct Answers {
     has_services: BTreeMap<String, bool>,
     api_server: Option<Vec<(IpAddr, Option<Arc<str>>)>>,
     namespaces: BTreeMap<String, Labels>,
+    mesh: Option<MeshSettings>,
     roots: BTreeMap<String, bool>,
 }
 
@@ -107,6 +113,7 @@ impl Answers {
                 .is_none_or(|known| *known == cluster.labels_of_namespace(name)),
             Topic::Installation => {
                 self.plugin.as_ref().is_none_or(|known| *known == cluster.running_plugin())
+                    && self.mesh.as_ref().is_none_or(|known| *known == cluster.mesh_settings())
                     && self
                         .roots
                         .iter()
@@ -162,6 +169,10 @@ impl Lookup for RecordingLookup<'_> {
     fn labels_of_namespace(&self, namespace: &str) -> Labels {
         let ask = || self.cluster.labels_of_namespace(namespace);
         self.answers.borrow_mut().namespaces.entry(namespace.into()).or_insert_with(ask).clone()
+    }
+
+    fn mesh_settings(&self) -> MeshSettings {
+        self.answers.borrow_mut().mesh.get_or_insert_with(|| self.cluster.mesh_settings()).clone()
     }
 
     fn is_root_namespace(&self, namespace: &str) -> bool {

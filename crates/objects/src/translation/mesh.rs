@@ -9,10 +9,12 @@ use netenf_policy::{
 
 use super::condition::{self, equals};
 use super::field::{Field, Problem};
-use super::languages::{Findings, Translation};
 use super::lookup::Lookup;
+use super::output::{Findings, Output};
 use super::{PolicyDocument, selector};
+use crate::mesh_settings::{MeshSettings, REVISION_LABEL};
 
+mod alias;
 mod authentication;
 mod rule;
 mod source;
@@ -25,19 +27,47 @@ const DENY: Tier = Tier::named(Layer::Mesh, 3_000, "Deny", DefaultAction::Pass);
 const SPEC_MEMBERS: [&str; 6] =
     ["action", "provider", "rules", "selector", "targetRef", "targetRefs"];
 
+/// The proxies that a policy is translated for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Proxies {
+    All,
+    Ztunnel,
+    Envoy,
+}
+
 /// Translates Istio's objects.
-pub(super) fn translate(
-    documents: &[&PolicyDocument],
-    lookup: &dyn Lookup,
-    output: &mut Translation,
-) {
-    let (authorizations, authentications): (Vec<_>, Vec<_>) = documents
-        .iter()
-        .copied()
-        .partition(|document| document.kind.name() == "AuthorizationPolicy");
+pub(super) fn translate(documents: &[&PolicyDocument], lookup: &dyn Lookup, output: &mut Output) {
+    if documents.is_empty() {
+        return;
+    }
+    let MeshSettings { config, revisions } = lookup.mesh_settings();
+    let (mut authorizations, mut authentications) = (Vec::new(), Vec::new());
+    for &document in documents {
+        let labels = document.labels();
+        // `default` may be the tag of another revision.
+        let is_absent = |revision: &&str| {
+            *revision != "default" && !revisions.is_empty() && !revisions.contains(*revision)
+        };
+        if let Some(revision) = labels.value(REVISION_LABEL).filter(is_absent) {
+            output.report(document, &format!("decides nothing: no istiod has the revision {revision:?} of its label {REVISION_LABEL}"));
+        } else if document.kind.name() == "AuthorizationPolicy" {
+            authorizations.push(document);
+        } else {
+            authentications.push(document);
+        }
+    }
     authentication::translate(&authentications, lookup, output);
     for document in authorizations {
-        output.add(document, |findings| authorization(document, lookup, findings));
+        output.add(document, |findings| {
+            let aliased = config.as_ref().and_then(|config| alias::resolve(document, config));
+            let Some(aliased) = aliased else {
+                return authorization(document, Proxies::All, lookup, findings);
+            };
+            let on_ztunnel = authorization(document, Proxies::Ztunnel, lookup, findings)?;
+            let on_envoy =
+                authorization(&aliased, Proxies::Envoy, lookup, &mut Findings::default())?;
+            Ok([on_ztunnel, on_envoy].concat())
+        });
     }
     let is_waypoint =
         |leaf: &Condition| matches!(leaf, Condition::Waypoint(_) | Condition::WaypointService(_));
@@ -47,6 +77,7 @@ pub(super) fn translate(
 
 fn authorization(
     document: &PolicyDocument,
+    proxies: Proxies,
     lookup: &dyn Lookup,
     findings: &mut Findings,
 ) -> Result<Vec<Policy>, Problem> {
@@ -70,8 +101,11 @@ fn authorization(
     let object = document.object();
     let namespace = object.key().0;
     let (subject, mut enforcers) = target(&spec, namespace, lookup, findings)?;
-    if tier == CUSTOM {
+    if tier == CUSTOM || proxies == Proxies::Envoy {
         enforcers.ztunnel = Condition::NEVER;
+    }
+    if proxies == Proxies::Ztunnel {
+        enforcers.envoy = Condition::NEVER;
     }
     let mut policy =
         condition::policy(object.clone(), tier, Condition::all([subject, enforcers.either()]));

@@ -142,9 +142,10 @@ impl Index {
                 let Server { workload, endpoint, port } =
                     self.server(key, self.pods.get(key)?, port);
                 let endpoint = match (endpoint, address) {
-                    (Endpoint::Pod(pod), Some(address)) => {
-                        Endpoint::Pod(PodEndpoint { addresses: vec![address], ..pod })
-                    }
+                    (Endpoint::Pod(pod), Some(address)) => Endpoint::Pod(PodEndpoint {
+                        addresses: self.matched_pod_addresses(&[address]),
+                        ..pod
+                    }),
                     (endpoint, _) => endpoint,
                 };
                 Some(Server { workload, endpoint, port })

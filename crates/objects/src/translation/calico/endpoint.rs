@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use ipnet::IpNet;
-use netenf_policy::{Condition, Labels, Property};
+use netenf_policy::{Condition, Labels, Property, Selector};
 
 use super::selector::{ACCOUNT, Expression, NAMESPACE, OF_ACCOUNT, OF_NAMESPACE};
 use crate::translation::condition::any_pod;
@@ -15,6 +15,7 @@ use crate::translation::{PolicyDocument, parse_cidr};
 const NAME: &str = "projectcalico.org/name";
 
 /// The endpoints that are not pods, each with its labels and the condition for its addresses.
+#[derive(Debug)]
 pub(super) struct OtherEndpoints {
     sets: Vec<(Labels, Condition)>,
     hosts: Vec<(Labels, Condition)>,
@@ -78,6 +79,19 @@ impl OtherEndpoints {
                 .then(|| Condition::all([is_selected, addresses.clone()]))
         });
         Condition::any([Condition::all([any_pod(), of_pods(selector)])].into_iter().chain(others))
+    }
+
+    /// Holds for the addresses of the endpoints whose namespaces match. A global one matches a
+    /// selector that only excludes labels.
+    pub(super) fn in_namespaces(&self, selector: &Selector) -> Condition {
+        let selected = self.sets.iter().chain(&self.hosts).filter(|(labels, _)| {
+            let inherited = labels.iter();
+            let inherited =
+                inherited.filter_map(|(key, value)| Some((key.strip_prefix(OF_NAMESPACE)?, value)));
+            selector.matches(&inherited.collect())
+                && (!selector.is_empty() || labels.value(NAMESPACE).is_some())
+        });
+        Condition::any(selected.map(|(_, addresses)| addresses.clone()))
     }
 
     /// Holds for the host endpoints that a selector may match.

@@ -2,9 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use netenf_policy::{DefaultAction, Layer, Peer, Policy, PolicyObject, Tier};
+use netenf_policy::{
+    Condition, DefaultAction, Layer, Namespaces, Peer, PodSet, Policy, PolicyObject, Tier,
+};
 
 use super::STAGED_KUBERNETES;
+use super::endpoint::OtherEndpoints;
 use crate::translation::PolicyDocument;
 use crate::translation::field::{Field, Problem};
 
@@ -28,20 +31,22 @@ pub(in crate::translation) struct Order {
     tiers: BTreeMap<String, Tier>,
     /// Sorted. Policies of different tiers are among each other, which changes no order within one.
     policies: Vec<SortKey>,
+    /// What selectors match besides pods, also in Kubernetes' cluster-wide policies.
+    pub(super) others: OtherEndpoints,
 }
 
 /// `order`, and the text that decides between equal ones.
 type SortKey = (f64, String);
 
 impl Order {
-    pub(super) fn new(documents: &[&PolicyDocument]) -> Self {
+    pub(super) fn new(documents: &[&PolicyDocument], others: OtherEndpoints) -> Self {
         let is_ordered = |document: &&&PolicyDocument| {
             document.kind.has_rules() && document.kind.name() != STAGED_KUBERNETES
         };
         let mut policies: Vec<SortKey> =
             documents.iter().filter(is_ordered).map(|document| sort_key(document)).collect();
         policies.sort_by(compare);
-        Self { tiers: tiers(documents), policies }
+        Self { tiers: tiers(documents), policies, others }
     }
 
     /// The tier of a policy, unless that is missing, and its priority there.
@@ -63,6 +68,13 @@ impl Order {
         if policy.tier == Tier::NETWORK_POLICY {
             adapted.tier = self.tiers.get("default").cloned().unwrap_or(Tier::NETWORK_POLICY);
             adapted.priority = self.priority(&(KUBERNETES_ORDER, tie_breaker(&policy.object)));
+        } else {
+            for rule in [&mut adapted.ingress, &mut adapted.egress].into_iter().flatten().flatten()
+            {
+                let sets: Vec<Peer> =
+                    rule.peers.iter().filter_map(|peer| self.sets_of(peer)).collect();
+                rule.peers.extend(sets);
+            }
         }
         // Calico has neither names nor nodes in cluster-wide policies, and closes such a rule.
         for rule in adapted.egress.iter_mut().flatten() {
@@ -71,6 +83,15 @@ impl Order {
             }
         }
         adapted
+    }
+
+    /// The network sets that a peer for whole namespaces matches too.
+    fn sets_of(&self, peer: &Peer) -> Option<Peer> {
+        let Peer::Pods(PodSet { namespaces: Namespaces::Labels(namespaces), pods }) = peer else {
+            return None;
+        };
+        let sets = self.others.in_namespaces(namespaces);
+        (pods.is_empty() && sets != Condition::NEVER).then(|| Peer::Matching(sets.into()))
     }
 
     /// Even numbers stand before the policy with this key, and the next one is its own.

@@ -6,7 +6,7 @@ use netenf_policy::{Condition, Port, PortMatch, PortRange, Protocol, TransportSe
 
 use crate::translation::condition;
 use crate::translation::field::{Field, Problem};
-use crate::translation::languages::Findings;
+use crate::translation::output::Findings;
 
 /// A protocol of a rule.
 #[derive(PartialEq)]

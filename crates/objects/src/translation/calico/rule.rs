@@ -7,7 +7,7 @@ use super::selector::{ACCOUNT, Expression, NAMESPACE, Target};
 use super::{Translator, endpoint, port};
 use crate::translation::condition::{self, any_pod, equals};
 use crate::translation::field::{Field, Problem};
-use crate::translation::languages::{for_requests, for_subject, rule};
+use crate::translation::output::{for_requests, for_subject, rule};
 
 const RULE_MEMBERS: [&str; 10] = [
     "action",
@@ -166,13 +166,13 @@ impl Translator<'_> {
             }
             (None, _) => {}
         }
-        let included = if parts.is_empty() {
-            Condition::ALWAYS
-        } else {
-            self.others.selected(&Expression::All(parts))
-        };
-        let excluded = excluded.map(|selector| self.others.selected(&selector).negated());
-        Ok(Condition::all([included].into_iter().chain(excluded)))
+        if parts.is_empty() {
+            let others = excluded.map(|selector| self.others.selected(&selector).negated());
+            return Ok(others.unwrap_or(Condition::ALWAYS));
+        }
+        // Both selectors apply to one object, also if a set has the address of a pod.
+        parts.extend(excluded.map(|selector| Expression::Not(selector.into())));
+        Ok(self.others.selected(&Expression::All(parts)))
     }
 
     /// The endpoints of a Service, and their ports if they are known.

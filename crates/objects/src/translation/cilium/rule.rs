@@ -7,7 +7,7 @@ use super::peer::Peers;
 use super::port::PortGroup;
 use crate::translation::condition;
 use crate::translation::field::{Field, Problem};
-use crate::translation::languages::{for_requests, for_subject, rule};
+use crate::translation::output::{for_requests, for_subject, rule};
 
 /// The kinds of peers, without `from` or `to`. The last two are only for egress.
 const PEER_KINDS: [&str; 8] =

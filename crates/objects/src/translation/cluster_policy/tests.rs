@@ -5,7 +5,7 @@ use rstest::rstest;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::translation::PolicyKind;
+use crate::translation::{PolicyDocument, PolicyKind};
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 #[expect(clippy::enum_variant_names, reason = "these are the names of the kinds")]

@@ -11,8 +11,8 @@ use netenf_policy::{
 
 use super::{selected_pods, source, workload_selector};
 use crate::translation::field::{Field, Problem};
-use crate::translation::languages::{Findings, Translation, for_subject, rule};
 use crate::translation::lookup::Lookup;
+use crate::translation::output::{Findings, Output, for_subject, rule};
 use crate::translation::{PolicyDocument, condition};
 
 const TIER: Tier = Tier::named(Layer::Mesh, 1_000, "Authentication", DefaultAction::Pass);
@@ -33,11 +33,7 @@ enum Mode {
     Disabled,
 }
 
-pub(super) fn translate(
-    documents: &[&PolicyDocument],
-    lookup: &dyn Lookup,
-    output: &mut Translation,
-) {
+pub(super) fn translate(documents: &[&PolicyDocument], lookup: &dyn Lookup, output: &mut Output) {
     let scope = |document: &PolicyDocument| {
         let has_selector = workload_selector(&Field::of(&document.document, "spec"))
             .is_ok_and(|selector| !selector.is_empty());
@@ -64,7 +60,7 @@ pub(super) fn translate(
                 of_namespaces.get(namespace).copied().or(of_mesh).unwrap_or(Mode::Permissive);
             let own =
                 spec.member("mtls").map_or(Ok(inherited), |settings| mode(&settings, inherited))?;
-            let rules = rules(&spec, scope, own, findings)?;
+            let rules = rules(&spec, scope, (inherited, own), findings)?;
             match scope {
                 Scope::Mesh => of_mesh = of_mesh.or(Some(own)),
                 Scope::Namespace => drop(of_namespaces.entry(namespace.to_owned()).or_insert(own)),
@@ -90,7 +86,7 @@ pub(super) fn translate(
 fn rules(
     spec: &Field<'_>,
     scope: Scope,
-    own: Mode,
+    (inherited, own): (Mode, Mode),
     findings: &mut Findings,
 ) -> Result<Vec<Rule>, Problem> {
     if !spec.value().is_null() {
@@ -115,12 +111,23 @@ fn rules(
         ));
     }
     modes.push(("spec.mtls".to_owned(), own, None));
+    let is_unset = spec.value()["mtls"]["mode"].as_str().is_none_or(|mode| mode == "UNSET");
     let mut rules = Vec::new();
     for (index, (path, mode, ports)) in modes.into_iter().enumerate() {
         let with = |action, clients| {
             rule((index, &path), action, condition::peers(clients), ports.clone())
         };
-        let [ambient, sidecar] = [MeshMode::Ambient, MeshMode::Sidecar].map(Condition::Mesh);
+        let [mut ambient, sidecar] = [MeshMode::Ambient, MeshMode::Sidecar].map(Condition::Mesh);
+        // Measured with Istio 1.30: in these two cases ztunnel ignores the mode of a port.
+        let may_be_ignored = inherited == Mode::Strict
+            && ((mode == Mode::Disabled && is_unset)
+                || (mode == Mode::Strict && own == Mode::Permissive));
+        if may_be_ignored {
+            let reason = "below a STRICT policy, some versions of ztunnel ignore this port's mode";
+            let pods = Condition::all([ambient, Condition::Unknown(reason.into())]);
+            rules.push(for_subject(with(Action::Deny, source::has_identity().negated()), pods));
+            ambient = Condition::NEVER;
+        }
         match mode {
             Mode::Strict => rules.push(for_subject(
                 with(Action::Deny, source::has_identity().negated()),

@@ -15,7 +15,7 @@ use netenf_policy::{Action, Condition, Protocol, Rule, TransportSet};
 use super::source::{self, Attribute};
 use crate::translation::condition;
 use crate::translation::field::{Field, Problem};
-use crate::translation::languages::{Findings, for_requests, for_subject, rule};
+use crate::translation::output::{Findings, for_requests, for_subject, rule};
 
 const SOURCE_FIELDS: [&str; 8] = [
     "principals",

@@ -6,7 +6,7 @@ use ipnet::IpNet;
 use netenf_policy::{Condition, Principal, Property, ValueTest};
 
 use crate::translation::field::{Field, Problem};
-use crate::translation::languages::Findings;
+use crate::translation::output::Findings;
 use crate::translation::parse_cidr;
 
 /// What a list of values is compared with.
