@@ -96,7 +96,7 @@ pub(super) fn response(
         resources: &resources,
         namespace: None,
         recorded_selectors: &NoRecordedSelectors,
-        trust_domain: trust_domain(&policies),
+        trust_domain: trust_domain(&index, &policies),
     };
     let port = (query.protocol, query.port);
     let parsed = Query::parse(&context, &query.source, &query.destination, port);

@@ -1,7 +1,7 @@
 //! `check`: evaluates one connection and shows which rules decide.
 
 use netenf_analysis::endpoint::endpoint_name;
-use netenf_analysis::query::{Query, QueryAnswer, Verdict};
+use netenf_analysis::query::{Lookup, Query, QueryAnswer, Verdict};
 use netenf_api::Tier as ApiTier;
 use netenf_policy::{
     DecisionReason, ExplainedDecision, Explanation, Layer, PolicyObject, Protocol, RuleId, Tier,
@@ -143,11 +143,14 @@ fn text(query: &Query, answer: &QueryAnswer) -> String {
 
 fn as_json(query: &Query, answer: &QueryAnswer, left_out: &[&str]) -> Value {
     let Explanation { egress, ingress } = &answer.explanation;
-    let verdict = match answer.verdict {
+    let name_of = |verdict| match verdict {
         Verdict::Allowed => verdict_name(true),
         Verdict::Denied => verdict_name(false),
         Verdict::Unknown => "unknown",
     };
+    let lookup = answer.lookup.as_ref().map(|Lookup { name, verdict, reason }| {
+        json!({"name": name, "verdict": name_of(*verdict), "reason": reason})
+    });
     let families = answer.families.map(|families| {
         json!({ "IPv4": verdict_name(families.ipv4), "IPv6": verdict_name(families.ipv6) })
     });
@@ -156,12 +159,13 @@ fn as_json(query: &Query, answer: &QueryAnswer, left_out: &[&str]) -> Value {
         "to": query.to,
         "port": query.port,
         "protocol": query.protocol.name(),
-        "verdict": verdict,
+        "verdict": name_of(answer.verdict),
         "egress": decision_json(egress),
         "ingress": decision_json(ingress),
         "pairs": answer.pairs,
         "denied": answer.denied,
         "families": families,
+        "lookup": lookup,
         "remarks": answer.remarks,
         "leftOut": left_out,
     })

@@ -1,21 +1,20 @@
 //! The connections that the cluster's objects declare, as `derive` finds them.
 
-use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use netenf_analysis::endpoint::EndpointPattern;
+use netenf_analysis::connection::restricted_probes;
+use netenf_analysis::endpoint::{EndpointPattern, endpoint_name};
 use netenf_analysis::preflight::{DeclaredConnection, Host};
+use netenf_analysis::query::qualified_name;
 use netenf_derive::{
     Derivation, Document, Documents, Edge, EdgeEnd, Options, Origin, Plugin, Rule, Symbol, Unknown,
 };
-use netenf_learn::{AMBIENT_TUNNEL_PORT, ClusterLookup as _, Workload};
+use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_objects::object::{Detail, RawEntry, read_documents, take_items};
 use netenf_policy::dns::DomainName;
-use netenf_policy::{
-    Direction, Endpoint, MeshMode, NamedPort, PodEndpoint, Protocol, TransportSet,
-};
+use netenf_policy::{Direction, Endpoint, NamedPort, PodEndpoint, Protocol, TransportSet};
 use serde_json::Value;
 
 /// The objects that may declare connections.
@@ -64,12 +63,6 @@ pub(crate) struct UncheckedConnection {
     pub(crate) fix: &'static str,
 }
 
-/// Looks up once for each workload how it is in the mesh.
-struct MeshModes<'a> {
-    index: &'a Index,
-    known: BTreeMap<&'a Workload, Option<MeshMode>>,
-}
-
 impl Declarations {
     pub(super) fn new(namespace: Option<&str>) -> Self {
         Self { documents: Documents::default(), namespace: namespace.unwrap_or("default").into() }
@@ -104,7 +97,11 @@ impl Declarations {
 
     fn derive(self, index: &Index, is_wanted: fn(&&Edge) -> bool) -> Declared {
         // The network plugin decides about rules, and not about connections.
-        let options = Options { enforcer: Plugin::named("calico"), ..Options::default() };
+        let options = Options {
+            enforcer: Plugin::named("calico"),
+            cluster_domain: String::new(),
+            ..Options::default()
+        };
         let Ok(derivation) = netenf_derive::derive(&self.documents, &[], &options) else {
             return Declared::default();
         };
@@ -126,7 +123,6 @@ impl Declarations {
         let mut declared = Declared { operands: operands.collect(), ..Declared::default() };
         let to_unknown_hosts = derivation.gaps.iter().filter(|gap| is_to_unknown_host(gap));
         let edges = derivation.edges.iter().filter(is_wanted).chain(to_unknown_hosts);
-        let mut meshes = MeshModes { index, known: BTreeMap::new() };
         for edge in edges.filter(|edge| !edge.is_dns()) {
             let mut add = |edge: &Edge, kind| {
                 declared.unchecked.extend(unchecked_connections(&derivation, edge, kind));
@@ -143,12 +139,12 @@ impl Declarations {
                 {
                     add(edge, UncheckedKind::Incomplete);
                 }
-                if let Some(tunnel) = meshes.tunnel(edge) {
-                    add(&tunnel, UncheckedKind::Mesh);
-                }
                 declared.connections.extend(connection);
             }
         }
+        declared
+            .unchecked
+            .extend(index.top_workloads().flat_map(|workload| probes(index, workload)));
         declared
     }
 
@@ -180,21 +176,16 @@ impl Declarations {
     }
 }
 
-impl<'a> MeshModes<'a> {
-    /// The edge as the network sees it, if it goes through a tunnel.
-    fn tunnel(&mut self, edge: &'a Edge) -> Option<Edge> {
-        let is_tunneled = edge.port?.protocol == Protocol::Tcp
-            && self.mode(&edge.destination)? == MeshMode::Ambient
-            && self.mode(&edge.source)? != MeshMode::Outside;
-        let port = Some(netenf_derive::Port::tcp(AMBIENT_TUNNEL_PORT));
-        is_tunneled.then(|| Edge { port, ..edge.clone() })
-    }
-
-    fn mode(&mut self, end: &'a EdgeEnd) -> Option<MeshMode> {
-        let EdgeEnd::Workload(workload) = end else { return None };
-        let find = || self.index.mesh_mode(self.index.endpoints_of(workload)?.first()?.as_pod()?);
-        *self.known.entry(workload).or_insert_with(find)
-    }
+fn probes(index: &Index, workload: &Workload) -> impl Iterator<Item = UncheckedConnection> {
+    restricted_probes(index, workload).into_iter().map(|(client, port)| UncheckedConnection {
+        kind: UncheckedKind::Mesh,
+        workload: workload.clone(),
+        direction: Direction::Ingress,
+        ports: netenf_derive::audit::to_set(Some(netenf_derive::Port::tcp(port))),
+        text: format!("{} -> {} {port}/TCP", endpoint_name(&client), qualified_name(workload)),
+        stand_ins: vec![client],
+        fix: "in Istio's ambient mode the kubelet's probes have this address, so allow it",
+    })
 }
 
 fn is_guess(edge: &Edge) -> bool {

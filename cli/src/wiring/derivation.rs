@@ -213,7 +213,8 @@ impl Inputs {
     pub(crate) fn referenced_objects(&self) -> Vec<Object> {
         let all = self.cluster.objects.iter().chain(&self.manifests.objects);
         let referenced = all.filter(|document| match document.kind() {
-            "Namespace" | "Service" | "ServiceAccount" | "EndpointSlice" | "Node" => true,
+            "Namespace" | "Service" | "ServiceAccount" | "EndpointSlice" | "Node" | "Pod"
+            | "ReplicaSet" | "Deployment" | "StatefulSet" | "DaemonSet" => true,
             "ConfigMap" => [CILIUM_SETTINGS, "istio"].contains(&document.name()),
             _ => false,
         });

@@ -383,7 +383,7 @@ impl LoadedPolicies {
             resources: &self.resources,
             namespace: global.selected_namespace(),
             recorded_selectors: self,
-            trust_domain: trust_domain(&self.policies),
+            trust_domain: trust_domain(&self.index, &self.policies),
         }
     }
 

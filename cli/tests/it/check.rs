@@ -287,6 +287,7 @@ fn json_names_the_deciding_rule() {
         "verdict": "deny"
       },
       "leftOut": [],
+      "lookup": null,
       "pairs": 1,
       "port": 5432,
       "protocol": "TCP",
@@ -350,12 +351,16 @@ fn policies_of_the_folder_replace_those_of_the_cluster() {
 fn resolves_services_to_their_pods() {
     let environment = with_policies();
     insta::assert_snapshot!(check(&environment, "--from deploy/api --to svc/api:80 -n shop"), @"
-    exit 0
+    exit 3
     ----- stdout -----
-    allowed  shop/deployment/api -> shop/service/api 80/TCP
+    unknown  shop/deployment/api -> shop/service/api 80/TCP
+      BaselineAdminNetworkPolicy default may apply: some network plugins apply policies when a Service sends a pod's connection back to it
+      the pod calls itself through a Service
       shop/pod/api-6f5d9c7d8-4tsvd cannot resolve api.shop.svc, because DNS (53/UDP) is denied: BaselineAdminNetworkPolicy default rule 1, Baseline tier
-      egress   allow  a pod may always reach itself
-      ingress  allow  a pod may always reach itself
+      for example shop/pod{app=api,pod-template-hash=6f5d9c7d8} -> shop/pod{app=api,pod-template-hash=6f5d9c7d8}
+      egress   deny   BaselineAdminNetworkPolicy default rule 1, Baseline tier
+                      nearest: BaselineAdminNetworkPolicy default rule 0, Baseline tier, but not this peer
+      ingress  allow  no rule matches: allowed by default
     ----- stderr -----
     note: Service shop/api 80/TCP forwards to 8080/TCP of shop/deployment/api
     ");
@@ -420,6 +425,7 @@ fn reports_policies_that_it_cannot_evaluate() {
       "leftOut": [
         "NetworkPolicy shop/api"
       ],
+      "lookup": null,
       "pairs": 1,
       "port": 8080,
       "protocol": "TCP",

@@ -130,5 +130,5 @@ fn check_knows_the_port_of_linkerd() {
     let environment = Environment::with_testdata("learn");
     let run = environment
         .run("check --from shop/deploy/web --to shop/sts/redis:6379 --cluster-state linkerd.yaml");
-    assert!(run.to_string().contains("port 4143 of its proxy, which is denied"), "{run}");
+    assert!(run.code == 1 && run.stdout.contains("port 4143 of Linkerd's tunnel"), "{run}");
 }

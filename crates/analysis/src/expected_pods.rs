@@ -2,22 +2,27 @@
 //!
 //! They get what a mesh and a network plugin would know about them from the cluster's objects.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use netenf_objects::Index;
 use netenf_policy::connectivity::allowed_transports;
 use netenf_policy::{
-    Connection, Direction, Doubt, Endpoint, Policies, Policy, Protocol, TransportSet, Waypoint,
+    Direction, Doubt, Endpoint, PodEndpoint, Policies, Policy, Protocol, TransportSet,
 };
 
+use crate::connection::{Call, Route, Via};
 use crate::query::{NoRecordedSelectors, QueryContext, trust_domain};
 use crate::reachability::waypoint::{at, behind, passes_waypoints};
+use crate::reachability::{Answer, Reachability};
 
 /// Policies, and the objects that they refer to.
 #[derive(Debug, Clone)]
 pub struct ExpectedPods<'a> {
     context: QueryContext<'a>,
     policies: Policies<'a>,
+    /// The compiled policies for egress, and those for ingress.
+    sides: Arc<[Reachability; 2]>,
     /// Whether a policy asks for more than labels and addresses.
     has_conditions: bool,
 }
@@ -37,12 +42,15 @@ impl<'a> ExpectedPods<'a> {
             resources: &[],
             namespace: None,
             recorded_selectors: &NoRecordedSelectors,
-            trust_domain: trust_domain(policies),
+            trust_domain: trust_domain(index, policies),
         };
         Self {
             has_conditions: context.trust_domain.is_some()
                 || policies.iter().any(|policy| policy.conditions().next().is_some()),
             policies: Policies::new(policies.iter().map(|policy| &**policy)),
+            sides: Arc::new(
+                Direction::BOTH.map(|direction| Reachability::of_direction(policies, direction)),
+            ),
             context,
         }
     }
@@ -55,7 +63,7 @@ impl<'a> ExpectedPods<'a> {
             return self.clone();
         }
         let policies = self.policies.selecting(&self.complete(server));
-        Self { policies, context: self.context, has_conditions: self.has_conditions }
+        Self { policies, sides: Arc::clone(&self.sides), ..*self }
     }
 
     /// What one direction allows, directly or through a waypoint.
@@ -63,44 +71,70 @@ impl<'a> ExpectedPods<'a> {
         if !self.has_conditions {
             return self.allowed_between(direction, ends);
         }
-        let ways = self.ways(ends, |waypoint| waypoint.service.is_none());
+        let ways = self.ways(ends);
         self.allowed_on(direction, &ways)
     }
 
-    /// What one direction allows to a client that calls the Services of the server. Fails if one of
-    /// the `wanted` ports is not allowed, and may be.
+    /// What one direction allows to a client that calls the server by these host `names`. Fails if one
+    /// of the `wanted` ports is not allowed, and may be.
     pub fn allowed_by_service(
         &self,
         direction: Direction,
         ends: [&Endpoint; 2],
-        wanted: &TransportSet,
+        (wanted, names): (&TransportSet, &[String]),
     ) -> Result<TransportSet, Doubt> {
-        if !self.has_conditions {
-            return Ok(self.allowed_between(direction, ends));
+        let QueryContext { index, trust_domain, .. } = self.context;
+        let reach = match direction {
+            Direction::Egress => &self.sides[0],
+            Direction::Ingress => &self.sides[1],
+        };
+        let [clients, servers] = &ends.map(|end| self.as_running(end));
+        let mut allowed = reach.allowed_transports(clients, servers).every_pair;
+        // A range is checked at its first port, its first denied one, and those of waypoints.
+        let waypoints = servers[0].as_pod().into_iter().flat_map(|pod| index.waypoints(pod));
+        let of_waypoints = waypoints.map(|(_, ports)| wanted.intersection(&ports));
+        let parts = of_waypoints.chain([wanted.clone(), wanted.difference(&allowed)]);
+        let ports: BTreeSet<_> = parts.flat_map(|ports| first_ports(&ports)).collect();
+        for transport @ (protocol, number) in ports {
+            let ways = Via::declared(index, [clients, servers], transport, names);
+            let denials = ways.iter().filter_map(|via| {
+                Route::new(index, trust_domain, Call { clients, servers, transport, via })
+                    .denial(reach)
+            });
+            let mut port = TransportSet::default();
+            port.insert(protocol, number..=number);
+            allowed = match denials.reduce(Answer::stricter) {
+                None => allowed.union(&port),
+                Some(Answer { doubt: None, .. }) => allowed.difference(&port),
+                Some(Answer { doubt: Some(doubt), .. }) => return Err(doubt),
+            };
         }
-        let ways = self.ways(ends, |_| true);
-        let allowed = self.allowed_on(direction, &ways);
-        let denied = wanted.difference(&allowed);
-        let mut doubts = ways.iter().filter_map(|way| {
-            let denied = denied.intersection(&way.ports);
-            let (protocol, port) = Protocol::ALL
-                .into_iter()
-                .find_map(|protocol| Some((protocol, *denied.ports(protocol).next()?.start())))?;
-            let mut first = None;
-            for [source, destination] in way.checks.iter().cloned() {
-                let connection = Connection { source, destination, protocol, port };
-                if !self.policies.explain_direction(direction, &connection).is_allowed {
-                    first = first.or(Some(self.policies.doubt_in(&[direction], &connection)?));
-                }
-            }
-            first
-        });
-        doubts.next().map_or(Ok(allowed), Err)
+        Ok(allowed)
     }
 
-    /// The direct way, without the ports of the waypoints that `replace` it, and those through
-    /// waypoints.
-    fn ways(&self, ends: [&Endpoint; 2], replace: fn(&Waypoint) -> bool) -> Vec<Way> {
+    /// The pod of a template, with the addresses and the injected proxies of those that run.
+    fn as_running(&self, endpoint: &Endpoint) -> Vec<Endpoint> {
+        let endpoint = self.complete(endpoint);
+        let Some(template) = endpoint.as_pod().filter(|pod| !pod.labels.is_empty()) else {
+            return vec![endpoint];
+        };
+        let index = self.context.index;
+        let running = index.endpoints_with_labels(&template.namespace, template.labels.clone());
+        let pods = running.iter().filter_map(Endpoint::as_pod).map(|pod| {
+            let injected = pod.labels.iter().filter(|(key, _)| key.starts_with("linkerd.io/"));
+            let labels = injected.chain(template.labels.iter()).collect();
+            Endpoint::Pod(PodEndpoint {
+                labels,
+                addresses: pod.addresses.clone(),
+                ..template.clone()
+            })
+        });
+        let pods: Vec<Endpoint> = pods.collect();
+        if pods.is_empty() { vec![endpoint] } else { pods }
+    }
+
+    /// The direct way, without the ports of the pod's own waypoint, and those through waypoints.
+    fn ways(&self, ends: [&Endpoint; 2]) -> Vec<Way> {
         let QueryContext { index, trust_domain, .. } = self.context;
         let [client, server] = ends.map(|end| self.complete(end));
         let (mut ways, mut direct) = (Vec::new(), TransportSet::all());
@@ -108,7 +142,7 @@ impl<'a> ExpectedPods<'a> {
             && passes_waypoints(index, &client)
         {
             for (waypoint, ports) in index.waypoints(pod) {
-                if replace(&waypoint) {
+                if waypoint.service.is_none() {
                     direct = direct.difference(&ports);
                 }
                 let mut checks = vec![[behind(&waypoint, domain, &client), server.clone()]];
@@ -141,4 +175,10 @@ impl<'a> ExpectedPods<'a> {
         let pod = self.context.index.with_traits(pod.clone(), pod.traits.account.clone());
         self.context.with_identities(vec![Endpoint::Pod(pod)]).remove(0)
     }
+}
+
+/// The first port of each range.
+fn first_ports(ports: &TransportSet) -> Vec<(Protocol, u16)> {
+    let firsts = |protocol| ports.ports(protocol).map(move |range| (protocol, *range.start()));
+    Protocol::ALL.into_iter().flat_map(firsts).collect()
 }

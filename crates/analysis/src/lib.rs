@@ -3,11 +3,13 @@
 //! Everything here is pure: the cluster's index, the policies and the observed traffic are
 //! arguments.
 
+pub mod connection;
 pub mod denied_traffic;
 pub mod endpoint;
 pub mod error;
 pub mod expected_pods;
 pub mod flow;
+pub mod hop;
 pub mod monitor;
 pub mod preflight;
 pub mod query;

@@ -37,9 +37,8 @@ mod network_note;
 mod node_firewall;
 mod policies;
 mod unknown_address;
-pub(crate) mod waypoint;
 
-pub use answer::{FamilyVerdicts, QueryAnswer, Verdict};
+pub use answer::{FamilyVerdicts, Lookup, QueryAnswer, Verdict};
 pub use connection::Query;
 pub use policies::{
     ApplicablePolicies, PolicyScope, applicable_policies, in_scope, without_rules,

@@ -15,12 +15,15 @@ use netenf_learn::Workload;
 use netenf_policy::address_range::{self, AddressRange};
 use netenf_policy::endpoint::unrestricted_reason;
 use netenf_policy::{
-    CompiledEndpoint, Condition, Connection, Direction, DomainCache, Doubt, Endpoint, Engine,
-    Explanation, Layer, Policies, Policy, Protocol, RuleId, Selector, Transport, TransportSet,
+    CompiledEndpoint, Condition, Connection, Direction, DomainCache, Endpoint, Engine, Layer,
+    Policies, Policy, Selector, Transport, TransportSet,
 };
 
 use netenf_objects::index::Index;
 
+use crate::monitor::Monitor;
+
+mod answer;
 mod applying;
 mod change;
 mod equivalence;
@@ -30,11 +33,13 @@ mod link;
 mod non_workload;
 mod pairs;
 mod trust_domain;
+mod tunnel;
 pub mod waypoint;
 
+pub use answer::Answer;
 pub use applying::{ApplyingPolicies, ApplyingPolicy, Isolation};
 pub use change::{ReachabilityChange, ReachabilitySnapshot, compare, newly_allowed};
-use equivalence::{EndpointPair, EquivalenceClass, representative_pairs};
+use equivalence::{EquivalenceClass, representative_pairs};
 pub use group::{Group, GroupLink};
 pub use link::LinkEndpoint;
 use non_workload::NonWorkloadEndpoints;
@@ -62,23 +67,6 @@ pub struct Reachability {
 
 /// A workload with its endpoints in groups that policies treat alike.
 type ClassifiedWorkload<'e> = (&'e Workload, Vec<EquivalenceClass>);
-
-/// Whether a connection is allowed between all pairs of endpoints of a query.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Answer {
-    /// The explanation for a denied pair, or else for any pair.
-    pub explanation: Explanation,
-    /// The pair that the explanation is about.
-    pub endpoints: (Endpoint, Endpoint),
-    /// Number of pairs that policies can treat differently.
-    pub pairs: usize,
-    /// Number of them for which the connection is denied.
-    pub denied: usize,
-    /// Set if no pair is certainly denied, and one may be.
-    pub doubt: Option<Doubt>,
-    /// The rules by which only some HTTP requests pass, if the connection is allowed.
-    pub narrowing: Vec<RuleId>,
-}
 
 /// What is allowed from one place to another.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -114,7 +102,22 @@ pub(crate) fn in_direction(policy: &Policy, direction: Direction) -> Option<Arc<
 impl Reachability {
     /// Compiles the policies.
     pub fn new<'a>(policies: impl IntoIterator<Item = &'a Arc<Policy>>) -> Self {
-        let policies: Vec<Arc<Policy>> = policies.into_iter().cloned().collect();
+        Self::of_engine(Arc::new(Engine::of_policies(policies.into_iter().cloned())))
+    }
+
+    /// Compiles the rules of one direction.
+    pub(crate) fn of_direction(policies: &[Arc<Policy>], direction: Direction) -> Self {
+        let policies = policies.iter().filter_map(|policy| in_direction(policy, direction));
+        Self::of_engine(Arc::new(Engine::of_policies(policies)))
+    }
+
+    /// The policies that a monitor has compiled.
+    pub fn of_monitor(monitor: &Monitor) -> Self {
+        Self::of_engine(Arc::clone(monitor.engine()))
+    }
+
+    fn of_engine(engine: Arc<Engine>) -> Self {
+        let policies: Vec<Arc<Policy>> = engine.cluster().policies.values().cloned().collect();
         let blocks: BTreeSet<_> = policies.iter().flat_map(|policy| policy.blocks()).collect();
         let has = |policy: &Arc<Policy>, is_wanted: fn(&Condition) -> bool| {
             policy.conditions().any(is_wanted)
@@ -129,7 +132,7 @@ impl Reachability {
                 has(policy, |leaf| matches!(leaf, Condition::OwnNode | Condition::NodeNamed(_)))
             }),
             has_conditions: policies.iter().any(|policy| has(policy, |_| true)),
-            engine: Arc::new(Engine::of_policies(policies.iter().cloned())),
+            engine,
             domains: DomainCache::default(),
             world: address_range::split_at_blocks(&blocks),
             names_ipv6: blocks.iter().any(|block| block.addr().is_ipv6()),
@@ -151,53 +154,6 @@ impl Reachability {
     /// The interpreter of the policies.
     pub fn policies(&self) -> Policies<'_> {
         self.interpreter(self.engine.cluster().policies.values())
-    }
-
-    /// Whether `port` is allowed from each of `sources` to each of `destinations`, over IPv4 and
-    /// IPv6 as far as both have addresses. `None` if no pair has addresses of the same family.
-    pub fn check(
-        &self,
-        sources: &[Endpoint],
-        destinations: &[Endpoint],
-        (protocol, port): (Protocol, u16),
-    ) -> Option<Answer> {
-        let (sources, destinations) =
-            (self.equivalence_classes(sources), self.equivalence_classes(destinations));
-        let pairs: Vec<_> = representative_pairs(&sources, &destinations).collect();
-        let is_denied = |pair: &&EndpointPair<'_>| !pair.allows(&self.engine, (protocol, port));
-        let denied: Vec<_> = pairs.iter().filter(is_denied).collect();
-        let interpret = |pair: &EndpointPair<'_>| {
-            let (source, destination) = (pair.source.clone(), pair.destination.clone());
-            let interpreter = self.interpreter(self.selecting_any([&source, &destination]));
-            (interpreter, Connection { source, destination, protocol, port })
-        };
-        let doubt = |pair: &EndpointPair<'_>| {
-            let (interpreter, connection) = self.has_conditions.then(|| interpret(pair))?;
-            interpreter.doubt(&connection)
-        };
-        let certain = denied.iter().find(|pair| doubt(pair).is_none());
-        let shown = certain.or(denied.first()).copied().or(pairs.first())?;
-        let (interpreter, connection) = interpret(shown);
-        Some(Answer {
-            doubt: doubt(shown),
-            narrowing: if denied.is_empty() {
-                interpreter.narrowing_rules(&connection)
-            } else {
-                Vec::new()
-            },
-            explanation: interpreter.explain(&connection),
-            endpoints: (connection.source, connection.destination),
-            pairs: pairs.len(),
-            denied: denied.len(),
-        })
-    }
-
-    /// Whether [`check`](Self::check) denies no pair. Without an explanation, the time does not
-    /// grow with the rules that do not match.
-    pub(crate) fn allows(&self, ends: [&[Endpoint]; 2], transport: (Protocol, u16)) -> bool {
-        let [sources, destinations] = ends.map(|endpoints| self.equivalence_classes(endpoints));
-        representative_pairs(&sources, &destinations)
-            .all(|pair| pair.allows(&self.engine, transport))
     }
 
     /// Whether the network layer allows one direction of a connection.
@@ -305,12 +261,12 @@ impl Reachability {
         destinations: &[EquivalenceClass],
     ) -> AllowedTransports {
         let of_pairs = representative_pairs(sources, destinations).map(|pair| {
-            let named_ports = pair.destination.named_ports();
-            let sides = pair.rules(&self.engine).map(|rules| rules.allowed_transports(named_ports));
-            let allowed = sides
-                .reduce(|egress, ingress| egress.intersection(&ingress))
-                .unwrap_or_else(TransportSet::all);
-            AllowedTransports { any_pair: allowed.clone(), every_pair: allowed }
+            let (tunnel, named_ports) = (pair.tunnel(), pair.destination.named_ports());
+            let sides = pair.rules(&self.engine);
+            let sides = sides.map(|(_, rules)| tunnel::allowed(rules, tunnel, named_ports));
+            sides
+                .reduce(|egress, ingress| egress.combine(&ingress, TransportSet::intersection))
+                .unwrap_or_else(|| TransportSet::all().into())
         });
         let all = of_pairs.reduce(|all, pair| AllowedTransports {
             any_pair: all.any_pair.union(&pair.any_pair),
@@ -351,24 +307,6 @@ impl Reachability {
     }
 }
 
-// === impl Answer ===
-
-impl Answer {
-    /// Adds up the answers for different pairs; keeps the explanation of the one that allows less.
-    pub(crate) fn plus(self, other: Self) -> Self {
-        let (pairs, denied) = (self.pairs + other.pairs, self.denied + other.denied);
-        Self { pairs, denied, ..self.stricter(other) }
-    }
-
-    /// The answer that allows less; of equal ones this one.
-    pub(crate) fn stricter(self, other: Self) -> Self {
-        let rank = |answer: &Self| {
-            (answer.denied > 0, answer.doubt.is_none(), !answer.narrowing.is_empty())
-        };
-        if rank(&other) > rank(&self) { other } else { self }
-    }
-}
-
 // === impl AllowedTransports ===
 
 impl AllowedTransports {
@@ -380,6 +318,23 @@ impl AllowedTransports {
     /// Whether something is allowed for some pairs and not for others.
     pub fn is_partial(&self) -> bool {
         self.any_pair != self.every_pair
+    }
+
+    fn combine(
+        &self,
+        other: &Self,
+        with: fn(&TransportSet, &TransportSet) -> TransportSet,
+    ) -> Self {
+        Self {
+            any_pair: with(&self.any_pair, &other.any_pair),
+            every_pair: with(&self.every_pair, &other.every_pair),
+        }
+    }
+}
+
+impl From<TransportSet> for AllowedTransports {
+    fn from(allowed: TransportSet) -> Self {
+        Self { any_pair: allowed.clone(), every_pair: allowed }
     }
 }
 

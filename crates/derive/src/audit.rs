@@ -52,13 +52,13 @@ pub trait Verdicts: Sized {
     /// What one direction allows on any way.
     fn allowed(&self, direction: netenf_policy::Direction, ends: [&Endpoint; 2]) -> TransportSet;
 
-    /// What one direction allows to a client that calls the Services of the server. `None` if that is
-    /// not known for the `wanted` ports.
+    /// What one direction allows to a client that calls the server by these host `names`. `None` if
+    /// that is not known for the `wanted` ports.
     fn allowed_by_service(
         &self,
         direction: netenf_policy::Direction,
         ends: [&Endpoint; 2],
-        _wanted: &TransportSet,
+        (_wanted, _names): (&TransportSet, &[String]),
     ) -> Option<TransportSet> {
         Some(self.allowed(direction, ends))
     }
@@ -138,13 +138,14 @@ pub fn denials(
         (None, EdgeEnd::Symbol(Symbol::ApiServer)) => to_set(Some(Port::API_SERVER[0])),
         (port, _) => to_set(port),
     };
+    let names: Vec<String> = edge.hosts().map(str::to_ascii_lowercase).collect();
     let is_unknown = Cell::new(false);
     let is_denied = |direction| {
         let mut pairs =
             sources.iter().flat_map(|source| servers.iter().map(move |server| (source, server)));
         pairs.any(|(source, server)| {
             let Some(mut allowed) =
-                policies.allowed_by_service(direction, [source, server], &wanted)
+                policies.allowed_by_service(direction, [source, server], (&wanted, &names))
             else {
                 is_unknown.set(true);
                 return false;

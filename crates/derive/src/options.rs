@@ -20,7 +20,7 @@ pub struct Options {
     pub hints: Hints,
     /// The namespaces that get policies; if empty, those of the manifests without the system's.
     pub namespaces: BTreeSet<String>,
-    /// The DNS domain of the cluster.
+    /// The DNS domain of the cluster. If it is empty, the name of a known Service may have any.
     pub cluster_domain: String,
     /// Who the symbols are. They replace what the objects show.
     pub bindings: BTreeMap<Symbol, Vec<Binding>>,

@@ -1,9 +1,17 @@
 //! The ports that service meshes use besides those of applications.
 
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+
 use netenf_policy::Labels;
 
 /// The port of the tunnel (HBONE) between pods in Istio's ambient mode.
 pub const AMBIENT_TUNNEL_PORT: u16 = 15008;
+
+/// The addresses from which the kubelet's probes reach pods under Istio ambient.
+pub const AMBIENT_PROBES: [IpAddr; 2] = [
+    IpAddr::V4(Ipv4Addr::new(169, 254, 7, 127)),
+    IpAddr::V6(Ipv6Addr::new(0xfd16, 0x9254, 0x7127, 0x1337, 0xffff, 0xffff, 0xffff, 0xffff)),
+];
 
 /// The note on rules for the tunnel's port, and on uncovered connections whose rule will need it.
 /// The tunnel hides the port of the connection from the network plugin.
@@ -22,7 +30,7 @@ const LINKERD_CONTROL_PLANE: [(&str, u16); 3] =
     [("identity", 8080), ("destination", 8086), ("destination", 8090)];
 
 /// How a mesh sends TCP connections between its pods to a port of its own.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Tunnel {
     /// Istio's ambient mode.
     Ambient,
@@ -52,10 +60,15 @@ impl Tunnel {
     }
 
     /// Whether connections to this port of a pod use the tunnel. Those to the proxy itself do not.
-    pub const fn carries(self, port: u16) -> bool {
+    pub fn carries(self, port: u16) -> bool {
+        !self.proxy_ports().contains(&port)
+    }
+
+    /// The ports of the proxy itself.
+    pub const fn proxy_ports(self) -> &'static [u16] {
         match self {
-            Self::Ambient => port != self.port(),
-            Self::Linkerd => !matches!(port, 4143 | 4190 | 4191),
+            Self::Ambient => &[AMBIENT_TUNNEL_PORT],
+            Self::Linkerd => &[4143, 4190, 4191],
         }
     }
 

@@ -5,13 +5,14 @@
 //! they lack the source is trusted, and labels that Kubernetes' controllers set identify the
 //! workload. A workload's name is never guessed by cutting a pod's name.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use crate::classify::SkipReason;
 use crate::cluster_lookup::{AddressOwner, ClusterLookup, PodEntry};
 use crate::identity::{Identity, Workload};
 use crate::label::StableLabels;
+use crate::mesh::AMBIENT_PROBES;
 use crate::name::{is_label, is_namespace_name, is_object_name};
 use crate::observation::{Entities, FlowEndpoint, Network, PodName, ReportedIdentity};
 use crate::time::Timestamp;
@@ -130,12 +131,6 @@ pub(crate) fn has_only_dns_name(endpoint: &FlowEndpoint) -> bool {
         && reported.pod.is_none()
         && reported.workload.is_none()
 }
-
-/// The addresses from which the kubelet's probes reach pods under Istio ambient.
-pub(crate) const AMBIENT_PROBES: [IpAddr; 2] = [
-    IpAddr::V4(Ipv4Addr::new(169, 254, 7, 127)),
-    IpAddr::V6(Ipv6Addr::new(0xfd16, 0x9254, 0x7127, 0x1337, 0xffff, 0xffff, 0xffff, 0xffff)),
-];
 
 /// Whether Istio ambient uses this address for kubelet probes.
 pub(crate) fn is_ambient_probe(address: IpAddr) -> bool {

@@ -1,6 +1,6 @@
 //! The workloads with their compiled pods, and the workloads that a selector selects.
 
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -8,14 +8,14 @@ use std::sync::Arc;
 use foldhash::{HashMap, HashSet};
 use netenf_analysis::monitor::Monitor;
 use netenf_analysis::query::qualified_name;
+use netenf_analysis::reachability::Reachability;
 use netenf_api::Backend;
 use netenf_learn::proposal::Peer;
 use netenf_learn::{ClusterLookup as _, Workload, label};
 use netenf_objects::{Enforcer, Index};
 use netenf_policy::{
-    CompiledEndpoint, Connection, Direction, DomainCache, Doubt, Endpoint, Engine,
-    ExplainedDecision, Layer, PodEndpoint, PodSet, Policies, Policy, Protocol, Selector, Transport,
-    TransportSet,
+    CompiledEndpoint, Connection, Direction, DomainCache, Endpoint, Engine, ExplainedDecision,
+    Layer, PodEndpoint, PodSet, Policies, Policy, Protocol, Selector, Transport, TransportSet,
 };
 use netenf_proposals::lifecycle::Resource;
 
@@ -27,6 +27,7 @@ pub(crate) struct Cluster<'a> {
     pub(crate) input: &'a Input<'a>,
     pub(crate) index: &'a Index,
     pub(crate) monitor: Monitor,
+    reach: OnceCell<Reachability>,
     /// Sorted.
     pub(crate) members: Vec<Member<'a>>,
     pub(crate) rules: Vec<WrittenRule<'a>>,
@@ -61,7 +62,7 @@ pub(crate) enum Verdict {
     Allowed(ExplainedDecision),
     Denied(ExplainedDecision),
     /// It depends on something that is not known.
-    Unknown(Doubt),
+    Unknown,
 }
 
 /// The workload of a recorded peer.
@@ -94,6 +95,7 @@ impl<'a> Cluster<'a> {
             input,
             index,
             monitor,
+            reach: OnceCell::new(),
             members,
             rules,
             no_enforcer,
@@ -105,6 +107,10 @@ impl<'a> Cluster<'a> {
 
     pub(crate) fn engine(&self) -> &Engine {
         self.monitor.engine()
+    }
+
+    pub(crate) fn reach(&self) -> &Reachability {
+        self.reach.get_or_init(|| Reachability::of_monitor(&self.monitor))
     }
 
     pub(crate) fn position(&self, workload: &Workload) -> Option<usize> {
@@ -218,7 +224,7 @@ impl<'a> Cluster<'a> {
         let policies: Vec<Policy> = selecting().map(one_sided).collect();
         let (source, destination) = (source.endpoint.clone(), destination.endpoint.clone());
         match Policies::new(&policies).doubt(&Connection { source, destination, protocol, port }) {
-            Some(doubt) => Verdict::Unknown(doubt),
+            Some(_) => Verdict::Unknown,
             None => Verdict::Denied(decision),
         }
     }

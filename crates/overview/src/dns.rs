@@ -154,7 +154,7 @@ impl Dns {
             for port in [self.port, DNS_PORTS[0]] {
                 match cluster.decide(Direction::Egress, (pod, &server), (Protocol::Udp, port)) {
                     Verdict::Denied(decision) => denial = Some(decision),
-                    Verdict::Allowed(_) | Verdict::Unknown(_) => return None,
+                    Verdict::Allowed(_) | Verdict::Unknown => return None,
                 }
             }
         }
@@ -169,7 +169,7 @@ impl Dns {
     ) -> Option<ExplainedDecision> {
         match cluster.decide(direction, ends, (Protocol::Udp, self.port)) {
             Verdict::Denied(decision) => Some(decision),
-            Verdict::Allowed(_) | Verdict::Unknown(_) => None,
+            Verdict::Allowed(_) | Verdict::Unknown => None,
         }
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use foldhash::HashMap;
 use netenf_analysis::endpoint::EndpointPattern;
 use netenf_analysis::monitor::EdgeVerdict;
-use netenf_analysis::preflight::{DeclaredConnection, RecordedTime};
+use netenf_analysis::preflight::{DeclaredConnection, Host, RecordedTime};
 use netenf_analysis::recorded_traffic::Coverage;
 use netenf_api::{PeerRef, Violation};
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
@@ -20,8 +20,10 @@ use crate::cluster::{Cluster, workload_of};
 use crate::report::Window;
 use crate::rule::WrittenRule;
 
+mod call;
 pub(crate) mod unknown_address;
-pub(crate) mod waypoint;
+
+pub(crate) use call::Way;
 
 /// Addresses for the domain names that objects declare; no real server has one (RFC 2544).
 const STAND_IN_ADDRESSES: Ipv4Addr = Ipv4Addr::new(198, 18, 0, 0);
@@ -40,6 +42,8 @@ pub(crate) struct Link<'a> {
     /// The positions of the client and of the server, if they are known workloads.
     pub(crate) members: [Option<usize>; 2],
     pub(crate) verdict: EdgeVerdict<'a>,
+    /// Set for a declared connection between workloads.
+    pub(crate) way: Option<Box<Way>>,
     /// The object and the field that declare it, if this is not a record of traffic.
     pub(crate) declared_by: Option<&'a str>,
     /// Its violations, each with the namespace of our policy if it is still open.
@@ -67,14 +71,12 @@ impl<'a> Traffic<'a> {
             edges.push(Cow::Owned(edge));
             declarations.push(Some(&input.declared[position]));
         }
-        let borrowed: Vec<&ObservedEdge> = edges.iter().map(|edge| &**edge).collect();
-        let verdicts = cluster.monitor.verdicts(cluster.index, &borrowed);
+        let hosts = declarations.iter().map(|declared| declared.map(|declared| &declared.host));
+        let borrowed: Vec<_> = edges.iter().map(|edge| &**edge).zip(hosts).collect();
+        let verdicts = verdicts(cluster, &borrowed);
         let mut by_rule: HashMap<*const Rule, Vec<usize>> = HashMap::default();
         let mut links = Vec::with_capacity(edges.len());
-        for (position, (edge, mut verdict)) in edges.into_iter().zip(verdicts).enumerate() {
-            if let Some(declared) = declarations[position] {
-                waypoint::apply(cluster, (&edge, &declared.host), &mut verdict);
-            }
+        for (position, (edge, (verdict, way))) in edges.into_iter().zip(verdicts).enumerate() {
             for rule in &verdict.matching {
                 by_rule.entry(*rule).or_default().push(position);
             }
@@ -83,6 +85,7 @@ impl<'a> Traffic<'a> {
                 members: [member(&edge.source), member(&edge.destination)],
                 edge,
                 verdict,
+                way,
                 declared_by: declarations[position].map(|declared| declared.place.as_str()),
                 violations: violations.remove(&position).unwrap_or_default(),
             });
@@ -119,6 +122,23 @@ impl Link<'_> {
     pub(crate) fn is_seen(&self) -> bool {
         self.declared_by.is_none()
     }
+}
+
+/// The verdict on each edge. A declared one comes with what its client calls the server.
+pub(crate) fn verdicts<'c>(
+    cluster: &'c Cluster<'_>,
+    edges: &[(&ObservedEdge, Option<&Host>)],
+) -> impl Iterator<Item = (EdgeVerdict<'c>, Option<Box<Way>>)> + use<'c> {
+    let (mut calls, mut others) = (HashMap::default(), Vec::new());
+    for (position, &(edge, host)) in edges.iter().enumerate() {
+        match host.and_then(|host| call::evaluate(cluster, edge, host)) {
+            Some((verdict, way)) => drop(calls.insert(position, (verdict, Some(Box::new(way))))),
+            None => others.push(edge),
+        }
+    }
+    let mut others = cluster.monitor.verdicts(cluster.index, &others).into_iter();
+    (0..edges.len())
+        .map_while(move |position| calls.remove(&position).or_else(|| Some((others.next()?, None))))
 }
 
 /// The declared connections whose ends are known.

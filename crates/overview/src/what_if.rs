@@ -16,7 +16,7 @@ use crate::dns::Dns;
 use crate::input::Input;
 use crate::lookups::{Lookup, LookupVerdict, declared_lookups, unlisted_names};
 use crate::rule;
-use crate::traffic::{DeclaredEdge, edges_with_known_client, is_known, unknown_address, waypoint};
+use crate::traffic::{DeclaredEdge, edges_with_known_client, is_known, unknown_address, verdicts};
 
 /// Why the policies in force do not allow a connection.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -113,7 +113,9 @@ fn recorded(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> Vec<Outcome> {
     let hosts: HashMap<_, _> = hosts.collect();
     let host = |edge| keys(edge).find_map(|key| hosts.get(&key).copied()).unwrap_or(&Host::Unknown);
     let edges: Vec<_> = input.edges.iter().map(|edge| (edge, host(edge))).collect();
-    outcomes(cluster, &edges).map(|(_, outcome)| outcome).collect()
+    let verdicts = cluster.monitor.verdicts(cluster.index, &Vec::from_iter(input.edges));
+    let judged = outcomes(cluster, &edges).zip(verdicts);
+    judged.map(|(outcome, verdict)| Outcome { denial: denial(&verdict), ..outcome }).collect()
 }
 
 fn declared(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> BTreeMap<usize, Declared> {
@@ -122,16 +124,24 @@ fn declared(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> BTreeMap<usize,
     }
     let input = cluster.input;
     let recorded: HashSet<_> = input.edges.iter().flat_map(keys).collect();
-    let (edges, to_unknown_pods): (Vec<_>, Vec<_>) = declared
-        .iter()
-        .filter(|(_, edge)| !keys(edge).any(|key| recorded.contains(&key)))
-        .partition(|(_, edge)| is_known(cluster, &edge.destination.peer));
+    let is_recorded = |edge| keys(edge).any(|key| recorded.contains(&key));
+    let (edges, mut to_unknown_pods): (Vec<_>, Vec<_>) =
+        declared.iter().partition(|(_, edge)| is_known(cluster, &edge.destination.peer));
+    to_unknown_pods.retain(|(_, edge)| !is_recorded(edge));
     let with_hosts: Vec<_> =
         edges.iter().map(|(position, edge)| (edge, &input.declared[*position].host)).collect();
-    let judged = edges.iter().zip(outcomes(cluster, &with_hosts));
-    let all = judged.map(|((position, edge), (mut verdict, mut outcome))| {
-        waypoint::apply(cluster, (edge, &input.declared[*position].host), &mut verdict);
+    let calls: Vec<_> = with_hosts.iter().map(|&(edge, host)| (edge, Some(host))).collect();
+    let judged = edges.iter().zip(verdicts(cluster, &calls)).zip(outcomes(cluster, &with_hosts));
+    let unrecorded = judged.filter(|(((_, edge), (_, way)), _)| {
+        !is_recorded(edge) || way.as_ref().is_some_and(|way| way.has_detour)
+    });
+    let all = unrecorded.map(|(((position, edge), (verdict, way)), mut outcome)| {
         outcome.denial = denial(&verdict);
+        if let Some(denial) = &mut outcome.denial
+            && let Some(detour) = way.and_then(|way| way.ports.detour)
+        {
+            denial.reason += &format!("; {detour}");
+        }
         let denying = verdict.denials().find(|(_, side)| !side.is_staged);
         let candidates = denying.map(|side| unknown_address::candidates(cluster, edge, side));
         outcome.candidates = candidates.into_iter().flatten().cloned().collect();
@@ -152,16 +162,17 @@ fn declared(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> BTreeMap<usize,
     all.chain(lookups.into_iter().map(|lookup| to_declared(input, lookup))).collect()
 }
 
-fn outcomes<'c>(
-    cluster: &'c Cluster<'_>,
+/// The outcome of each edge, without its denial.
+fn outcomes(
+    cluster: &Cluster<'_>,
     edges: &[(&ObservedEdge, &Host)],
-) -> impl Iterator<Item = (EdgeVerdict<'c>, Outcome)> {
+) -> impl Iterator<Item = Outcome> {
     let borrowed: Vec<&ObservedEdge> = edges.iter().map(|(edge, _)| *edge).collect();
-    let verdicts = cluster.monitor.verdicts(cluster.index, &borrowed);
     let filters = cluster.monitor.request_filters(cluster.index, &borrowed);
-    edges.iter().zip(verdicts).zip(filters).map(move |(((edge, host), verdict), filters)| {
-        let (denial, unlisted) = (denial(&verdict), unlisted_names(cluster, edge, host));
-        (verdict, Outcome { denial, candidates: Vec::new(), unlisted, filters })
+    edges.iter().zip(filters).map(move |((edge, host), filters)| Outcome {
+        unlisted: unlisted_names(cluster, edge, host),
+        filters,
+        ..Outcome::default()
     })
 }
 

@@ -49,7 +49,7 @@ impl Verdicts for NotingVerdicts<'_> {
         &self,
         direction: Direction,
         ends: [&Endpoint; 2],
-        wanted: &TransportSet,
+        wanted: (&TransportSet, &[String]),
     ) -> Option<TransportSet> {
         let allowed = self.pods.allowed_by_service(direction, ends, wanted);
         allowed.map_err(|doubt| self.doubts.borrow_mut().insert(doubt.to_string())).ok()

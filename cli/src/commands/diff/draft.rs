@@ -75,7 +75,9 @@ impl Args {
             Some((edge, after.new_denial(before, &drafted.changed)?))
         });
         let declared = new_outcomes.declared.into_iter().filter_map(|(position, declared)| {
-            let before = &old_outcomes.declared.get(&position)?.outcome;
+            // A recorded connection is listed only if it has hops, which a draft can add.
+            let allowed = what_if::Outcome::default();
+            let before = old_outcomes.declared.get(&position).map_or(&allowed, |old| &old.outcome);
             let denial = declared.outcome.new_denial(before, &drafted.changed)?;
             Some((declared, denial))
         });
@@ -92,7 +94,8 @@ impl Args {
             allowed,
             warnings: inventory.warnings().cloned().collect(),
         };
-        let mut unchecked = unchecked::warnings(&drafted, &scope, &effect, policies, &new);
+        let mut unchecked =
+            unchecked::warnings(&after.index, &drafted, &scope, &effect, policies, &new);
         let new_ends = Snapshot::new(&inventory, policies[1], &reach_after, &after.index, &new);
         let (guesses, needed): (Vec<_>, Vec<_>) = inventory
             .unchecked_connections()

@@ -299,12 +299,10 @@ fn ambient_mode_needs_its_tunnel(
     #[case] may_deny: bool,
 ) {
     let client = MAILER.replace("api.mailgun.net", "api");
-    assert_warning(
-        &with_objects(&client, &namespace("shop", labels)),
-        &draft,
-        "15008/TCP",
-        may_deny,
-    );
+    let environment = with_objects(&client, &namespace("shop", labels));
+    environment.write("draft.yaml", draft);
+    let run = environment.run("diff --cluster-state api.yaml --draft draft.yaml");
+    assert_eq!((run.code, run.stdout.contains("port 15008")), (may_deny.into(), may_deny), "{run}");
 }
 
 #[rstest]
@@ -339,4 +337,20 @@ fn the_map_says_that_they_are_not_drawn() {
         run.stdout.contains("not drawn: 1 declared connection") && run.stdout.contains(CONNECTION),
         "{run}"
     );
+}
+
+#[rstest]
+#[case::only_the_tunnel(AMBIENT, "", true)]
+#[case::with_the_address(AMBIENT, "{from: [{ipBlock: {cidr: 169.254.7.127/32}}]}", false)]
+#[case::no_mesh("", "", false)]
+fn ambient_mode_needs_a_rule_for_probes(
+    #[case] labels: &str,
+    #[case] rule: &str,
+    #[case] may_deny: bool,
+) {
+    let environment = with_objects("", &namespace("shop", labels));
+    let probed = "image: api, readinessProbe: {tcpSocket: {port: 8080}}";
+    environment.write("api.yaml", environment.read("api.yaml").replace("image: api", probed));
+    let draft = policy("api", &format!("ingress: [{{ports: [{{port: 15008}}]}}, {rule}]"));
+    assert_warning(&environment, &draft, "169.254.7.127", may_deny);
 }

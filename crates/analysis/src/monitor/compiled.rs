@@ -29,7 +29,7 @@ pub struct Monitor {
 /// All policies, and what they can tell apart.
 #[derive(Debug)]
 pub(super) struct CompiledPolicies {
-    pub(super) engine: Engine,
+    pub(super) engine: Arc<Engine>,
     /// All addresses, in ranges that all policies treat alike.
     pub(super) ranges: Vec<AddressRange>,
     /// Those of them that only rules for all addresses match.
@@ -54,7 +54,7 @@ impl Monitor {
     }
 
     /// The compiled policies.
-    pub fn engine(&self) -> &Engine {
+    pub fn engine(&self) -> &Arc<Engine> {
         &self.compiled.engine
     }
 
@@ -82,11 +82,10 @@ impl Monitor {
         if changes.is_empty() {
             return;
         }
-        let mut engine = match Arc::try_unwrap(mem::take(&mut self.compiled)) {
-            Ok(compiled) => compiled.engine,
-            // A copy that is still in use keeps its engine.
-            Err(shared) => Engine::new(shared.engine.cluster().clone()),
-        };
+        let engine = Arc::clone(&mem::take(&mut self.compiled).engine);
+        // A copy that is still in use keeps its engine.
+        let mut engine =
+            Arc::try_unwrap(engine).unwrap_or_else(|shared| Engine::new(shared.cluster().clone()));
         for (object, policy) in changes {
             match policy {
                 Some(policy) => engine.apply_policy(policy),
@@ -133,7 +132,7 @@ impl CompiledPolicies {
         let has_domains = policies()
             .flat_map(|policy| policy.all_peers())
             .any(|peer| peer.listed_names().next().is_some());
-        Self { engine, unlisted: unlisted(&ranges, &blocks), ranges, has_domains }
+        Self { engine: Arc::new(engine), unlisted: unlisted(&ranges, &blocks), ranges, has_domains }
     }
 }
 

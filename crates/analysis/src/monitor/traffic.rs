@@ -43,6 +43,8 @@ struct Candidates {
     endpoints: Vec<CompiledEndpoint>,
     /// Whether they are pods, which then differ only in their addresses.
     are_pods: bool,
+    /// How many of the first ones have an IPv4 address or none.
+    ipv4_count: usize,
     /// What a mesh sees of a client that has an identity and was not recorded as a pod.
     mesh_client: Option<CompiledEndpoint>,
 }
@@ -186,11 +188,14 @@ impl<'a> TrafficEvaluator<'a> {
             &domain_cache(Some(&recorded.peer).filter(|_| self.monitor.compiled.has_domains));
         let compile =
             |endpoint: &Endpoint| self.monitor.compiled.engine.compile_endpoint(endpoint, domains);
-        let (endpoints, are_pods) = self.resolver.resolve(recorded);
+        let (mut endpoints, are_pods) = self.resolver.resolve(recorded);
+        let is_ipv6 = |endpoint: &Endpoint| endpoint.addresses().iter().any(IpAddr::is_ipv6);
+        endpoints.sort_by_key(is_ipv6);
+        let ipv4_count = endpoints.partition_point(|endpoint| !is_ipv6(endpoint));
         let identity = recorded.peer.identity.as_deref().filter(|_| !are_pods);
         let mesh_client = identity.map(|identity| compile(&Endpoint::mesh_client(identity)));
         let endpoints = endpoints.iter().map(compile).collect();
-        let candidates = Rc::new(Candidates { endpoints, are_pods, mesh_client });
+        let candidates = Rc::new(Candidates { endpoints, are_pods, ipv4_count, mesh_client });
         self.candidates.insert(Arc::clone(recorded), Rc::clone(&candidates));
         candidates
     }
@@ -253,8 +258,8 @@ impl CompiledEdge<'_> {
             .then(|| self.monitor.compiled.engine.between(direction, source, destination))
     }
 
-    /// The peer may have been one of several endpoints: the side allows the edge if it allows one
-    /// of them.
+    /// The edge of a workload stands for all its pods, so the side must allow each of them in one
+    /// address family. Another peer may have been any of its endpoints, so one is enough.
     fn decide<'s>(
         &'s self,
         layer: Layer,
@@ -271,6 +276,14 @@ impl CompiledEdge<'_> {
             SideDecision { rules, decision: rules.decide(layer, self.transport, &self.named_ports) }
         };
         let first = decide(&candidates[0], Locality::Remote);
+        if candidates.len() > 1 && peer.are_pods {
+            let families = <[_; 2]>::from(candidates.split_at(peer.ipv4_count));
+            let strictest = families.into_iter().filter_map(|pods| {
+                let sides = pods.iter().map(|pod| decide(pod, Locality::Remote));
+                sides.min_by_key(|side| side.decision.is_allowed())
+            });
+            return strictest.min_by_key(|side| !side.decision.is_allowed()).unwrap_or(first);
+        }
         // The node of a recorded pod is not known, so a node that it talks to may be its own.
         let as_own = candidates
             .iter()

@@ -5,12 +5,15 @@ use std::sync::Arc;
 
 use netenf_api::{Direction, Protocol, RuleEvidence};
 use netenf_learn as learn;
+use netenf_learn::ClusterLookup as _;
 use netenf_learn::cluster_lookup::DnsTarget;
 use netenf_objects::{Index, NAMESPACE_NAME, translation};
 use netenf_policy::{Endpoint, NamedPort, Peer, PodEndpoint, PodSet, Policy, Selector, Transport};
 use netenf_proposals::lifecycle::Resource;
 
 use super::{Check, CheckName, CheckResult, PreflightInput, failure, item, network_policy};
+use crate::connection::{Call, Route, Via};
+use crate::reachability::Reachability;
 
 const UDP: netenf_policy::Protocol = netenf_policy::Protocol::Udp;
 
@@ -18,7 +21,7 @@ const UDP: netenf_policy::Protocol = netenf_policy::Protocol::Udp;
 pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
     let egress = input.object.direction() == Some(Direction::Egress);
     let policy = network_policy(input.object).filter(|_| egress)?;
-    if allows_dns(input, &policy, input.dns) {
+    if allows_dns(input, &policy, input.dns) || is_allowed_by_others(input, &policy) {
         return Some(item(CheckName::Dns, CheckResult::Pass, "DNS is allowed".to_owned()));
     }
     let next = match input.dns {
@@ -53,6 +56,24 @@ fn allows_dns(input: &PreflightInput<'_>, policy: &Policy, servers: Option<&DnsT
     ports.extend([53, 5353]);
     ports.iter().any(|port| allows(policy, &kube_dns(*port), *port))
         || known().any(|rule| allows_pods(policy, rule))
+}
+
+/// Whether the cluster's policies, which add up with this one, allow egress to the DNS pods.
+fn is_allowed_by_others(input: &PreflightInput<'_>, policy: &Policy) -> bool {
+    let (index, Some(servers)) = (input.index, input.dns) else { return false };
+    let workloads = index.selected_by(&policy.object.key().0.into(), &policy.subject.pods);
+    let clients: Vec<Endpoint> =
+        workloads.iter().filter_map(|workload| index.endpoints_of(workload)).flatten().collect();
+    let mut policies = index.policies_with([&Arc::new(policy.clone())]);
+    policies.retain(|policy| clients.iter().any(|client| policy.selects(client)));
+    let call = Call {
+        clients: &clients,
+        servers: &dns_pods(index, servers),
+        transport: (UDP, servers.port),
+        via: &Via::Address,
+    };
+    let answer = Route::new(index, None, call).evaluate(&Reachability::new(&policies));
+    answer.is_some_and(|answer| answer.denied == 0)
 }
 
 /// The evidence for DNS over UDP.

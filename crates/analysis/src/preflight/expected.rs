@@ -10,11 +10,12 @@ use netenf_learn::proposal::ObservedEdge;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_objects::index::Server;
-use netenf_policy::{Endpoint, Protocol, Transport};
+use netenf_policy::{Endpoint, Protocol};
 use netenf_proposals::lifecycle::{Resource, is_rule_for_api_server};
 use netenf_proposals::{render, text};
 
 use super::selectors::target;
+use crate::connection::Via;
 use crate::endpoint::{EndpointPattern, endpoint_name};
 use crate::query::qualified_name;
 
@@ -78,11 +79,11 @@ pub(super) enum Cause {
     /// It was seen with a node or the API server.
     SeenAddress,
     /// The client called this Service.
-    Service(String),
+    Service { namespace: String, name: String },
     /// The client has a proxy that needs its control plane.
     Sidecar,
     /// This field declares it.
-    Declared(String),
+    Declared(String, Host),
 }
 
 /// The connection of a recorded edge; `None` if one of its ends is gone, or cannot change.
@@ -148,7 +149,7 @@ pub(super) fn through_services(
             client: client.clone(),
             server,
             transport: (transport.0, port),
-            cause: Cause::Service(format!("{namespace}/{name}")),
+            cause: Cause::Service { namespace: namespace.to_owned(), name: name.to_owned() },
         }));
     }
     Some(found)
@@ -189,7 +190,7 @@ pub(super) fn derived(
     object: &Resource,
     rule: &RuleEvidence,
 ) -> Option<ExpectedConnection> {
-    let cause = Cause::Declared(rule.declared_by.first()?.clone());
+    let cause = Cause::Declared(rule.declared_by.first()?.clone(), Host::Unknown);
     let own = Party::of_workload(index, &target(object)?)?;
     let peer = Party::of_peer(index, &rule.peer)?;
     let (client, server) =
@@ -212,7 +213,7 @@ pub(super) fn declared(
         client,
         server,
         transport: (protocol, api_server.map_or(port, |target| target.port)),
-        cause: Cause::Declared(declared.place.clone()),
+        cause: Cause::Declared(declared.place.clone(), declared.host.clone()),
         recorded: None,
     })
 }
@@ -221,6 +222,24 @@ fn peer_name(peer: &PeerRef) -> String {
     match peer.kind.as_deref() {
         Some("ApiServer") => API_SERVER.to_owned(),
         Some(_) | None => text::peer(peer),
+    }
+}
+
+// === impl Host ===
+
+impl Host {
+    /// The ways in which clients reach this port of their servers; never empty.
+    pub fn ways(
+        &self,
+        index: &Index,
+        ends: [&[Endpoint]; 2],
+        transport: (Protocol, u16),
+    ) -> Vec<Via> {
+        match self {
+            Self::Address => vec![Via::Address],
+            Self::Names(names) => Via::declared(index, ends, transport, names),
+            Self::Unknown => Via::declared(index, ends, transport, &[]),
+        }
     }
 }
 
@@ -236,9 +255,11 @@ impl ExpectedConnection {
         let cause = match &self.cause {
             Cause::Seen => ", with the labels that the pods have now".to_owned(),
             Cause::SeenAddress => ", at its current addresses".to_owned(),
-            Cause::Service(service) => format!(", behind the Service {service}"),
+            Cause::Service { namespace, name } => {
+                format!(", behind the Service {namespace}/{name}")
+            }
             Cause::Sidecar => ", without which its proxy does not start".to_owned(),
-            Cause::Declared(place) => format!(", declared in {place}"),
+            Cause::Declared(place, _) => format!(", declared in {place}"),
         };
         format!("{}{cause}", self.summary())
     }
@@ -249,19 +270,17 @@ impl ExpectedConnection {
         format!("{} -> {} {port}/{}", self.client.name, self.server.name, protocol.name())
     }
 
-    /// The name of the Service that the client calls, as far as a waypoint depends on it. Manifests
-    /// name Services and not pods.
-    pub(super) fn service(&self, index: &Index) -> Option<String> {
-        let qualified = match &self.cause {
-            Cause::Service(service) => service.as_str().into(),
-            Cause::Declared(_) => {
-                let transport = Transport::Port(self.transport.0, self.transport.1);
-                let waypoints = index.waypoints(self.server.endpoints.first()?.as_pod()?);
-                waypoints.into_iter().find(|(_, ports)| ports.contains(transport))?.0.service?
+    /// The ways in which the client addresses the server; never empty.
+    pub(super) fn ways(&self, index: &Index) -> Vec<Via> {
+        let ends = [&self.client.endpoints[..], &self.server.endpoints];
+        match &self.cause {
+            Cause::Service { name, .. } => {
+                Via::declared(index, ends, self.transport, std::slice::from_ref(name))
             }
-            Cause::Seen | Cause::SeenAddress | Cause::Sidecar => return None,
-        };
-        Some(qualified.split_once('/')?.1.to_owned())
+            Cause::Declared(_, host) => host.ways(index, ends, self.transport),
+            Cause::Sidecar => vec![Via::Address],
+            Cause::Seen | Cause::SeenAddress => vec![Via::Recording],
+        }
     }
 }
 

@@ -20,10 +20,11 @@ use super::expected::{self, Cause, ConnectionKey, DeclaredConnection, ExpectedCo
 use super::open::OtherPolicies;
 use super::unseen::RecordedEnds;
 use super::{Check, CheckName, CheckResult, find_missed_pods, stale};
+use crate::connection::{Call, Route};
+use crate::hop::Ports;
 use crate::monitor::DeniedTraffic;
-use crate::query::waypoint::Route;
 use crate::query::{NoRecordedSelectors, QueryContext, trust_domain};
-use crate::reachability::{Answer, Reachability, in_direction};
+use crate::reachability::{Answer, Reachability};
 use crate::sidecar::{ControlPlane, ControlPlanes};
 
 /// What policies that are promoted together do to the connections that are expected.
@@ -47,6 +48,8 @@ struct Finding {
     direction: Option<Direction>,
     /// Why it may be allowed after all.
     doubt: Option<Doubt>,
+    /// The ports of the hop that is denied.
+    ports: Ports,
 }
 
 /// All policies in force after the promotion, for one direction only.
@@ -89,7 +92,7 @@ impl<'a> Outlook<'a> {
             resources: &[],
             namespace: None,
             recorded_selectors: &NoRecordedSelectors,
-            trust_domain: trust_domain(&all),
+            trust_domain: trust_domain(index, &all),
         };
         let sides = Direction::BOTH.map(|direction| Side::new(direction, context, &all));
         let outside: Vec<Endpoint> =
@@ -118,7 +121,7 @@ impl<'a> Outlook<'a> {
         let mut groups: BTreeMap<CheckName, Vec<&Finding>> = BTreeMap::new();
         let mut unknown = Vec::new();
         for finding in self.findings.get(&(key.namespace, key.name)).into_iter().flatten() {
-            let Finding { connection, direction, doubt } = finding;
+            let Finding { connection, direction, doubt, .. } = finding;
             if let Some(doubt) = doubt {
                 unknown.push(format!("{}: {doubt}", connection.summary()));
             }
@@ -164,7 +167,7 @@ impl<'a> Outlook<'a> {
                 let own: Vec<Endpoint> = own.cloned().collect();
                 if !own.is_empty() {
                     let denial = side.denial(connection, &own);
-                    selecting.push((policy, denial.map(|answer| (side.direction, answer.doubt))));
+                    selecting.push((policy, denial.map(|answer| (Some(side.direction), answer))));
                 }
             }
         }
@@ -177,18 +180,17 @@ impl<'a> Outlook<'a> {
                     side.direction.subject_and_peer(&connection.client, &connection.server);
                 side.denial(connection, &subject.endpoints)
             });
-            let Some(answer) = denials.reduce(Answer::stricter) else { return };
-            by_others = answer.doubt;
+            by_others = denials.reduce(Answer::stricter).map(|answer| (None, answer));
         }
         for (policy, denial) in selecting {
-            let (direction, doubt) = match denial {
-                Some((direction, doubt)) => (Some(direction), doubt),
-                None => (None, by_others.clone()),
+            let Some((direction, Answer { doubt, ports, .. })) = denial.or(by_others.clone())
+            else {
+                return;
             };
             let (namespace, name) = policy.object.key();
             let findings =
                 self.findings.entry((namespace.to_owned(), name.to_owned())).or_default();
-            findings.push(Finding { connection: connection.clone(), direction, doubt });
+            findings.push(Finding { connection: connection.clone(), direction, doubt, ports });
         }
     }
 
@@ -200,7 +202,7 @@ impl<'a> Outlook<'a> {
             CheckName::Sidecar => "connections of sidecars that would be denied",
             _ => "connections that would be denied to the current pods",
         };
-        let details = findings.iter().map(|finding| finding.connection.describe());
+        let details = findings.iter().map(|finding| finding.describe());
         let check = warning(name, message, details.collect())?;
         let rules = findings.iter().take(MAX_DETAILS).filter_map(|finding| self.rule(finding));
         let rules: BTreeSet<String> = rules.map(|rule| rule.to_string()).collect();
@@ -228,8 +230,9 @@ impl<'a> Outlook<'a> {
     /// The rule of a `NetworkPolicy` that allows the connection; `None` if its peer is not known
     /// well enough.
     fn rule(&self, finding: &Finding) -> Option<Value> {
-        let ExpectedConnection { client, server, transport: (protocol, port), .. } =
+        let ExpectedConnection { client, server, transport: (protocol, _), .. } =
             &finding.connection;
+        let port = finding.ports.for_rule(finding.direction?)?;
         let (field, peer) = match finding.direction? {
             Direction::Ingress => ("from", client),
             Direction::Egress => ("to", server),
@@ -310,13 +313,18 @@ fn expected_connections(
 // === impl Finding ===
 
 impl Finding {
+    fn describe(&self) -> String {
+        let detour = self.ports.detour.as_ref().map(|detour| format!("; {detour}"));
+        self.connection.describe() + &detour.unwrap_or_default()
+    }
+
     fn check_name(&self) -> CheckName {
         match (self.direction, &self.connection.cause) {
             (None, _) => CheckName::Blocked,
             (Some(_), Cause::Seen) => CheckName::Selectors,
-            (Some(_), Cause::SeenAddress | Cause::Service(_)) => CheckName::Endpoints,
+            (Some(_), Cause::SeenAddress | Cause::Service { .. }) => CheckName::Endpoints,
             (Some(_), Cause::Sidecar) => CheckName::Sidecar,
-            (Some(_), Cause::Declared(_)) => CheckName::Declared,
+            (Some(_), Cause::Declared(..)) => CheckName::Declared,
         }
     }
 }
@@ -325,8 +333,7 @@ impl Finding {
 
 impl<'a> Side<'a> {
     fn new(direction: Direction, context: QueryContext<'a>, policies: &[Arc<Policy>]) -> Self {
-        let own = policies.iter().filter_map(|policy| in_direction(policy, direction));
-        Self { direction, context, reach: Reachability::new(&own.collect::<Vec<_>>()) }
+        Self { direction, context, reach: Reachability::of_direction(policies, direction) }
     }
 
     /// The answer if this side denies the connection for `subjects`, which are endpoints of its own
@@ -335,10 +342,13 @@ impl<'a> Side<'a> {
         let ExpectedConnection { client, server, transport, .. } = connection;
         let (_, peer) = self.direction.subject_and_peer(client, server);
         let (clients, servers) = self.direction.subject_and_peer(subjects, &peer.endpoints);
-        let service =
-            self.context.trust_domain.and_then(|_| connection.service(self.context.index));
-        let route = Route { clients, servers, service: service.as_deref(), transport: *transport };
-        let denial = route.denial(&self.context, &self.reach);
+        let QueryContext { index, trust_domain, .. } = self.context;
+        let ways = connection.ways(index);
+        let denials = ways.iter().filter_map(|via| {
+            let call = Call { clients, servers, transport: *transport, via };
+            Route::new(index, trust_domain, call).denial(&self.reach)
+        });
+        let denial = denials.reduce(Answer::stricter);
         denial.filter(|answer| !(client.is_any || server.is_any) || answer.denied == answer.pairs)
     }
 }

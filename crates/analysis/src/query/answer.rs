@@ -19,10 +19,23 @@ pub struct QueryAnswer {
     pub denied: usize,
     /// The verdicts of the address families, if these differ.
     pub families: Option<FamilyVerdicts>,
+    /// The lookup of the server's name, if the client needs one and the connection is not denied.
+    pub lookup: Option<Lookup>,
     /// What else decides whether the connection works, in words.
     pub remarks: Vec<String>,
     /// How the endpoints were found, in words.
     pub notes: Vec<String>,
+}
+
+/// Whether the clients can resolve a name.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Lookup {
+    /// The name.
+    pub name: String,
+    /// The verdict for all clients.
+    pub verdict: Verdict,
+    /// Why it is not allowed.
+    pub reason: Option<String>,
 }
 
 /// Whether a connection is allowed.
@@ -48,7 +61,7 @@ pub struct FamilyVerdicts {
 impl QueryAnswer {
     /// An answer with the verdict that follows from its pairs.
     pub(super) fn new(answer: Answer, notes: Vec<String>) -> Self {
-        let Answer { explanation, endpoints, pairs, denied, doubt, narrowing } = answer;
+        let Answer { explanation, endpoints, ports, pairs, denied, doubt, narrowing } = answer;
         let verdict = match (denied, &doubt) {
             (0, _) => Verdict::Allowed,
             (_, None) => Verdict::Denied,
@@ -59,7 +72,20 @@ impl QueryAnswer {
         let mut remarks: Vec<String> =
             doubt.iter().map(ToString::to_string).chain(narrowed).collect();
         remarks.dedup();
-        Self { verdict, explanation, endpoints, pairs, denied, families: None, remarks, notes }
+        if denied > 0 {
+            remarks.extend(ports.detour.as_ref().map(ToString::to_string));
+        }
+        Self {
+            verdict,
+            explanation,
+            endpoints,
+            pairs,
+            denied,
+            families: None,
+            lookup: None,
+            remarks,
+            notes,
+        }
     }
 }
 

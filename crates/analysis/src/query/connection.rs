@@ -7,8 +7,8 @@ use netenf_policy::{Direction, Endpoint, PodEndpoint, Protocol};
 
 use super::answer::{FamilyVerdicts, QueryAnswer, Verdict};
 use super::destination::{Destination, Target};
-use super::waypoint::Route;
 use super::{QueryContext, network_note, node_firewall, unknown_address};
+use crate::connection::{Call, Route, Via};
 use crate::endpoint::EndpointPattern;
 use crate::error::QueryError;
 use crate::reachability::{Answer, Reachability};
@@ -29,6 +29,7 @@ pub struct Query {
     pub note: Option<String>,
     /// The server's endpoints, with their ports after translation.
     targets: Vec<(Target, u16)>,
+    via: Via,
     /// The name of the server that the client has to resolve, if there is one.
     name: Option<String>,
     /// What differs for clients outside the cluster.
@@ -38,8 +39,7 @@ pub struct Query {
 /// Evaluates connections of one protocol.
 struct Evaluator<'r> {
     context: QueryContext<'r>,
-    /// The name of the Service that the client calls, if it calls one.
-    service: Option<&'r str>,
+    via: &'r Via,
     protocol: Protocol,
 }
 
@@ -58,9 +58,9 @@ impl Query {
         (protocol, port): (Protocol, u16),
     ) -> Result<Self, QueryError> {
         let from = context.source(from)?;
-        let Destination { text, targets, note, name, external_clients } =
+        let Destination { text, targets, via, note, name, external_clients } =
             context.destination(to, (protocol, port))?;
-        Ok(Self { from, to: text, protocol, port, note, targets, name, external_clients })
+        Ok(Self { from, to: text, protocol, port, note, targets, via, name, external_clients })
     }
 
     /// Evaluates the connection for all endpoints.
@@ -106,12 +106,11 @@ impl Query {
                 ));
             }
         }
-        let service = self.to.split_once("/service/").map(|(_, name)| name);
-        let evaluator = Evaluator { context: *context, service, protocol: self.protocol };
+        let evaluator = Evaluator { context: *context, via: &self.via, protocol: self.protocol };
         let mut routes = servers.iter().map(|server| evaluator.route(&sources.endpoints, server));
-        notes.extend(routes.find_map(|route| route.waypoint(context)).map(|waypoint| {
+        notes.extend(routes.find_map(|route| route.waypoint).map(|waypoint| {
             format!(
-                "the connection passes the waypoint {}, whose identity the pods see; network policies are evaluated without it",
+                "the connection passes the waypoint {}, whose identity the pods see",
                 waypoint.gateway
             )
         }));
@@ -132,8 +131,9 @@ impl Query {
             answer.remarks.extend(evaluator.node_denial(reach, &servers));
         }
         if let Some(name) = self.name.as_ref().filter(|_| answer.verdict != Verdict::Denied) {
-            let denial = context.name_resolution_denial(reach, &sources.endpoints, name);
-            answer.remarks.extend(denial);
+            let lookup = context.lookup(reach, &sources.endpoints, name);
+            answer.remarks.extend(lookup.reason.clone());
+            answer.lookup = Some(lookup);
         }
         if answer.verdict != Verdict::Denied {
             let (source, destination) = answer.endpoints.clone();
@@ -202,11 +202,10 @@ impl Evaluator<'_> {
         servers: &[Server],
     ) -> Option<Answer> {
         let answers = servers.iter().filter_map(|server| {
-            let route = self.route(sources, server);
-            let answer = route.check(&self.context, reach)?;
-            let ends = (route.clients, route.servers);
+            let answer = self.route(sources, server).evaluate(reach)?;
+            let ends = (sources, &server.0[..]);
             let Some((direction, mut denial)) =
-                node_firewall::denial(self.context.index, ends, route.transport)
+                node_firewall::denial(self.context.index, ends, (self.protocol, server.1))
             else {
                 return Some(answer);
             };
@@ -221,7 +220,8 @@ impl Evaluator<'_> {
     }
 
     fn route<'s>(&'s self, clients: &'s [Endpoint], (servers, port): &'s Server) -> Route<'s> {
-        Route { clients, servers, service: self.service, transport: (self.protocol, *port) }
+        let call = Call { clients, servers, transport: (self.protocol, *port), via: self.via };
+        Route::new(self.context.index, self.context.trust_domain, call)
     }
 
     /// Says if a connection from an external address would be denied to a node, whose address the

@@ -10,6 +10,7 @@ use netenf_proposals::render;
 
 use super::cluster_name::ClusterName;
 use super::{QueryContext, qualified_name};
+use crate::connection::Via;
 use crate::endpoint::{EndpointPattern, endpoint_name};
 use crate::error::{Hint, QueryError};
 
@@ -26,6 +27,8 @@ pub(super) struct Destination {
     pub(super) text: String,
     /// The endpoints, with the port on which they accept the connection.
     pub(super) targets: Vec<(Target, u16)>,
+    /// How the client addresses them.
+    pub(super) via: Via,
     /// How the endpoints were found.
     pub(super) note: Option<String>,
     /// The name that the client has to resolve, if there is one.
@@ -89,11 +92,23 @@ impl QueryContext<'_> {
             let note = Some(format!("{name} is {text}"));
             let targets = vec![(Target::Pattern(pattern), transport.1)];
             let external_clients = ExternalClients::Alike;
-            Destination { text, targets, note, name: Some(name), external_clients }
+            Destination {
+                text,
+                targets,
+                via: Via::Address,
+                note,
+                name: Some(name),
+                external_clients,
+            }
         };
         match ClusterName::parse(text, self.index) {
             Some(ClusterName::Service { namespace, name }) => {
-                return self.service((&namespace, &name), transport, depth);
+                let mut destination = self.service((&namespace, &name), transport, depth)?;
+                // Only a full name shows the cluster's domain.
+                if text.contains(".svc.") {
+                    destination.name = Some(text.trim_end_matches('.').to_owned());
+                }
+                return Ok(destination);
             }
             Some(ClusterName::Endpoint { namespace, service, hostname }) => {
                 return self.endpoint_of_service((&namespace, &service), &hostname).map(named);
@@ -129,7 +144,7 @@ impl QueryContext<'_> {
         };
         let targets = vec![(Target::Pattern(pattern), transport.1)];
         let external_clients = ExternalClients::Alike;
-        Ok(Destination { text, targets, note: None, name, external_clients })
+        Ok(Destination { text, targets, via: Via::Address, note: None, name, external_clients })
     }
 
     /// Where connections to an address or node go, if something forwards them.
@@ -280,6 +295,14 @@ fn forwarded(
         .map(|server| format!("{}/{protocol} of {}", server.port, server_name(server)))
         .collect();
     let servers = servers.into_iter().collect::<Vec<_>>().join(", ");
+    let via = match &route.kind {
+        RouteKind::Service(service) => {
+            Via::Service { name: service.rsplit('/').next().unwrap_or_default().into(), port }
+        }
+        RouteKind::HeadlessService(_) | RouteKind::NodePort(_) | RouteKind::HostPort => {
+            Via::Address
+        }
+    };
     let note = match route.kind {
         RouteKind::Service(service) => {
             format!("Service {service} {port}/{protocol} forwards to {servers}")
@@ -295,7 +318,7 @@ fn forwarded(
     let targets = route.servers.into_iter();
     let targets = targets.map(|server| (Target::Endpoint(server.endpoint), server.port)).collect();
     let external_clients = route.external_clients;
-    Destination { text, targets, note: Some(note), name, external_clients }
+    Destination { text, targets, via, note: Some(note), name, external_clients }
 }
 
 fn server_name(server: &Server) -> String {

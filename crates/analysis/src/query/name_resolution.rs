@@ -5,20 +5,58 @@ use std::net::IpAddr;
 use netenf_learn::cluster_dns::{self, PORT};
 use netenf_learn::cluster_lookup::DnsTarget;
 use netenf_learn::{ClusterLookup as _, Workload};
+use netenf_policy::dns::DomainName;
 use netenf_policy::{Endpoint, PodEndpoint, Protocol};
 
 use super::QueryContext;
+use super::answer::{Lookup, Verdict};
 use crate::endpoint::endpoint_name;
+use crate::hop::Ports;
 use crate::reachability::{Answer, Reachability};
 
 /// The address of `NodeLocal DNSCache`, unless another one is set.
 const NODE_LOCAL: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(169, 254, 20, 10));
 
 impl QueryContext<'_> {
+    /// Whether all of `sources` can resolve `name`, and why not.
+    pub(super) fn lookup(&self, reach: &Reachability, sources: &[Endpoint], name: &str) -> Lookup {
+        let denial = self.name_resolution_denial(reach, sources, name);
+        let refusal = || sources.iter().find_map(|pod| self.refusal_by_proxy(reach, pod, name));
+        let found = denial.map(|reason| (Verdict::Denied, reason)).or_else(refusal);
+        let (verdict, reason) = found.unzip();
+        Lookup { name: name.to_owned(), verdict: verdict.unwrap_or(Verdict::Allowed), reason }
+    }
+
+    /// Says that Cilium's DNS proxy refuses `name`, if the pod has DNS rules and none matches it.
+    fn refusal_by_proxy(
+        &self,
+        reach: &Reachability,
+        pod: &Endpoint,
+        name: &str,
+    ) -> Option<(Verdict, String)> {
+        let domain = if name.rsplit('.').next() == Some("svc") { ".cluster.local" } else { "" };
+        let full_name = DomainName::parse(&format!("{name}{domain}"))?;
+        let allowed = self.index.allowed_lookups(pod);
+        if allowed.is_empty() || allowed.iter().any(|glob| glob.matches(&full_name)) {
+            return None;
+        }
+        let reason =
+            format!("no DNS rule of Cilium lets {} look up {name}{domain}", endpoint_name(pod));
+        // A second rule for the same server may have no names, and then allows all.
+        let (server, port) = self.dns_servers(reach).into_iter().next()?;
+        let egress = Ports { ingress: None, mesh: None, ..(Protocol::Udp, port).into() };
+        let rules = reach.verdict([std::slice::from_ref(pod), &[server]], &egress)?.matching;
+        Some(if rules.iter().all(|rule| std::ptr::eq(*rule, rules[0])) {
+            (Verdict::Denied, reason)
+        } else {
+            (Verdict::Unknown, format!("{reason}, but another rule for its DNS server may"))
+        })
+    }
+
     /// Says which of `sources` cannot resolve `name`, if DNS is denied to one.
     ///
     /// One DNS server is enough. If no address of one is known, every external address counts.
-    pub(super) fn name_resolution_denial(
+    fn name_resolution_denial(
         &self,
         reach: &Reachability,
         sources: &[Endpoint],

@@ -1,10 +1,9 @@
-//! Notes about an answer for which the text of the policies is not enough: what the network plugin,
-//! the mesh, or a Service in front of the pod does to the connection.
+//! Notes about an answer for which the text of the policies is not enough: what the network plugin
+//! or a Service in front of the pod does to the connection.
 
-use netenf_learn::mesh::{Tunnel, linkerd_namespace};
-use netenf_learn::{AMBIENT_TUNNEL_PORT, ClusterLookup as _};
+use netenf_learn::ClusterLookup as _;
 use netenf_objects::Index;
-use netenf_policy::{Connection, Direction, Endpoint, Labels, PodEndpoint, Protocol};
+use netenf_policy::{Connection, Direction, Endpoint, Labels, Protocol};
 
 use crate::endpoint::EndpointPattern;
 use crate::reachability::Reachability;
@@ -17,12 +16,8 @@ pub(super) fn notes(
     (protocol, port): (Protocol, u16),
 ) -> Vec<String> {
     let connection = Connection { source, destination, protocol, port };
-    let notes = [
-        unmatched_address(index, reach, &connection),
-        hidden_client(index, reach, &connection),
-        tunnel(index, reach, &connection),
-        linkerd_proxy(reach, &connection),
-    ];
+    let notes =
+        [unmatched_address(index, reach, &connection), hidden_client(index, reach, &connection)];
     notes.into_iter().flatten().collect()
 }
 
@@ -97,54 +92,6 @@ fn hidden_client(index: &Index, reach: &Reachability, connection: &Connection) -
             services.join(", ")
         )
     })
-}
-
-/// A connection that Istio sends to another port, which policies deny.
-fn tunnel(index: &Index, reach: &Reachability, connection: &Connection) -> Option<String> {
-    let (Endpoint::Pod(source), Endpoint::Pod(destination)) =
-        (&connection.source, &connection.destination)
-    else {
-        return None;
-    };
-    let is_ambient =
-        |pod: &PodEndpoint| index.is_ambient(&pod.namespace, &pod.labels) == Some(true);
-    if connection.protocol != Protocol::Tcp || !is_ambient(source) || !is_ambient(destination) {
-        return None;
-    }
-    let tunnelled = Connection { port: AMBIENT_TUNNEL_PORT, ..connection.clone() };
-    let is_allowed = |connection: &Connection| {
-        Direction::BOTH.into_iter().all(|direction| reach.network_allows(direction, connection))
-    };
-    (is_allowed(connection) && !is_allowed(&tunnelled)).then(|| {
-        format!("Istio's ambient mode tunnels this connection to port {AMBIENT_TUNNEL_PORT}, which is denied: allow it for the same peers")
-    })
-}
-
-/// A connection whose verdict differs from that of the port to which Linkerd may send it.
-fn linkerd_proxy(reach: &Reachability, connection: &Connection) -> Option<String> {
-    let has_proxy = |endpoint: &Endpoint| {
-        endpoint.as_pod().is_some_and(|pod| linkerd_namespace(&pod.labels).is_some())
-    };
-    let is_proxied = connection.protocol == Protocol::Tcp
-        && Tunnel::Linkerd.carries(connection.port)
-        && has_proxy(&connection.source)
-        && has_proxy(&connection.destination);
-    if !is_proxied {
-        return None;
-    }
-    let port = Tunnel::Linkerd.port();
-    let is_allowed = |connection: &Connection| {
-        Direction::BOTH.into_iter().all(|direction| reach.network_allows(direction, connection))
-    };
-    let proxied = Connection { port, ..connection.clone() };
-    let verdict = match (is_allowed(connection), is_allowed(&proxied)) {
-        (true, false) => "denied: allow it for the same peers",
-        (false, true) => "allowed",
-        (true, true) | (false, false) => return None,
-    };
-    Some(format!(
-        "Linkerd sends opaque ports, and all ports in recent versions, to port {port} of its proxy, which is {verdict}"
-    ))
 }
 
 #[cfg(test)]

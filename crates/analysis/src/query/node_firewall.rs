@@ -7,6 +7,7 @@ use std::sync::Arc;
 use netenf_objects::Index;
 use netenf_policy::{Direction, Doubt, Endpoint, PodEndpoint, Protocol, Truth};
 
+use crate::connection::doubt_about;
 use crate::reachability::{Answer, Reachability, in_direction};
 
 /// The denial of a connection by the firewall of a node among its ends, a certain one first. Only
@@ -18,12 +19,44 @@ pub(super) fn denial(
 ) -> Option<(Direction, Answer)> {
     let denials = Direction::BOTH.into_iter().flat_map(|direction| {
         let (subjects, peers) = direction.subject_and_peer(sources, destinations);
-        let nodes = subjects.iter().filter(|subject| matches!(subject, Endpoint::Node { .. }));
-        nodes.filter_map(move |node| {
-            Some((direction, denial_by(index, direction, (node, peers), transport)?))
+        subjects.iter().filter_map(move |subject| {
+            let denial = if let Endpoint::Node { .. } = subject {
+                denial_by(index, direction, (subject, peers), transport)
+            } else {
+                denial_on_forward(index, direction, (subject, peers), transport)
+            };
+            Some((direction, denial?))
         })
     });
     denials.min_by_key(|(_, answer)| answer.doubt.is_some())
+}
+
+/// The denial by the node of a pod. It is never certain: the objects do not show the node's routes.
+fn denial_on_forward(
+    index: &Index,
+    direction: Direction,
+    (pod, peers): (&Endpoint, &[Endpoint]),
+    transport: (Protocol, u16),
+) -> Option<Answer> {
+    if index.forward_policies().is_empty() || pod.as_pod().is_none() {
+        return None;
+    }
+    let node = pod.node().and_then(|name| index.endpoint_of_node(name));
+    let of_node = index
+        .forward_policies()
+        .iter()
+        .filter(|(nodes, _)| node.as_ref().is_none_or(|node| nodes.evaluate(node) != Truth::No));
+    let policies: Vec<_> = of_node.map(|(_, policy)| Arc::clone(policy)).collect();
+    let is_remote = |peer: &&Endpoint| pod.node().is_none() || peer.node() != pod.node();
+    let peers: Vec<Endpoint> = peers.iter().filter(is_remote).cloned().collect();
+    let (sources, destinations) = direction.subject_and_peer(std::slice::from_ref(pod), &peers);
+    let reach = Reachability::of_direction(&policies, direction);
+    let answer = reach.check(sources, destinations, transport)?;
+    let (side, _) =
+        direction.subject_and_peer(&answer.explanation.egress, &answer.explanation.ingress);
+    let doubt =
+        doubt_about(side, "it has applyOnForward, and the packets may pass its HostEndpoint")?;
+    Some(Answer { doubt: Some(doubt), ..answer })
 }
 
 fn denial_by(

@@ -11,14 +11,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use netenf_learn::mesh::Tunnel;
 use netenf_policy::dns::DomainName;
 use netenf_policy::endpoint::unrestricted_reason;
 use netenf_policy::{
     CompiledEndpoint, Direction, Endpoint, Engine, Labels, NamedPort, PairRules, Peer, PodEndpoint,
-    PodTraits, Policy, Protocol, Selector, Transport,
+    PodTraits, Policy, Selector, Transport,
 };
 
 use super::Reachability;
+use crate::hop::{Ports, Proxy};
 
 /// Endpoints that policies treat alike, in their original order. Never empty, and all of one
 /// address family.
@@ -26,13 +28,14 @@ pub(super) struct EquivalenceClass {
     endpoints: Vec<Endpoint>,
     /// Any of them.
     pub(super) compiled: CompiledEndpoint,
+    pub(super) proxy: Proxy,
 }
 
 /// Two endpoints, each with its class.
 pub(super) struct EndpointPair<'a> {
     pub(super) source: &'a Endpoint,
     pub(super) destination: &'a Endpoint,
-    classes: [&'a EquivalenceClass; 2],
+    pub(super) classes: [&'a EquivalenceClass; 2],
 }
 
 /// The properties of an endpoint that policies can match. Its ranges also determine the address
@@ -93,21 +96,34 @@ pub(super) fn representative_pairs<'a>(
 }
 
 impl EndpointPair<'_> {
-    /// Whether both directions allow the port.
-    pub(super) fn allows(&self, engine: &Engine, (protocol, port): (Protocol, u16)) -> bool {
-        let (transport, named_ports) =
-            (Transport::Port(protocol, port), self.destination.named_ports());
-        self.rules(engine).all(|rules| rules.allows(transport, named_ports))
+    /// Whether each layer allows the port that it sees, in both directions.
+    pub(super) fn allows(&self, engine: &Engine, ports: &Ports) -> bool {
+        let named_ports = self.destination.named_ports();
+        self.rules(engine).all(|(direction, rules)| {
+            ports.layers(direction).all(|(layer, port)| {
+                rules.decide(layer, Transport::Port(ports.protocol, port), named_ports).is_allowed()
+            })
+        })
+    }
+
+    /// The tunnel of their TCP connections.
+    pub(super) fn tunnel(&self) -> Option<Tunnel> {
+        self.classes[0].proxy.tunnel_to(self.classes[1].proxy)
     }
 
     /// The rules of each direction in which policies apply to the pair.
-    pub(super) fn rules<'s>(&'s self, engine: &'s Engine) -> impl Iterator<Item = PairRules<'s>> {
+    pub(super) fn rules<'s>(
+        &'s self,
+        engine: &'s Engine,
+    ) -> impl Iterator<Item = (Direction, PairRules<'s>)> {
         let [from, to] = self.classes;
         let is_restricted = |direction: &Direction| {
             unrestricted_reason(*direction, self.source, self.destination).is_none()
         };
         let directions = Direction::BOTH.into_iter().filter(is_restricted);
-        directions.map(move |direction| engine.between(direction, &from.compiled, &to.compiled))
+        directions.map(move |direction| {
+            (direction, engine.between(direction, &from.compiled, &to.compiled))
+        })
     }
 }
 
@@ -121,8 +137,8 @@ impl Reachability {
             match classes.get_mut(position) {
                 Some(class) => class.endpoints.push(endpoint),
                 None => {
-                    let compiled = self.compile(&endpoint);
-                    classes.push(EquivalenceClass { endpoints: vec![endpoint], compiled });
+                    let (compiled, proxy) = (self.compile(&endpoint), Proxy::of(&endpoint));
+                    classes.push(EquivalenceClass { endpoints: vec![endpoint], compiled, proxy });
                 }
             }
         }

@@ -6,12 +6,13 @@
 use foldhash::{HashMap, HashMapExt as _};
 
 use netenf_learn::Workload;
+use netenf_learn::mesh::Tunnel;
 use netenf_objects::Index;
 use netenf_policy::{Direction, Endpoint, MatchingRules, NamedPort, PodEndpoint, TransportSet};
 
 use super::equivalence::EquivalenceClass;
 use super::waypoint::WaypointRoutes;
-use super::{AllowedTransports, ClassifiedWorkload, Reachability};
+use super::{AllowedTransports, ClassifiedWorkload, Reachability, tunnel};
 
 /// The number of a set of transports in [`Transports`].
 type SetNumber = usize;
@@ -31,8 +32,11 @@ pub(super) struct Pairs<'e> {
     matching: MatchingRules,
 }
 
-/// What matching rules allow, for each list of named ports of the destination.
-type Decisions<'e> = HashMap<MatchingRules, HashMap<&'e [NamedPort], SetNumber>>;
+/// What matching rules allow, for each list of named ports of the destination and each tunnel.
+type Decisions<'e> = HashMap<MatchingRules, HashMap<(&'e [NamedPort], Option<Tunnel>), Allowed>>;
+
+/// The transports that are allowed for any pair, and those for every pair.
+type Allowed = (SetNumber, SetNumber);
 
 /// Different sets of transports, so that they are compared by number.
 struct Transports {
@@ -47,7 +51,7 @@ const NOTHING: SetNumber = 0;
 impl<'e> Pairs<'e> {
     pub(super) fn new(
         reach: &'e Reachability,
-        index: &Index,
+        index: &'e Index,
         workloads: &'e [ClassifiedWorkload<'e>],
     ) -> Self {
         Self {
@@ -69,11 +73,7 @@ impl<'e> Pairs<'e> {
 
     /// The numbers of the transports that are allowed for any pair and for every pair of their pods;
     /// `None` if there are none. For one workload this is about two of its pods.
-    pub(super) fn allowed(
-        &mut self,
-        source: usize,
-        destination: usize,
-    ) -> Option<(SetNumber, SetNumber)> {
+    pub(super) fn allowed(&mut self, source: usize, destination: usize) -> Option<Allowed> {
         let (sources, destinations) = (&self.workloads[source].1, &self.workloads[destination].1);
         let waypoints =
             self.waypoints.as_mut().filter(|routes| routes.is_between(source, destination));
@@ -85,7 +85,7 @@ impl<'e> Pairs<'e> {
             let any = self.transports.number(allowed.any_pair);
             return (any != NOTHING).then(|| (any, self.transports.number(allowed.every_pair)));
         }
-        let mut result: Option<(SetNumber, SetNumber)> = None;
+        let mut result: Option<Allowed> = None;
         for from in sources {
             for to in destinations {
                 if from.is_ipv6().zip(to.is_ipv6()).is_some_and(|(from, to)| from != to) {
@@ -93,10 +93,10 @@ impl<'e> Pairs<'e> {
                 }
                 let passing = self.evaluate(from, to);
                 result = Some(match result {
-                    None => (passing, passing),
+                    None => passing,
                     Some((any, every)) => (
-                        self.transports.union(any, passing),
-                        self.transports.intersection(every, passing),
+                        self.transports.union(any, passing.0),
+                        self.transports.intersection(every, passing.1),
                     ),
                 });
             }
@@ -105,7 +105,7 @@ impl<'e> Pairs<'e> {
     }
 
     /// The transports with these numbers.
-    pub(super) fn transports(&self, (any, every): (SetNumber, SetNumber)) -> AllowedTransports {
+    pub(super) fn transports(&self, (any, every): Allowed) -> AllowedTransports {
         AllowedTransports {
             any_pair: self.transports.sets[any].clone(),
             every_pair: self.transports.sets[every].clone(),
@@ -116,14 +116,15 @@ impl<'e> Pairs<'e> {
         &mut self,
         source: &EquivalenceClass,
         destination: &'e EquivalenceClass,
-    ) -> SetNumber {
+    ) -> Allowed {
         // Ingress first: more pods have ingress policies, which deny most sources.
         let ingress = self.decide(Direction::Ingress, source, destination);
-        if ingress == NOTHING {
-            return NOTHING;
+        if ingress.0 == NOTHING {
+            return ingress;
         }
         let egress = self.decide(Direction::Egress, source, destination);
-        self.transports.intersection(ingress, egress)
+        let any = self.transports.intersection(ingress.0, egress.0);
+        (any, self.transports.intersection(ingress.1, egress.1))
     }
 
     /// What the policies of one side allow.
@@ -132,21 +133,22 @@ impl<'e> Pairs<'e> {
         direction: Direction,
         source: &EquivalenceClass,
         destination: &'e EquivalenceClass,
-    ) -> SetNumber {
+    ) -> Allowed {
         let rules = self.reach.engine.between(direction, &source.compiled, &destination.compiled);
         rules.find_matching(&mut self.matching);
         let named_ports = destination.endpoints()[0].named_ports();
+        let key = (named_ports, source.proxy.tunnel_to(destination.proxy));
         let decisions = match direction {
             Direction::Egress => &mut self.egress,
             Direction::Ingress => &mut self.ingress,
         };
-        if let Some(number) = decisions.get(&self.matching).and_then(|known| known.get(named_ports))
-        {
-            return *number;
+        if let Some(numbers) = decisions.get(&self.matching).and_then(|known| known.get(&key)) {
+            return *numbers;
         }
-        let number = self.transports.number(rules.allowed_transports(named_ports));
-        decisions.entry(self.matching.clone()).or_default().insert(named_ports, number);
-        number
+        let AllowedTransports { any_pair, every_pair } = tunnel::allowed(rules, key.1, named_ports);
+        let numbers = (self.transports.number(any_pair), self.transports.number(every_pair));
+        decisions.entry(self.matching.clone()).or_default().insert(key, numbers);
+        numbers
     }
 }
 

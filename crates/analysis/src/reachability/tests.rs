@@ -1,5 +1,6 @@
 use std::collections::BTreeMap;
 
+use netenf_policy::Protocol;
 use rstest::rstest;
 
 use super::*;

@@ -1,19 +1,27 @@
-//! The trust domain of a mesh, as its policies show it.
+//! The trust domain of a mesh, as its configuration or its policies show it.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use netenf_objects::Index;
 use netenf_policy::{Condition, DEFAULT_TRUST_DOMAIN, Layer, Peer, Policy, Principal};
 
 /// The trust domain of the mesh; `None` if none of the policies is for a mesh.
 ///
-/// It is the domain that our own policies name most often, since they have learned it. Those of
-/// others may name foreign meshes, so they count only if none of them names the default.
-pub fn trust_domain<'a>(policies: impl IntoIterator<Item = &'a Arc<Policy>>) -> Option<&'a str> {
+/// Without the mesh configuration, it is the domain that our own policies name most often, since
+/// they have learned it. Those of others may name foreign meshes, so they count only if none of them
+/// names the default.
+pub fn trust_domain<'a>(
+    index: &'a Index,
+    policies: impl IntoIterator<Item = &'a Arc<Policy>>,
+) -> Option<&'a str> {
     let mut of_mesh =
         policies.into_iter().filter(|policy| policy.tier.layer == Layer::Mesh).peekable();
     of_mesh.peek()?;
+    if let Some(configured) = index.trust_domain() {
+        return Some(configured);
+    }
     let peers: Vec<&Peer> = of_mesh.flat_map(|policy| policy.all_peers()).collect();
     let own = count_domains(peers.iter().filter_map(|peer| {
         if let Peer::Principal(principal) = peer { Some(principal) } else { None }

@@ -31,12 +31,12 @@ struct Route {
 }
 
 /// Whether the connections of a client pass waypoints.
-pub fn passes_waypoints(index: &Index, client: &Endpoint) -> bool {
+pub(crate) fn passes_waypoints(index: &Index, client: &Endpoint) -> bool {
     client.as_pod().is_some_and(|pod| index.mesh_mode(pod) == Some(MeshMode::Ambient))
 }
 
 /// The client as the pods behind a waypoint see it.
-pub fn behind(waypoint: &Waypoint, trust_domain: &str, client: &Endpoint) -> Endpoint {
+pub(crate) fn behind(waypoint: &Waypoint, trust_domain: &str, client: &Endpoint) -> Endpoint {
     let Endpoint::Pod(pod) = client else { return client.clone() };
     // Istio runs a waypoint as a ServiceAccount with the name of its Gateway.
     let identity = format!("{trust_domain}/ns/{}", waypoint.gateway.replacen('/', "/sa/", 1));
@@ -56,11 +56,11 @@ impl<'e> WaypointRoutes<'e> {
     /// `None` if the mesh has no policies, or no workload has a waypoint.
     pub(super) fn new(
         reach: &'e Reachability,
-        index: &Index,
+        index: &'e Index,
         workloads: &'e [ClassifiedWorkload<'e>],
     ) -> Option<Self> {
         let policies = &reach.engine.cluster().policies;
-        let trust_domain = super::trust_domain(policies.values())?;
+        let trust_domain = super::trust_domain(index, policies.values())?;
         // In a comparison, the index may have the policies of the other side.
         let has_waypoint_policies = policies
             .values()
@@ -116,7 +116,7 @@ impl<'e> WaypointRoutes<'e> {
                 let at_waypoint = self.reach.allowed_between(clients, fronts);
                 allowed = allowed.combine(&at_waypoint, TransportSet::intersection);
             }
-            let ports = AllowedTransports { any_pair: ports.clone(), every_pair: ports.clone() };
+            let ports = AllowedTransports::from(ports.clone());
             allowed = allowed.combine(&ports, TransportSet::intersection);
             through = through.combine(&allowed, TransportSet::union);
             // The waypoint of a pod leaves no direct way.
@@ -125,19 +125,6 @@ impl<'e> WaypointRoutes<'e> {
             }
         }
         direct.combine(&through, TransportSet::union)
-    }
-}
-
-impl AllowedTransports {
-    fn combine(
-        &self,
-        other: &Self,
-        with: fn(&TransportSet, &TransportSet) -> TransportSet,
-    ) -> Self {
-        Self {
-            any_pair: with(&self.any_pair, &other.any_pair),
-            every_pair: with(&self.every_pair, &other.every_pair),
-        }
     }
 }
 

@@ -18,7 +18,9 @@ mod calico;
 mod changes;
 mod cilium;
 mod corpus;
+mod hops;
 mod istio;
+mod measured;
 mod size;
 
 fn index(objects: &[String]) -> Index {
@@ -35,7 +37,7 @@ fn context<'a>(index: &'a Index, policies: &'a [Arc<Policy>]) -> QueryContext<'a
         resources: &[],
         namespace: Some("shop"),
         recorded_selectors: &NoRecordedSelectors,
-        trust_domain: trust_domain(policies),
+        trust_domain: trust_domain(index, policies),
     }
 }
 

@@ -70,7 +70,7 @@ fn alike<'w>(world: &'w World, member: &Member) -> Vec<&'w Member> {
     world.members.iter().filter(is_alike).collect()
 }
 
-/// Whether one side denies every packet between pods that look like these, and the monitored policy isolates it.
+/// Whether one side denies a packet between pods that look like these, and the monitored policy isolates it.
 fn denies(
     cluster: &Cluster,
     side: Direction,
@@ -84,7 +84,7 @@ fn denies(
             let (source, destination) = (one.address, other.address);
             Packet { source, destination, transport: Transport::Port(protocol, port) }
         });
-    let is_denied = packets.all(|packet| {
+    let is_denied = packets.any(|packet| {
         let explanation = cluster.explain(&packet, Duration::ZERO);
         !match side {
             Direction::Egress => explanation.egress.is_allowed,

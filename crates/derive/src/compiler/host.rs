@@ -59,6 +59,7 @@ impl<'a, 'b> Compiler<'a, 'b> {
         let domain = format!(".svc.{}", self.options.cluster_domain);
         let qualified =
             [&*domain, ".svc.cluster.local", ".svc"].iter().find_map(|end| host.strip_suffix(end));
+        let qualified = qualified.or_else(|| self.without_cluster_domain(host));
         let parts: Vec<&str> = qualified.unwrap_or(host).split('.').collect();
         let service = |namespace, name| self.inventory.service(namespace, name);
         let of_pod = |namespace, name| service(namespace, name).filter(|it| it.is_headless);
@@ -91,6 +92,15 @@ impl<'a, 'b> Compiler<'a, 'b> {
             }
             (None, _) => Host::Outside(EdgeEnd::DomainName(host.to_owned())),
         }
+    }
+
+    /// The part of a name before `.svc.`, if the cluster's domain is not known and that part names a
+    /// Service.
+    fn without_cluster_domain<'h>(&self, host: &'h str) -> Option<&'h str> {
+        let (name, _) =
+            host.split_once(".svc.").filter(|_| self.options.cluster_domain.is_empty())?;
+        let mut labels = name.rsplit('.');
+        self.inventory.service(labels.next()?, labels.next()?).map(|_| name)
     }
 
     fn resolve_address(&self, address: IpAddr) -> Host<'a, 'b> {

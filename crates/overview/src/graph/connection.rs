@@ -1,6 +1,7 @@
 //! Describes a connection: its state, what decides, and what would allow it.
 
 use ipnet::IpNet;
+use netenf_analysis::connection::Via;
 use netenf_analysis::monitor::SideVerdict;
 use netenf_analysis::query::qualified_name;
 use netenf_api::Mode;
@@ -14,7 +15,7 @@ use crate::command::command;
 use crate::dns::is_cluster_lookup;
 use crate::report::{Connection, Decision, EdgeState};
 use crate::rule;
-use crate::traffic::{Link, unknown_address};
+use crate::traffic::{Link, Way, unknown_address};
 
 /// The most addresses and nodes that a connection lists.
 const MAX_PEERS: usize = 5;
@@ -27,6 +28,10 @@ pub(super) fn describe(cluster: &Cluster<'_>, link: &Link<'_>) -> Connection {
         let mut decision = decision(&side.decision, direction);
         if side.is_staged {
             decision.reason.push_str(" (monitor mode)");
+        }
+        let detour = link.way.as_ref().and_then(|way| way.ports.detour.as_ref());
+        if let Some(detour) = detour.filter(|_| !decision.allowed) {
+            decision.reason += &format!("; {detour}");
         }
         Some(decision)
     };
@@ -165,7 +170,8 @@ fn proposal(
                 .collect()
         }
     };
-    let rule = rule::network_rule(direction, &peers, [(edge.protocol, edge.port)]);
+    let port = link.way.as_ref().map_or(Some(edge.port), |way| way.ports.for_rule(direction))?;
+    let rule = rule::network_rule(direction, &peers, [(edge.protocol, port)]);
     let name = netenf_proposals::text::escaped_line(&qualified_name(&cluster.members[subject?].id));
     (!peers.is_empty()).then(|| format!("# for {name}\n{}", rule::yaml(direction, &[rule])))
 }
@@ -189,7 +195,16 @@ fn commands(cluster: &Cluster<'_>, link: &Link<'_>) -> Vec<String> {
     let ends =
         end(&edge.source.peer, link.members[0]).zip(end(&edge.destination.peer, link.members[1]));
     if let Some((from, to)) = ends.filter(|_| commands.is_empty()) {
-        let to = format!("{to}:{}/{}", edge.port, edge.protocol.name());
+        let to = match (link.way.as_deref(), &edge.destination.peer.namespace) {
+            (
+                Some(Way { via: Via::Service { name, port }, has_detour: true, .. }),
+                Some(namespace),
+            ) => {
+                format!("{namespace}/svc/{name}:{port}")
+            }
+            _ => format!("{to}:{}", edge.port),
+        };
+        let to = format!("{to}/{}", edge.protocol.name());
         let mut words = vec!["check", "--from", &from, "--to", &to];
         if !link.verdict.is_denied() {
             words.push("--assume-protect");

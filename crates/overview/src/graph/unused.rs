@@ -69,7 +69,7 @@ fn between(cluster: &Cluster<'_>, client: &Compiled, server: &Compiled) -> Optio
     let [egress, ingress] =
         sides.map(|(direction, ends)| match cluster.decide(direction, ends, port) {
             Verdict::Allowed(decision) => Some(connection::decision(&decision, direction)),
-            Verdict::Denied(_) | Verdict::Unknown(_) => None,
+            Verdict::Denied(_) | Verdict::Unknown => None,
         });
     Some(unused(&allowed, egress, ingress))
 }

@@ -69,7 +69,7 @@ impl<'a> Probes<'a> {
                 Posture::Open
             }
             [Verdict::Denied(_), _] => Posture::Protected,
-            [Verdict::Unknown(_), _] | [_, Verdict::Unknown(_)] => Posture::Unknown,
+            [Verdict::Unknown, _] | [_, Verdict::Unknown] => Posture::Unknown,
             // A guardrail against the internet alone does not isolate a pod, and neither does mutual TLS.
             [Verdict::Allowed(_), Verdict::Denied(_)] if in_force().next().is_some() => {
                 Posture::Protected

@@ -156,10 +156,15 @@ impl<'a> PairRules<'a> {
 
     /// The ports and protocols that all layers allow, for a destination with these named ports.
     pub fn allowed_transports(self, named_ports: &[NamedPort]) -> TransportSet {
+        self.allowed_by(&Layer::ALL, named_ports)
+    }
+
+    /// The same, if only these layers count.
+    pub fn allowed_by(self, layers: &[Layer], named_ports: &[NamedPort]) -> TransportSet {
         let mut matching = MatchingRules::default();
         self.find_matching(&mut matching);
         let mut allowed = TransportSet::all();
-        for layer in Layer::ALL {
+        for &layer in layers {
             let of_layer = self.table.positions(layer);
             let mut positions = matching.positions().filter(|at| of_layer.contains(at)).peekable();
             if positions.peek().is_some() {

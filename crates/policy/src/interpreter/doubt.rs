@@ -38,9 +38,10 @@ impl<'a> Policies<'a> {
         first
     }
 
-    /// The rules by which only some HTTP requests of an allowed connection pass.
-    pub fn narrowing_rules(&self, connection: &Connection) -> Vec<RuleId> {
-        let stages = self.stages(connection);
+    /// The rules of one direction by which only some HTTP requests of an allowed connection pass.
+    pub fn narrowing_rules(&self, direction: Direction, connection: &Connection) -> Vec<RuleId> {
+        let mut stages = self.stages(connection);
+        stages.retain(|(_, query)| query.direction == direction);
         stages.iter().flat_map(|(policies, query)| narrowing_rules(policies, query)).collect()
     }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use netenf_analysis::reachability::trust_domain;
 use netenf_learn::Workload;
+use netenf_objects::Index;
 use netenf_overview::containment::{covers_peer, covers_ports};
 use netenf_policy::{
     Action, Condition, DEFAULT_TRUST_DOMAIN, Direction, Endpoint, Layer, Peer, Policy, Principal,
@@ -22,6 +23,7 @@ type AllowedPeer<'a> = (&'a Rule, &'a Peer);
 
 /// The warnings for a draft that turns the first of `policies` into the second.
 pub(super) fn warnings(
+    index: &Index,
     drafted: &Drafted,
     scope: &Scope<'_>,
     effect: &Effect<'_>,
@@ -29,8 +31,9 @@ pub(super) fn warnings(
     workloads: &[(Workload, Vec<Endpoint>)],
 ) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
-    let old_domain = trust_domain(policies[0]).unwrap_or(DEFAULT_TRUST_DOMAIN);
-    if let Some(domain) = trust_domain(policies[1])
+    let old_domain = trust_domain(index, policies[0]).unwrap_or(DEFAULT_TRUST_DOMAIN);
+    if let Some(domain) = trust_domain(index, policies[1])
+        && index.trust_domain().is_none()
         && domain != old_domain
         && policies[1].iter().any(|policy| names_trust_domain(policy, domain))
     {

@@ -21,11 +21,11 @@ const PODS: &str = "
 {kind: Pod, metadata: {name: db-d, namespace: shop, labels: {app: db}, ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: db-1, uid: u, controller: true}]}, spec: {hostNetwork: true, containers: []}, status: {phase: Running, podIP: 10.0.0.9}}
 ";
 
-/// IP blocks match addresses of pods too. The pod of the workload is not recorded, so any may
+/// IP blocks match addresses of pods too. The pod of the workload is not recorded, so all must
 /// match.
 #[rstest]
 #[case::of_all_pods("app=db", "10.244.0.0/16", false)]
-#[case::of_one_pod("app=db", "10.244.2.10/32", false)]
+#[case::of_one_pod("app=db", "10.244.2.10/32", true)]
 #[case::of_one_pod_by_its_other_family("app=db", "fd00::/64", false)]
 #[case::of_no_pod("app=db", "10.244.9.0/24", true)]
 #[case::of_a_pod_that_has_finished("app=db", "10.244.3.10/32", true)]
@@ -33,7 +33,7 @@ const PODS: &str = "
 #[case::of_a_pod_with_the_labels_that_were_seen("app=db,track=new", "10.244.2.10/32", false)]
 #[case::of_a_pod_with_other_labels("app=db,track=old", "10.244.2.10/32", true)]
 #[case::of_anyone_but_nobody_has_the_labels("app=db,track=gone", "0.0.0.0/0", true)]
-fn ip_blocks_match_any_pod_of_the_workload(
+fn ip_blocks_must_match_every_pod_of_the_workload(
     #[case] labels: &str,
     #[case] block: &str,
     #[case] expected: bool,

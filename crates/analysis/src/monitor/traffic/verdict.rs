@@ -3,8 +3,8 @@
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_objects::index::Index;
 use netenf_policy::{
-    Connection, Decision, Direction, Doubt, Endpoint, ExplainedDecision, Layer, Locality, Policies,
-    RequestFilters, Rule,
+    Connection, Decision, DecisionReason, Direction, Doubt, Endpoint, ExplainedDecision, Layer,
+    Locality, Policies, RequestFilters, Rule,
 };
 
 use super::{CompiledEdge, Monitor, SideDecision, TrafficEvaluator};
@@ -71,6 +71,22 @@ impl Monitor {
 }
 
 impl EdgeVerdict<'_> {
+    /// The first of the verdicts that allow least, with the matching rules of all.
+    pub fn strictest<T>(verdicts: impl Iterator<Item = (Self, T)>) -> Option<(Self, T)> {
+        let rank = |verdict: &Self| {
+            let mut sides = verdict.egress.iter().chain(&verdict.ingress);
+            let has_rule = sides.any(|side| side.decision.reason != DecisionReason::Default);
+            let would_deny = verdict.denials().next().is_some();
+            (verdict.is_denied(), verdict.doubt.is_none(), would_deny, has_rule)
+        };
+        verdicts.reduce(|first, next| {
+            let (mut kept, other) =
+                if rank(&next.0) > rank(&first.0) { (next, first) } else { (first, next) };
+            kept.0.matching.extend(other.0.matching);
+            kept
+        })
+    }
+
     /// The directions that deny the connection, or would.
     pub fn denials(&self) -> impl Iterator<Item = (Direction, &SideVerdict)> {
         let sides = Direction::BOTH.into_iter().zip([&self.egress, &self.ingress]);

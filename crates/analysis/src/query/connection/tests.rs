@@ -47,7 +47,7 @@ fn ask(cluster: &str, policies: &str, from: &str, to: &str, port: u16) -> String
         resources: &resources,
         namespace: Some("shop"),
         recorded_selectors: &NoRecordedSelectors,
-        trust_domain: crate::query::trust_domain(&policies),
+        trust_domain: crate::query::trust_domain(&index, &policies),
     };
     let reach = Reachability::new(&policies);
     let query = Query::parse(&context, from, to, (Protocol::Tcp, port));

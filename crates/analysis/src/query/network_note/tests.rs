@@ -95,26 +95,6 @@ fn a_service_may_hide_an_allowed_client(
     assert_eq!(ask(&index, "203.0.113.7", "pod/web"), (true, note.to_owned()));
 }
 
-const AMBIENT: &str =
-    "{kind: Namespace, metadata: {name: shop, labels: {istio.io/dataplane-mode: ambient}}}";
-const TUNNEL: &str = "Istio's ambient mode tunnels this connection to port 15008, which is denied: allow it for the same peers";
-
-#[rstest]
-#[case::missing(&[AMBIENT], "[{port: 8080}]", TUNNEL)]
-#[case::allowed(&[AMBIENT], "[{port: 8080}, {port: 15008}]", "")]
-#[case::not_in_the_mesh(&[], "[{port: 8080}]", "")]
-fn a_tunnelled_connection_needs_the_port_of_the_tunnel(
-    #[case] mesh: &[&str],
-    #[case] ports: &str,
-    #[case] note: &str,
-) {
-    let policy = format!(
-        "policyTypes: [Ingress], ingress: [{{from: [{{podSelector: {{}}}}], ports: {ports}}}]"
-    );
-    let index = cluster(mesh, &policy);
-    assert_eq!(ask(&index, "pod/db", "pod/web"), (true, note.to_owned()));
-}
-
 /// No selector matches a pod on the host's network; its node has to be allowed.
 #[rstest]
 #[case::by_labels("{podSelector: {matchLabels: {app: agent}}}", false)]

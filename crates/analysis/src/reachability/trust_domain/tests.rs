@@ -22,5 +22,5 @@ fn the_trust_domain_is_the_one_that_principals_name_most(
         Arc::new(authorization_policy("", "shop", "web", &serde_json::from_value(spec).unwrap()))
     };
     let policies: Vec<Arc<Policy>> = principals.iter().map(policy).collect();
-    assert_eq!(trust_domain(&policies), expected);
+    assert_eq!(trust_domain(&Index::default(), &policies), expected);
 }

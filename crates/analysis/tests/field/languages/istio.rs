@@ -199,3 +199,35 @@ fn a_named_target_port_keeps_the_protocol_of_its_service() {
     let objects = [shop(SIDECAR), pod.to_owned(), object("v1", "Service", "shop/kv", spec), deny];
     assert_claims(&objects, "web pod/kv:7000 deny, web pod/kv:7001 narrowed");
 }
+
+#[rstest]
+#[case::configured(AMBIENT, "corp.example", "allow")]
+#[case::default_on_ztunnel(AMBIENT, "cluster.local", "deny")]
+#[case::default_on_sidecar(SIDECAR, "cluster.local", "allow")]
+#[case::alias_on_sidecar(SIDECAR, "old.example", "allow")]
+#[case::foreign(SIDECAR, "other.example", "deny")]
+fn the_mesh_configuration_has_the_trust_domain(
+    #[case] mode: &str,
+    #[case] domain: &str,
+    #[case] verdict: &str,
+) {
+    let data = "data: {mesh: '{trustDomain: corp.example, trustDomainAliases: [old.example]}'}";
+    let rules =
+        format!("rules: [{{from: [{{source: {{principals: [{domain}/ns/shop/sa/web]}}}}]}}]");
+    assert_claims(
+        &[
+            shop(mode),
+            object("v1", "ConfigMap", "istio-system/istio", data),
+            policy("shop/a", &rules),
+        ],
+        &format!("web api:80 {verdict}, db api:80 deny"),
+    );
+}
+
+#[test]
+fn policies_apply_to_a_pod_that_calls_its_own_service() {
+    assert_claims(
+        &[shop(AMBIENT), policy("shop/a", "")],
+        "api svc/api:80 deny, api api:8080 allow",
+    );
+}

@@ -12,10 +12,10 @@ use netenf_policy::{Labels, Protocol};
 use super::{Assigner, Side};
 use crate::cluster_lookup::ClusterLookup;
 use crate::config::PeerKind;
+use crate::mesh::AMBIENT_PROBES;
 use crate::mesh::Tunnel;
 use crate::proposal::{Peer, RulePeer};
 use crate::proposal_builder::draft::{Draft, RulePort};
-use crate::resolve::AMBIENT_PROBES;
 
 impl<D: ClusterLookup> Assigner<'_, D> {
     /// The tunnel of a mesh that the connection from pod to pod may use.

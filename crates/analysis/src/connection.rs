@@ -1,0 +1,200 @@
+//! Decides whether a call works on the network of the cluster.
+//!
+//! ```text
+//! Call ─ Route::new (reads objects) ─► hops ─ Route::evaluate (reads policies) ─► Answer
+//! ```
+//!
+//! Callers choose calls and show answers. Which pods and ports policies see is decided here.
+
+use std::borrow::Cow;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use netenf_learn::mesh::AMBIENT_PROBES;
+use netenf_learn::{ClusterLookup as _, Workload};
+use netenf_objects::Index;
+use netenf_policy::{DecisionReason, Doubt, Endpoint, ExplainedDecision, Protocol, Waypoint};
+
+use crate::hop::{Ports, Proxy};
+use crate::monitor::EdgeVerdict;
+use crate::reachability::{Answer, Reachability};
+
+mod route;
+
+/// Connections from each of some clients to each of some servers.
+#[derive(Debug, Clone, Copy)]
+pub struct Call<'a> {
+    /// The clients.
+    pub clients: &'a [Endpoint],
+    /// The endpoints that accept the connections.
+    pub servers: &'a [Endpoint],
+    /// The protocol, and the port of the servers.
+    pub transport: (Protocol, u16),
+    /// How the clients address the servers.
+    pub via: &'a Via,
+}
+
+/// How a client addresses a server.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Via {
+    /// By the server's own address.
+    Address,
+    /// By the address of a Service in the server's namespace.
+    Service {
+        /// The name of the Service.
+        name: Arc<str>,
+        /// The port of the Service.
+        port: u16,
+    },
+    /// As it was recorded: the network sees these very endpoints and this port.
+    Recording,
+}
+
+/// The hops of a call.
+#[derive(Debug, Default)]
+pub struct Route<'a> {
+    /// For each group of clients and servers that take the same way, its hops.
+    paths: Vec<Vec<Hop<'a>>>,
+    /// The waypoint that some clients pass.
+    pub(crate) waypoint: Option<Waypoint>,
+}
+
+/// Connections that policies decide about.
+#[derive(Debug)]
+struct Hop<'a> {
+    clients: Cow<'a, [Endpoint]>,
+    servers: Cow<'a, [Endpoint]>,
+    ports: Ports,
+    /// What policies may see instead, and why the objects cannot tell.
+    alternative: Option<(Ports, &'static str)>,
+}
+
+impl Via {
+    /// The ways in which `clients` that use these host `names` reach a port of `servers`: through
+    /// the Services that they name, or else through all that lead there. Never empty.
+    pub fn declared(
+        index: &Index,
+        [clients, servers]: [&[Endpoint]; 2],
+        transport: (Protocol, u16),
+        names: &[String],
+    ) -> Vec<Self> {
+        // Replicas call each other by their own addresses.
+        let are_replicas = names.is_empty() && clients == servers;
+        let Some(pod) = servers.iter().find_map(Endpoint::as_pod).filter(|_| !are_replicas) else {
+            return vec![Self::Address];
+        };
+        // The name of one pod of a headless Service has the Service as its second label. Other
+        // names have the namespace there.
+        let is_named_at = |service: &str, position| {
+            names.iter().any(|name| name.split('.').nth(position) == Some(service))
+        };
+        let mut services = index.services_to(pod, transport);
+        let mut selecting = index.services_of(&pod.namespace, &pod.labels);
+        if selecting.any(|service| {
+            is_named_at(service, 0) || (*service != *pod.namespace && is_named_at(service, 1))
+        }) {
+            services.retain(|(service, _)| is_named_at(service, 0));
+        }
+        if services.is_empty() {
+            return vec![Self::Address];
+        }
+        services.into_iter().map(|(name, port)| Self::Service { name: name.into(), port }).collect()
+    }
+}
+
+impl Route<'_> {
+    /// Whether policies see other pods or ports than those of the call.
+    pub fn has_detour(&self) -> bool {
+        self.hops().any(|hop| hop.ports.detour.is_some())
+    }
+
+    /// The answer of the policies in force; `None` if no pair has addresses of the same family.
+    pub fn evaluate(&self, reach: &Reachability) -> Option<Answer> {
+        let of_path = |hops: &Vec<Hop<'_>>| {
+            hops.iter().filter_map(|hop| hop.evaluate(reach)).reduce(Answer::then)
+        };
+        self.paths.iter().filter_map(of_path).reduce(Answer::plus)
+    }
+
+    /// The answer if it denies a pair, or may. A call that works is not explained, which is faster.
+    pub fn denial(&self, reach: &Reachability) -> Option<Answer> {
+        if self.hops().all(|hop| hop.is_allowed(reach)) {
+            return None;
+        }
+        self.evaluate(reach).filter(|answer| answer.denied > 0)
+    }
+
+    /// The strictest verdict of all hops, including those of staged policies, with the ports of its
+    /// hop. Its matching rules are those of all hops.
+    pub fn verdict<'r>(&self, reach: &'r Reachability) -> Option<(EdgeVerdict<'r>, Ports)> {
+        let verdicts = self.hops().flat_map(|hop| {
+            hop.possible_ports().filter_map(move |ports| {
+                let mut verdict = reach.verdict(hop.ends(), ports)?;
+                if verdict.is_denied() {
+                    verdict.doubt = hop.evaluate(reach).and_then(|answer| answer.doubt);
+                }
+                Some((verdict, ports.clone()))
+            })
+        });
+        EdgeVerdict::strictest(verdicts)
+    }
+
+    fn hops(&self) -> impl Iterator<Item = &Hop<'_>> {
+        self.paths.iter().flatten()
+    }
+}
+
+impl Hop<'_> {
+    fn ends(&self) -> [&[Endpoint]; 2] {
+        [&self.clients, &self.servers]
+    }
+
+    fn possible_ports(&self) -> impl Iterator<Item = &Ports> {
+        [&self.ports].into_iter().chain(self.alternative.iter().map(|(ports, _)| ports))
+    }
+
+    fn is_allowed(&self, reach: &Reachability) -> bool {
+        self.possible_ports().all(|ports| reach.allows(self.ends(), ports))
+    }
+
+    /// A denial is certain only if the alternative is denied too.
+    fn evaluate(&self, reach: &Reachability) -> Option<Answer> {
+        let check = |ports: &Ports| reach.check(&self.clients, &self.servers, ports.clone());
+        let answer = check(&self.ports)?;
+        let Some((ports, reason)) = &self.alternative else { return Some(answer) };
+        let other = check(ports)?;
+        if (answer.denied == 0) == (other.denied == 0) {
+            return Some(if other.doubt.is_some() { other } else { answer });
+        }
+        let mut denial = answer.stricter(other);
+        let sides = [&denial.explanation.egress, &denial.explanation.ingress];
+        denial.doubt = sides.into_iter().find_map(|side| doubt_about(side, reason));
+        Some(denial)
+    }
+}
+
+/// The client and the port of each probe of a workload that policies apply to. In ambient mode, the
+/// kubelet's probes do not have the address of the node.
+pub fn restricted_probes(index: &Index, workload: &Workload) -> Vec<(Endpoint, u16)> {
+    let ports = index.probe_ports(workload);
+    let pods = ports.first().and_then(|_| index.endpoints_of(workload)).unwrap_or_default();
+    let Some(pod) = pods.iter().find(|pod| Proxy::of(pod) == Proxy::Ztunnel) else {
+        return Vec::new();
+    };
+    let [ipv4, ipv6] = AMBIENT_PROBES;
+    let client = if pod.addresses().first().is_some_and(IpAddr::is_ipv6) { ipv6 } else { ipv4 };
+    ports.into_iter().map(|port| (Endpoint::Address(client), port)).collect()
+}
+
+/// A doubt that names what denies; `None` if the decision allows.
+pub(crate) fn doubt_about(decision: &ExplainedDecision, reason: &str) -> Option<Doubt> {
+    let (policy, rule) = match &decision.reason {
+        DecisionReason::Rule(rule) => (rule.policy.clone(), rule.name.clone()),
+        DecisionReason::Isolated(policies) => (policies.first()?.clone(), None),
+        DecisionReason::NotAPod
+        | DecisionReason::SamePod
+        | DecisionReason::OwnNode
+        | DecisionReason::Default => return None,
+    };
+    (!decision.is_allowed).then(|| Doubt { policy, rule, reason: reason.to_owned() })
+}

@@ -1,0 +1,188 @@
+//! Finds the hops of a call. It reads the cluster's objects, and no policy.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+
+use netenf_learn::mesh::Tunnel;
+use netenf_objects::{Index, Plugin};
+use netenf_policy::{DEFAULT_TRUST_DOMAIN, Endpoint, Labels, PodEndpoint, Protocol, Waypoint};
+
+use super::{Call, Hop, Route, Via};
+use crate::hop::{Detour, LINKERD_OPAQUE_PORTS, Ports, Proxy};
+use crate::reachability::waypoint::{at, behind};
+
+const LINKERD_DOUBT: &str = "recent versions of Linkerd send all ports to 4143, and older ones only opaque ports; allow both";
+const HAIRPIN_DOUBT: &str =
+    "some network plugins apply policies when a Service sends a pod's connection back to it";
+
+/// Endpoints with the same proxy.
+type Group<'a> = (Proxy, Cow<'a, [Endpoint]>);
+
+/// Finds the hops of one call.
+struct Router<'a> {
+    index: &'a Index,
+    call: Call<'a>,
+    plugin: Plugin,
+    trust_domain: &'a str,
+}
+
+impl<'a> Route<'a> {
+    /// The hops of a call. Waypoints have their identities in `trust_domain`.
+    pub fn new(index: &'a Index, trust_domain: Option<&'a str>, call: Call<'a>) -> Self {
+        let plugin = index.network_plugin().unwrap_or(Plugin::OTHER);
+        let trust_domain = trust_domain.unwrap_or(DEFAULT_TRUST_DOMAIN);
+        let (router, mut route) = (Router { index, call, plugin, trust_domain }, Self::default());
+        let server_groups = by_proxy(call.servers);
+        for clients in &by_proxy(call.clients) {
+            for servers in &server_groups {
+                let direct = router.direct(clients, servers);
+                if let Some(waypoint) = router.waypoint(clients, servers) {
+                    route.paths.push(router.through(&waypoint, direct, servers.0));
+                    route.waypoint = Some(waypoint);
+                } else {
+                    let hairpin = router.hairpin(&direct);
+                    route.paths.push([direct].into_iter().chain(hairpin).collect());
+                }
+            }
+        }
+        route
+    }
+}
+
+impl<'a> Router<'a> {
+    fn direct(&self, (client, clients): &Group<'a>, (server, servers): &Group<'a>) -> Hop<'a> {
+        let (protocol, port) = self.call.transport;
+        let plain = Ports::from(self.call.transport);
+        let mut hop = Hop::new(clients.clone(), servers.clone(), plain.clone());
+        let is_proxied = protocol == Protocol::Tcp && *client != Proxy::None;
+        let tunnel = client.tunnel_to(*server).filter(|tunnel| is_proxied && tunnel.carries(port));
+        match (self.call.via, tunnel) {
+            (Via::Recording, _) | (Via::Address, None) => {}
+            (Via::Address | Via::Service { .. }, Some(tunnel)) => {
+                hop.ports = plain.on_network(Some(tunnel.port()), Some(Detour::Tunnel(tunnel)));
+                if tunnel == Tunnel::Linkerd && !LINKERD_OPAQUE_PORTS.contains(&port) {
+                    hop.alternative = Some((plain, LINKERD_DOUBT));
+                }
+            }
+            (&Via::Service { port: called, .. }, None) => {
+                // A proxy chooses the pod itself, so the plugin does not see the Service.
+                if self.plugin.compat.service_ports && !is_proxied && called != port {
+                    let detour = Some(Detour::ServicePort(called));
+                    hop.ports = Ports { egress: Some(called), detour, ..plain };
+                }
+            }
+        }
+        hop
+    }
+
+    /// The hop of the clients that a Service may send to themselves. Without their names, they are
+    /// peers like any other.
+    fn hairpin(&self, direct: &Hop<'_>) -> Option<Hop<'a>> {
+        let Via::Service { .. } = self.call.via else { return None };
+        let key = |pod: &PodEndpoint| Some((pod.namespace.clone(), pod.name.clone()?));
+        let servers: BTreeSet<_> =
+            direct.servers.iter().filter_map(Endpoint::as_pod).filter_map(key).collect();
+        let clients = direct.clients.iter().filter_map(Endpoint::as_pod);
+        let pods = clients.filter(|pod| key(pod).is_some_and(|key| servers.contains(&key)));
+        let pods: Vec<_> = pods.map(|pod| unnamed(Endpoint::Pod(pod.clone()))).collect();
+        // A proxy chooses the pod itself, so the connection does not leave the pod.
+        let is_proxied =
+            Proxy::of(pods.first()?) != Proxy::None && self.call.transport.0 == Protocol::Tcp;
+        let restricted = Ports { detour: Some(Detour::Hairpin), ..direct.ports };
+        let mesh_only = restricted.on_network(None, Some(Detour::Hairpin));
+        let (ports, alternative) = match self.plugin.restricts_hairpin {
+            Some(true) if !is_proxied => (restricted, None),
+            None if !is_proxied => (restricted, Some((mesh_only, HAIRPIN_DOUBT))),
+            Some(_) | None => (mesh_only, None),
+        };
+        Some(Hop { alternative, ..Hop::new(pods.clone(), pods, ports) })
+    }
+
+    fn waypoint(&self, (client, _): &Group<'_>, (_, servers): &Group<'_>) -> Option<Waypoint> {
+        if *client != Proxy::Ztunnel || self.call.transport.0 != Protocol::Tcp {
+            return None;
+        }
+        let service = match self.call.via {
+            Via::Service { name, .. } => Some(&**name),
+            Via::Address | Via::Recording => None,
+        };
+        self.index.waypoint(servers.first()?.as_pod()?, service)
+    }
+
+    /// The hops to a waypoint and from it. In the mesh, the waypoint sees the client and the pod sees
+    /// the waypoint's identity. The network sees the waypoint's pods.
+    fn through(&self, waypoint: &Waypoint, direct: Hop<'a>, server: Proxy) -> Vec<Hop<'a>> {
+        let Hop { clients, servers, ports, .. } = direct;
+        let (mesh, network) = (ports.on_network(None, None), Ports { mesh: None, ..ports });
+        let callers: Vec<_> = clients.iter().cloned().map(unnamed).collect();
+        let proxied: Vec<_> =
+            callers.iter().map(|client| behind(waypoint, self.trust_domain, client)).collect();
+        let mut hops = Vec::new();
+        if self.index.has_waypoint_policies() {
+            let fronts: Vec<_> = servers.iter().map(|server| at(waypoint, server)).collect();
+            hops.push(Hop::new(callers, fronts, mesh.clone()));
+        }
+        hops.push(Hop::new(proxied, servers.clone(), mesh));
+        if *self.call.via == Via::Recording {
+            hops.push(Hop::new(clients, servers, network));
+            return hops;
+        }
+        let pods = self.pods_of(waypoint);
+        let on =
+            |port| network.on_network(Some(port), Some(Detour::Waypoint(waypoint.gateway.clone())));
+        let port = Proxy::Waypoint.tunnel_to(server).map_or(self.call.transport.1, Tunnel::port);
+        hops.push(Hop::new(clients, pods.clone(), on(Tunnel::Ambient.port())));
+        hops.push(Hop::new(pods, servers, on(port)));
+        hops
+    }
+
+    /// The pods of a waypoint. Manifests have only its Gateway, so one with Istio's labels stands for
+    /// them.
+    fn pods_of(&self, waypoint: &Waypoint) -> Vec<Endpoint> {
+        let (namespace, name) = waypoint.gateway.split_once('/').unwrap_or_default();
+        let (namespace, gateway) =
+            (namespace.into(), ("gateway.networking.k8s.io/gateway-name", name));
+        let running = self.index.endpoints_with_labels(&namespace, Labels::from_iter([gateway]));
+        if !running.is_empty() {
+            return running;
+        }
+        let labels = Labels::from_iter([
+            gateway,
+            ("gateway.istio.io/managed", "istio.io-mesh-controller"),
+            ("istio.io/dataplane-mode", "none"),
+        ]);
+        let pod = PodEndpoint { labels, ..self.index.pod_in(&namespace) };
+        vec![Endpoint::Pod(self.index.with_traits(pod, Some(name.into())))]
+    }
+}
+
+impl<'a> Hop<'a> {
+    fn new(
+        clients: impl Into<Cow<'a, [Endpoint]>>,
+        servers: impl Into<Cow<'a, [Endpoint]>>,
+        ports: Ports,
+    ) -> Self {
+        Self { clients: clients.into(), servers: servers.into(), ports, alternative: None }
+    }
+}
+
+/// The endpoint without the name by which a pod may always reach itself.
+fn unnamed(mut endpoint: Endpoint) -> Endpoint {
+    if let Endpoint::Pod(pod) = &mut endpoint {
+        pod.name = None;
+    }
+    endpoint
+}
+
+fn by_proxy(endpoints: &[Endpoint]) -> Vec<Group<'_>> {
+    let Some((first, others)) = endpoints.split_first() else { return Vec::new() };
+    let proxy = Proxy::of(first);
+    if others.iter().all(|endpoint| Proxy::of(endpoint) == proxy) {
+        return vec![(proxy, endpoints.into())];
+    }
+    let mut groups: BTreeMap<Proxy, Vec<Endpoint>> = BTreeMap::new();
+    for endpoint in endpoints {
+        groups.entry(Proxy::of(endpoint)).or_default().push(endpoint.clone());
+    }
+    groups.into_iter().map(|(proxy, endpoints)| (proxy, endpoints.into())).collect()
+}

@@ -1,0 +1,137 @@
+//! The ports that policies see of one hop of a connection.
+//!
+//! A mesh sends connections between its pods to a port of its own. The network plugin sees only that
+//! port, and the mesh sees the one of the application.
+
+use std::fmt;
+use std::sync::Arc;
+
+use netenf_learn::mesh::{Tunnel, linkerd_namespace};
+use netenf_policy::{Direction, Endpoint, Layer, MeshMode, Protocol};
+
+/// The ports that every version of Linkerd sends through its proxy's port, unless it is configured
+/// otherwise (Linkerd's documentation, "TCP Proxying and Protocol Detection").
+pub(crate) const LINKERD_OPAQUE_PORTS: [u16; 8] = [25, 587, 3306, 4444, 5432, 6379, 9300, 11211];
+
+/// The port that each enforcer sees; `None` if the hop does not pass that enforcer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Ports {
+    pub(crate) protocol: Protocol,
+    /// The network plugin at the client.
+    pub(crate) egress: Option<u16>,
+    /// The network plugin at the server.
+    pub(crate) ingress: Option<u16>,
+    pub(crate) mesh: Option<u16>,
+    /// Why policies see something other than the client and the server's port.
+    pub detour: Option<Detour>,
+}
+
+/// What lies between a client and the port of its server.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Detour {
+    /// The tunnel of a mesh.
+    Tunnel(Tunnel),
+    /// The pods of this waypoint, as `NAMESPACE/NAME`.
+    Waypoint(Arc<str>),
+    /// This port of a Service, which the network plugin checks before it is translated.
+    ServicePort(u16),
+    /// A Service that sends the connection back to the client's own pod.
+    Hairpin,
+}
+
+/// What carries the TCP connections of an endpoint.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Proxy {
+    None,
+    Ztunnel,
+    Waypoint,
+    Sidecar { accepts_tunnels: bool },
+    Linkerd,
+}
+
+impl Ports {
+    /// The port that a network policy must allow between the client and the server themselves;
+    /// `None` if the hop is between other pods.
+    pub fn for_rule(&self, direction: Direction) -> Option<u16> {
+        let is_direct = !matches!(self.detour, Some(Detour::Waypoint(_)));
+        self.at(direction, Layer::Network).filter(|_| is_direct)
+    }
+
+    /// The layers that the hop passes in one direction, each with the port that it sees.
+    pub(crate) fn layers(&self, direction: Direction) -> impl Iterator<Item = (Layer, u16)> {
+        Layer::ALL.into_iter().filter_map(move |layer| Some((layer, self.at(direction, layer)?)))
+    }
+
+    /// The same hop, if the network plugin sees `port` at both ends.
+    pub(crate) fn on_network(&self, port: Option<u16>, detour: Option<Detour>) -> Self {
+        Self { egress: port, ingress: port, detour, ..*self }
+    }
+
+    fn at(&self, direction: Direction, layer: Layer) -> Option<u16> {
+        match (layer, direction) {
+            (Layer::Network, Direction::Egress) => self.egress,
+            (Layer::Network, Direction::Ingress) => self.ingress,
+            (Layer::Mesh, _) => self.mesh,
+        }
+    }
+}
+
+impl From<(Protocol, u16)> for Ports {
+    fn from((protocol, port): (Protocol, u16)) -> Self {
+        Self { protocol, egress: Some(port), ingress: Some(port), mesh: Some(port), detour: None }
+    }
+}
+
+impl fmt::Display for Detour {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Tunnel(tunnel) => {
+                let mesh = match tunnel {
+                    Tunnel::Ambient => "Istio",
+                    Tunnel::Linkerd => "Linkerd",
+                };
+                write!(formatter, "network policies see port {} of {mesh}'s tunnel", tunnel.port())
+            }
+            Self::Waypoint(gateway) => write!(
+                formatter,
+                "network policies see the pods of the waypoint {gateway}, on port {}",
+                Tunnel::Ambient.port()
+            ),
+            Self::ServicePort(port) => {
+                write!(formatter, "the network plugin checks egress on the Service's port {port}")
+            }
+            Self::Hairpin => formatter.write_str("the pod calls itself through a Service"),
+        }
+    }
+}
+
+impl Proxy {
+    pub(crate) fn of(endpoint: &Endpoint) -> Self {
+        let Endpoint::Pod(pod) = endpoint else { return Self::None };
+        match pod.traits.mesh {
+            Some(MeshMode::Ambient) => Self::Ztunnel,
+            Some(MeshMode::Waypoint) => Self::Waypoint,
+            Some(MeshMode::Sidecar) => Self::Sidecar {
+                accepts_tunnels: pod.labels.value("networking.istio.io/tunnel") == Some("http"),
+            },
+            Some(MeshMode::Outside) | None => {
+                linkerd_namespace(&pod.labels).map_or(Self::None, |_| Self::Linkerd)
+            }
+        }
+    }
+
+    /// The tunnel of a client's TCP connections to a server. Two sidecars need none.
+    pub(crate) fn tunnel_to(self, server: Self) -> Option<Tunnel> {
+        let is_ambient = |proxy| matches!(proxy, Self::Ztunnel | Self::Waypoint);
+        match self {
+            Self::None => None,
+            Self::Ztunnel | Self::Waypoint => {
+                let accepts =
+                    is_ambient(server) || server == Self::Sidecar { accepts_tunnels: true };
+                accepts.then_some(Tunnel::Ambient)
+            }
+            Self::Sidecar { .. } => is_ambient(server).then_some(Tunnel::Ambient),
+            Self::Linkerd => (server == Self::Linkerd).then_some(Tunnel::Linkerd),
+        }
+    }
+}
