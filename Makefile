@@ -209,7 +209,7 @@ bench-cluster: deps image bench-tools ## Write the section on the start of a loc
 
 bench-node: deps bench-tools ## Write the sections on what observing and enforcing cost, as root; about half an hour
 	[ -n "$${NETENF_BENCH_PROGRAMS:-}" ] || $(MAKE) static-agent
-	NETENF_BENCH_PROGRAMS=$${NETENF_BENCH_PROGRAMS:-target/image} $(BENCH) node enforcer enforcer-scale new-pods
+	NETENF_BENCH_PROGRAMS=$${NETENF_BENCH_PROGRAMS:-target/image} $(BENCH) node sockets enforcer enforcer-scale new-pods
 
 doc: ## Build the documentation of the crates
 	$(CARGO) doc --locked --workspace --no-deps

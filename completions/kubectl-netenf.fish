@@ -726,7 +726,7 @@ egress\t'Out of the workload'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l cluster-state -d 'The cluster\'s objects, whose policies count in the preflight: a file, a folder or - (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l min-window -d 'Minimum recorded time for --protect' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l quiet-period -d 'Time without new rules that --protect requires' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept -d 'Preflight checks to accept if they fail or warn: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed' -r -f -a "window\t''
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept -d 'Preflight checks to accept if they fail or warn: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed, source, restart, unverified' -r -f -a "window\t''
 quiet\t''
 traffic\t''
 enforcer\t''
@@ -741,7 +741,10 @@ unseen\t''
 stale\t''
 open\t''
 blocked\t''
-unattributed\t''"
+unattributed\t''
+source\t''
+restart\t''
+unverified\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept-uncovered -d 'Uncovered items that may be denied: their IDs, or all' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l revert-after -d 'Let the agent return to monitor mode after this time, unless you run confirm' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l gitops -d 'Write the policies as manifests to this folder, and leave it to you to apply them' -r -F
@@ -1324,7 +1327,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l cache-dir -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l disable-compression -r -f -a "true\t''
 false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l check -d 'Exit with 1 if nothing was learned, or after errors, losses, missing nodes or exceeded limits; on a cluster also if the agent or its source is down, or of another version'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l check -d 'Exit with 1 if nothing was learned, or after unexpected denials, errors, losses, missing nodes or exceeded limits; on a cluster also if the agent or its source is down, silent or of another version'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l image -d 'Image of the agent, which the plugin of a release knows; its tag is the version of this plugin by default' -r
@@ -1371,6 +1374,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l enforce -d 'Let the node agents enforce policies and report domain names, for a cluster whose network plugin enforces nothing'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l sockets -d 'Also learn the connections that are open already, with a pod on each node that lists sockets'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s y -l yes -d 'Use the certificates of Goldmane or Hubble Relay without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'

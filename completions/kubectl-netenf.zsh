@@ -740,7 +740,7 @@ egress\:"Out of the workload"))' \
 '*--cluster-state=[The cluster'\''s objects, whose policies count in the preflight\: a file, a folder or - (repeatable)]:PLACE:_files' \
 '--min-window=[Minimum recorded time for --protect]:TIME:_default' \
 '--quiet-period=[Time without new rules that --protect requires]:TIME:_default' \
-'*--accept=[Preflight checks to accept if they fail or warn\: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed]:ITEM:(window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed)' \
+'*--accept=[Preflight checks to accept if they fail or warn\: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed, source, restart, unverified]:ITEM:(window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified)' \
 '*--accept-uncovered=[Uncovered items that may be denied\: their IDs, or all]:ID:_default' \
 '--revert-after=[Let the agent return to monitor mode after this time, unless you run confirm]:TIME:_default' \
 '(--revert-after --dry-run)--gitops=[Write the policies as manifests to this folder, and leave it to you to apply them]:DIR:_files' \
@@ -1407,7 +1407,7 @@ never\:"Never"))' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
-'--check[Exit with 1 if nothing was learned, or after errors, losses, missing nodes or exceeded limits; on a cluster also if the agent or its source is down, or of another version]' \
+'--check[Exit with 1 if nothing was learned, or after unexpected denials, errors, losses, missing nodes or exceeded limits; on a cluster also if the agent or its source is down, silent or of another version]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -1457,6 +1457,9 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '(--provider)--enforce[Let the node agents enforce policies and report domain names, for a cluster whose network plugin enforces nothing]' \
+'(--enforce)--sockets[Also learn the connections that are open already, with a pod on each node that lists sockets]' \
+'-y[Use the certificates of Goldmane or Hubble Relay without asking]' \
+'--yes[Use the certificates of Goldmane or Hubble Relay without asking]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \

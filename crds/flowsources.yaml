@@ -145,11 +145,23 @@ spec:
                 description: The time of the newest flow.
                 format: date-time
                 type: string
+              listsSockets:
+                default: false
+                description: Whether node agents list the open connections of pods, beside the provider.
+                type: boolean
               lost:
                 default: 0
                 description: The number of events that the source reports as lost.
                 format: int64
                 type: integer
+              nodesWithoutSockets:
+                default: []
+                description: >-
+                  The first 100 nodes whose list is missing or incomplete. The log of their agent
+                  says why.
+                items:
+                  type: string
+                type: array
               provider:
                 default: ""
                 description: "The provider: cilium, calico, istio or node."

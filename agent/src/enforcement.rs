@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::time::Instant;
 
-use netenf_analysis::preflight::{find_missed_pods, find_stale_rules};
+use netenf_analysis::preflight::{enforcer_of, find_missed_pods, find_stale_rules};
 use netenf_analysis::root_policy::{Reach, find_reach};
 use netenf_api::{Backend, Mode, WorkloadNetworkPolicy};
 use netenf_flows::node::PolicyVersions;
@@ -14,6 +14,7 @@ use netenf_objects::enforcer::{Enforcer, ExtendedSupport};
 use netenf_objects::istio::DryRunSupport;
 use netenf_objects::{Index, Plugin};
 use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::native_policy::companion_refusal;
 use netenf_reconcile::{self as reconcile, NodeVersions, Step};
 
 /// Reads the enforcer from the index, and notices when it changes.
@@ -79,6 +80,14 @@ impl Enforcement {
     pub(crate) fn enforcer(&self) -> Enforcer {
         let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
         index.enforcer(self.provider, self.backend)
+    }
+
+    /// What enforces the policy for all of its pods, and why Cilium would refuse its companion.
+    pub(crate) fn of_policy(&self, policy: &WorkloadNetworkPolicy) -> (Enforcer, Option<String>) {
+        let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
+        let (object, enforcer) =
+            (Resource::from(policy.clone()), index.enforcer(self.provider, self.backend));
+        (enforcer_of(&index, &object, enforcer), companion_refusal(&index, &object))
     }
 
     /// Which extended rules are enforced. The objects count before the provider: Hubble also runs

@@ -38,11 +38,14 @@ use flush_task::{FinishedFlush, FlushTask};
 use term::Term;
 
 pub(crate) use metrics::Metrics;
+pub(crate) use sockets::SocketServer;
 
 mod flush_task;
 mod metrics;
 mod missing_agents;
 mod overlap;
+mod silence;
+mod sockets;
 mod term;
 
 /// Maximum number of records that are taken from the source at once.
@@ -59,6 +62,8 @@ pub(crate) struct Learning {
     pub(crate) source: Arc<dyn Source>,
     /// The certificates of the source; `None` without TLS.
     pub(crate) certificates: Option<CertificateStore>,
+    /// Set if node agents list sockets beside the source.
+    pub(crate) sockets: Option<SocketServer>,
     pub(crate) config: Config,
     pub(crate) backend: Backend,
     /// Time between two flushes.
@@ -131,6 +136,7 @@ impl Learning {
         self.annotate_lease(&source, written_until);
         tracing::info!(source, since = ?written_until, "learning started");
         let (mut term, mut flows) = self.start_term(written_until, &restored);
+        let mut sockets = SocketServer::start(self.sockets.as_ref());
         let mut flushes = interval(self.flush_interval);
         flushes.reset();
         flushes.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -148,6 +154,7 @@ impl Learning {
                         flushes.reset_immediately();
                     }
                 }
+                Some(delivery) = sockets.recv() => term.receive_socket(delivery),
                 _ = flushes.tick(), if running.0.is_none() => {
                     term.count_unreadable(flows.counts.borrow().unreadable);
                     let flush = Flush::Periodic(Instant::now());

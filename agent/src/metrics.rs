@@ -30,7 +30,8 @@ pub(crate) struct Metrics {
     pub(crate) event: event::Metrics,
     /// `flows`, `flows_received`, `flows_lost`, `flows_before_resume`, `flows_repeated`,
     /// `source_up`, `source_failures`, `edges`, `verdict_differences`,
-    /// `proposals_learned`, `violations_dropped`, `flush_duration_seconds`, `flush_pause_seconds`
+    /// `proposals_learned`, `unexpected_denials`,
+    /// `violations_dropped`, `flush_duration_seconds`, `flush_pause_seconds`
     pub(crate) learning: learning::Metrics,
 }
 

@@ -10,7 +10,7 @@ use axum::routing::get;
 use netenf_flows::live::State;
 use netenf_flows::node;
 use netenf_node::enforcer::Denials;
-use netenf_node::{Observer, Outbox, Problem};
+use netenf_node::{Observer, Outbox, Problem, SocketLister};
 use tokio::sync::watch;
 use tokio::task::{block_in_place, spawn_blocking};
 use tokio::time::timeout;
@@ -27,17 +27,25 @@ mod recording;
 /// next flush.
 const LAST_REPORTS_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// Queues reports until the sender of its argument is dropped.
+type Observing = Box<dyn FnOnce(&mpsc::Receiver<()>) + Send>;
+
 /// Runs until SIGTERM or SIGINT.
 pub(crate) async fn run(arguments: &NodeArguments) -> anyhow::Result<()> {
     let (stop_observing, stop_enforcing) = (stop_signal()?, stop_signal()?);
     let (destination, outbox) =
         (arguments.destination()?, Outbox::new(&arguments.node_name()?, arguments.max_edges.get()));
-    let (mut observer, mut denials) = (None, Denials::default());
-    if let Some(destination) = &destination {
+    let (mut observer, mut denials) = (None::<Observing>, Denials::default());
+    let mut problem = watch::channel(None).1;
+    if arguments.sockets {
+        let (config, outbox) = (arguments.observer_config()?, outbox.clone());
+        observer = Some(Box::new(move |stop| SocketLister::run(&config, &outbox, stop)));
+    } else if let Some(destination) = &destination {
         denials = Denials::new(arguments.max_edges.get());
-        observer = Some(start_observer(arguments, destination, &outbox, denials.clone())?);
+        let started = start_observer(arguments, destination, &outbox, denials.clone())?;
+        problem = started.problem();
+        observer = Some(Box::new(|stop| started.run(stop)));
     }
-    let problem = observer.as_ref().map_or_else(|| watch::channel(None).1, Observer::problem);
     let (connection, enforcer_fault) = (watch::Sender::default(), watch::Sender::default());
     if arguments.enforcer.enforce {
         enforcer_fault.send_replace(Some("the policies are not read yet".to_owned()));
@@ -94,7 +102,7 @@ fn start_observer(
 /// Runs the observer, and delivers its reports.
 async fn observe(
     signal: impl Future<Output = ()>,
-    observer: Observer,
+    observer: Observing,
     (outbox, destination): (&Outbox, Destination),
     connection: &watch::Sender<State>,
 ) -> anyhow::Result<()> {
@@ -117,11 +125,11 @@ async fn observe(
 /// Runs the observer, and then waits until its last reports have arrived.
 async fn observe_until(
     signal: impl Future<Output = ()>,
-    observer: Observer,
+    observer: Observing,
     outbox: &Outbox,
 ) -> anyhow::Result<()> {
     let (stop, stopped) = mpsc::channel();
-    let mut observing = spawn_blocking(move || observer.run(&stopped));
+    let mut observing = spawn_blocking(move || observer(&stopped));
     tokio::select! {
         () = signal => drop(stop),
         result = &mut observing => return result.context("the observer failed"),

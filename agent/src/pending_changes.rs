@@ -178,6 +178,13 @@ impl PendingChanges {
         released.collect()
     }
 
+    /// Includes the waiting violations of one policy in its next draft.
+    pub(crate) fn release_violations_of(&mut self, key: &ObjectKey) {
+        if let Some(change) = self.changes.get_mut(key) {
+            change.are_violations_due = true;
+        }
+    }
+
     /// Includes everything that waits in the next drafts, since no flush follows. Returns the keys.
     pub(crate) fn release_all(&mut self) -> Vec<ObjectKey> {
         drop(self.release_violations());

@@ -27,9 +27,6 @@ const MIN_PAUSE: Duration = Duration::from_secs(1);
 /// How often an unchanged status is written, which restores a deleted object.
 const REFRESH_INTERVAL: Duration = Duration::from_mins(5);
 
-/// Maximum number of listed nodes.
-const MAX_NODES: usize = 100;
-
 /// Keeps the `FlowSource` up to date while this replica leads.
 pub(crate) struct SourceReporter {
     pub(crate) source: Arc<dyn Source>,
@@ -42,6 +39,8 @@ pub(crate) struct SourceReporter {
     pub(crate) namespace: String,
     /// Time between two writes of counts.
     pub(crate) interval: Duration,
+    /// Whether node agents list sockets beside the source.
+    pub(crate) lists_sockets: bool,
 }
 
 // === impl SourceReporter ===
@@ -87,7 +86,15 @@ impl SourceReporter {
         let status = self.status.snapshot();
         let number = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
         let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
+        let unlisted = index
+            .nodes()
+            .filter(|node| self.lists_sockets && !status.listing_nodes.contains(&node.name));
         FlowSourceStatus {
+            lists_sockets: self.lists_sockets,
+            nodes_without_sockets: unlisted
+                .take(flow_source::MAX_NODES)
+                .map(|node| node.name.to_string())
+                .collect(),
             provider: self.source.name().to_owned(),
             endpoint: self.source.endpoint(),
             conditions: conditions(state, status.last_observation, before, now()),
@@ -140,5 +147,5 @@ fn unavailable_nodes(status: &AgentStatus, index: &Index) -> Vec<String> {
     let nodes = status.nodes.iter().filter(|(name, node)| {
         node.state != NodeState::Connected && (!are_names_known || exists(name))
     });
-    nodes.take(MAX_NODES).map(|(name, _)| printable(name)).collect()
+    nodes.take(flow_source::MAX_NODES).map(|(name, _)| printable(name)).collect()
 }

@@ -1,6 +1,6 @@
 //! The status of learning and of the source, for the gRPC API and the `FlowSource`.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -51,6 +51,8 @@ pub(crate) struct AgentStatus {
     /// Number of edges in memory.
     pub(crate) edges: usize,
     pub(crate) nodes: BTreeMap<Arc<str>, ReportedNode>,
+    /// The nodes whose agents list all sockets.
+    pub(crate) listing_nodes: BTreeSet<Arc<str>>,
     /// The latest losses, the newest first.
     pub(crate) losses: VecDeque<LostEvents>,
     /// Total number of observations at several times, the oldest first.
@@ -121,6 +123,7 @@ impl SharedStatus {
     pub(crate) fn start_term(&self) {
         let mut status = self.lock();
         (status.funnel, status.counts, status.audited, status.nodes) = Default::default();
+        status.listing_nodes.clear();
     }
 
     pub(crate) fn set_counts(&self, counts: Counts) {
@@ -154,6 +157,17 @@ impl SharedStatus {
             status
                 .nodes
                 .insert(name.clone(), ReportedNode { state: update.state, message, version });
+        }
+    }
+
+    pub(crate) fn update_listing_nodes(&self, update: &NodeStatus) {
+        let nodes = &mut self.lock().listing_nodes;
+        for name in &update.nodes {
+            if update.state != NodeState::Connected {
+                nodes.remove(name);
+            } else if nodes.len() < MAX_NODES {
+                nodes.insert(name.clone());
+            }
         }
     }
 

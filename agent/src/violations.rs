@@ -16,7 +16,6 @@ use netenf_api::{Backend, Violation};
 use netenf_learn::Timestamp;
 use netenf_learn::proposal::{Funnel, LearningResult, ObservedEdge};
 use netenf_objects::Index;
-use netenf_proposals::lifecycle::ResourceKind;
 
 use crate::object_cache::ObjectCache;
 use crate::object_key::ObjectKey;
@@ -45,6 +44,8 @@ pub(crate) struct ViolationTracker {
     monitor: Monitor,
     /// The connections so far on which the source and the policies disagree.
     pub(crate) differences: Differences,
+    /// Whether further reports of a connection give violations, with the count 0.
+    pub(crate) keeps_repeats: bool,
 }
 
 /// Numbers of connections whose reported verdict is not that of the policies.
@@ -54,6 +55,8 @@ pub(crate) struct Differences {
     pub(crate) denied: u64,
     /// The source reports them as allowed.
     pub(crate) allowed: u64,
+    /// The source reports them as denied, and a rule of our policies allows them.
+    pub(crate) unexpected: u64,
 }
 
 /// The policies of `backend` in the cache that are not being deleted, ready to evaluate
@@ -62,13 +65,7 @@ pub(crate) fn monitored_policies(cache: &ObjectCache, backend: Backend) -> Vec<M
     let policies = cache.policies.iter().filter(|(_, policy)| {
         policy.metadata.deletion_timestamp.is_none() && policy.spec.backend == backend
     });
-    let kind = ResourceKind::Policy.as_str();
-    let policies = policies.filter_map(|(key, policy)| {
-        let rules = policy.status.as_ref().map_or(&[][..], |status| &status.rules);
-        MonitoredPolicy::new(kind, &key.namespace, &key.name, &policy.spec)
-            .map(|policy| policy.with_evidence(rules))
-    });
-    policies.collect()
+    policies.filter_map(|(_, policy)| MonitoredPolicy::of(policy)).collect()
 }
 
 impl ViolationTracker {
@@ -92,8 +89,10 @@ impl ViolationTracker {
         } else {
             Vec::new()
         };
+        let unexpected = denied.iter().filter(|denied| denied.is_unexpected);
+        self.differences.unexpected += unexpected.map(|denied| denied.edge.count).sum::<u64>();
         self.add_reclassified(&funnel, &result.funnel);
-        (violations_by_policy(&denied), self.reclassify(funnel))
+        (violations_by_policy(&denied, self.keeps_repeats), self.reclassify(funnel))
     }
 
     /// Reduces `result` to what was counted since the last call.
@@ -199,12 +198,16 @@ fn take(from: &mut u64, count: u64) -> u64 {
     taken
 }
 
-fn violations_by_policy(denied: &[DeniedTraffic]) -> HashMap<ObjectKey, Vec<Violation>> {
+fn violations_by_policy(
+    denied: &[DeniedTraffic],
+    keeps_repeats: bool,
+) -> HashMap<ObjectKey, Vec<Violation>> {
     let mut violations: HashMap<ObjectKey, Vec<Violation>> = HashMap::new();
     for traffic in denied {
         let (namespace, name) = &traffic.policy;
         // A second report of the same connection has the count 0.
-        let violation = to_violation(traffic, traffic.mode).filter(|violation| violation.count > 0);
+        let violation = to_violation(traffic, traffic.mode)
+            .filter(|violation| violation.count > 0 || keeps_repeats);
         violations.entry(ObjectKey::new(namespace, name)).or_default().extend(violation);
     }
     violations

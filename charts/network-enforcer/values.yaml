@@ -34,11 +34,11 @@ controller:
     tls:
       # issuer: certificates from cert-manager's CSI driver.
       # existingSecret: certificates from the Secret below.
-      # generated: certificates that Helm creates, valid for ten years; only for node. `helm template`
+      # generated: certificates that Helm creates, valid for ten years; for istio and node. `helm template`
       #   and Argo CD create new ones each time, so use another mode with them.
       # insecure: plain text; not for calico.
-      # auto: existingSecret or issuer if one is named below; otherwise issuer for istio,
-      #   existingSecret for calico, insecure for cilium, and generated for node.
+      # auto: existingSecret or issuer if one is named below; otherwise issuer for istio (generated in a
+      #   cluster without cert-manager), existingSecret for calico, insecure for cilium, and generated for node.
       mode: auto
       # Name in the server's certificate, if it is not the host name. For istio and node, the agent is the server.
       serverName: ""
@@ -123,8 +123,11 @@ istio:
   # The mesh's rootNamespace, if it is neither istio-system nor the namespace of istiod.
   rootNamespace: ""
 
-# Observes the connections of each node; only for the provider node. It has the controller's image.
+# Observes the connections of each node; for the provider node, or with sockets. It has the controller's image.
 nodeAgent:
+  # Beside another provider: list the lasting connections of pods, which that provider misses. The pod then
+  # has the node's PID namespace, no capability, the user 64217 instead of root, and certificates from Helm.
+  sockets: false
   # Enforce NetworkPolicies and cluster-wide policies, also those that exist already. Only for a
   # cluster whose network plugin does not; see docs/guides/enforce-on-nodes.md.
   enforce: false

@@ -14,6 +14,9 @@ use crate::{items, text, write};
 
 /// Creates the missing Secrets of self-signed CA Certificates.
 pub(crate) fn issue_authorities(cluster: &Cluster) {
+    if cluster.kubectl("get crd/certificates.cert-manager.io --ignore-not-found").is_empty() {
+        return;
+    }
     for certificate in items(&cluster.get("certificates")["items"]) {
         let spec = &certificate["spec"];
         let name = text(&spec["secretName"]);

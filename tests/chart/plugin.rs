@@ -15,7 +15,7 @@ use crate::{read, run, text, write};
 const INSTALL: &str =
     "install --provider cilium --timeout 0s --image registry.example.com:5000/agent";
 
-fn start(cluster: &Cluster, words: &str) -> Background {
+pub(crate) fn start(cluster: &Cluster, words: &str) -> Background {
     let mut command = cluster.plane.admin().plugin(words);
     command.env("PATH", HELM.parent().unwrap()).env("HOME", cluster.plane.folder());
     command.env("HELM_KUBECONTEXT", "another-cluster");
@@ -49,6 +49,24 @@ fn install_reports_a_default_pod_security_level_at_once() {
         .ends(3, &["node-agent violates PodSecurity \"baseline", label]);
     cluster.kubectl(label);
     start(&cluster, "install --timeout 1s").ends(3, &["is not ready yet"]);
+}
+
+#[test]
+fn install_asks_for_certificates_and_drops_them_with_their_provider() {
+    let cluster = Cluster::empty();
+    let deployments = || cluster.kubectl("get deployments -n=netenf -o=jsonpath={..args}");
+    cluster.kubectl("create namespace calico-system");
+    cluster.kubectl("-n=calico-system create service clusterip goldmane --tcp=7443");
+    start(&cluster, "install --image agent").ends(3, &["goldmane-key-pair does not exist"]);
+    cluster.kubectl("-n=calico-system create secret generic goldmane-key-pair");
+    start(&cluster, "install --image agent").ends(2, &["has the key of Goldmane", "--yes"]);
+    assert_eq!(deployments(), "");
+
+    start(&cluster, "install --image agent --yes --timeout 0s").ends(0, &["from calico"]);
+    start(&cluster, "install --provider calico --timeout 1s").ends(3, &["is not ready yet"]);
+    assert!(deployments().contains("calico-system/goldmane-key-pair"));
+    start(&cluster, "install --provider node --timeout 0s").ends(0, &["from node"]);
+    assert!(!deployments().contains("goldmane"));
 }
 
 fn changes_nothing(cluster: &Cluster) {

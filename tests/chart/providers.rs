@@ -8,9 +8,13 @@ use serde_json::json;
 
 use crate::cluster::Cluster;
 use crate::fluent_bit::FluentBit;
+use crate::helm::IMAGE;
 use crate::pod::Pod;
 use crate::sandbox::sandboxed;
-use crate::{network, shop, wait};
+use crate::{network, plugin, shop, wait};
+
+/// The section whose command gets no values.
+const PLUGIN: &str = "Install with the plugin";
 
 #[test]
 fn cilium() {
@@ -21,15 +25,18 @@ fn cilium() {
     });
 }
 
-#[test]
-fn cilium_with_tls() {
+#[rstest]
+#[case::helm("Relay with TLS")]
+#[case::plugin(PLUGIN)]
+fn cilium_with_tls(#[case] heading: &str) {
     sandboxed(|| {
         let (cluster, pki) = (Cluster::start(), Pki::create().unwrap());
         let hubble =
             Hubble::start(&Options { tls: Tls::Mutual(&pki), ..Options::default() }).unwrap();
         network::expose("hubble-relay.kube-system", 443, hubble.address());
         cluster.create_secret("kube-system", "hubble-relay-client-certs", &pki.client());
-        protect(&cluster, "Relay with TLS", || {
+        cluster.kubectl("-n=kube-system create service clusterip hubble-relay --tcp=443");
+        protect(&cluster, heading, || {
             hubble.node(0).send(&[shop::hubble_flow(5432)]).unwrap();
         });
         assert_network_policy(&cluster);
@@ -39,6 +46,7 @@ fn cilium_with_tls() {
 #[rstest]
 #[case::certificates_of_calico("Calico")]
 #[case::mounted_secret("Your own client certificate")]
+#[case::plugin(PLUGIN)]
 fn calico(#[case] heading: &str) {
     sandboxed(|| {
         let (cluster, pki) = (Cluster::start(), Pki::create().unwrap());
@@ -49,6 +57,7 @@ fn calico(#[case] heading: &str) {
         cluster.shell(
             r#"cd "$CERTIFICATES"
             kubectl create namespace calico-system
+            kubectl -n calico-system create service clusterip goldmane --tcp=7443
             kubectl -n calico-system create secret tls goldmane-key-pair --cert=tls.crt --key=tls.key
             kubectl -n calico-system create configmap goldmane-ca-bundle --from-file=tigera-ca-bundle.crt=ca.crt"#,
         );
@@ -57,11 +66,25 @@ fn calico(#[case] heading: &str) {
     });
 }
 
-#[test]
-fn istio() {
+#[rstest]
+#[case::helm("Istio", &["Certificate", "Issuer", "AuthorizationPolicy"])]
+#[case::plugin_without_cert_manager(PLUGIN, &["AuthorizationPolicy"])]
+fn istio(#[case] heading: &str, #[case] kinds: &[&'static str]) {
     sandboxed(|| {
-        let cluster = Cluster::with_kinds(&["Certificate", "Issuer", "AuthorizationPolicy"]);
-        protect(&cluster, "Istio", || {
+        let cluster = Cluster::with_kinds(kinds);
+        let labels = json!({"app": "ztunnel"});
+        cluster.apply(
+            &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "istio-system"}}),
+        );
+        cluster.apply(&json!({
+            "apiVersion": "apps/v1", "kind": "DaemonSet",
+            "metadata": {"name": "ztunnel", "namespace": "istio-system"},
+            "spec": {"selector": {"matchLabels": labels}, "template": {
+                "metadata": {"labels": labels},
+                "spec": {"containers": [{"name": "istio-proxy", "image": "ztunnel"}]},
+            }},
+        }));
+        protect(&cluster, heading, || {
             let fluent_bit = FluentBit::create(&cluster);
             fluent_bit.write_log("istio-system", &[shop::ztunnel_line(5432)]);
             fluent_bit.write_log("not-istio-system", &[shop::ztunnel_line(22)]);
@@ -103,7 +126,12 @@ fn fluent_bit_and_the_agent_agree_on_other_settings(#[case] values: &str) {
 /// Installs as the section `heading` says, runs the commands in Helm's notes, and protects `db`.
 fn protect(cluster: &Cluster, heading: &str, send_traffic: impl FnOnce()) {
     shop::create(cluster);
-    let notes = cluster.follow(heading);
+    let notes = if heading == PLUGIN {
+        plugin::start(cluster, &format!("install --image {IMAGE} --yes --timeout 0s")).ends(0, &[]);
+        cluster.shell("helm get notes network-enforcer -n netenf")
+    } else {
+        cluster.follow(heading)
+    };
     let mut agent = Pod::agent(cluster);
     let is_command = |line: &&str| line.starts_with("  kubectl ") && !line.contains("NAMESPACE");
     let output = cluster.shell(&notes.split_inclusive('\n').filter(is_command).collect::<String>());

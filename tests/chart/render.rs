@@ -43,6 +43,27 @@ fn each_combination_passes_lint_and_has_only_the_parts_that_it_needs() {
     }
 }
 
+#[rstest]
+fn sockets_are_listed_without_privileges_and_apart_from_the_provider(
+    #[values("cilium", "calico", "istio")] provider: &str,
+) {
+    let values = format!(
+        "controller.provider.name={provider} controller.provider.tls.issuerRef.name=theirs \
+         controller.provider.tls.serverName=theirs nodeAgent.sockets=true nodeAgent.dnsNames=true"
+    );
+    let objects = helm::objects(&values);
+    let pod = &find(&objects, "DaemonSet", "node-agent").unwrap()["spec"]["template"]["spec"];
+    assert_eq!(json!([pod["hostPID"], pod["securityContext"]["runAsUser"]]), json!([true, 64217]));
+    assert_eq!(pod["containers"][0]["securityContext"]["capabilities"], json!({"drop": ["ALL"]}));
+    assert!(!pod.to_string().contains("theirs"), "{pod}");
+    for (kind, name) in
+        [("Secret", "node-agent"), ("Secret", "node-reports"), ("Service", "node-reports")]
+    {
+        assert!(find(&objects, kind, name).is_some(), "{kind} {name}");
+    }
+    assert!(agent_pod(&values).to_string().contains("--node-agent-account"));
+}
+
 /// `@` stands for `controller.provider.`.
 #[rstest]
 #[case::unknown_key("controler.replicas=2", "controler")]
@@ -71,7 +92,7 @@ fn each_combination_passes_lint_and_has_only_the_parts_that_it_needs() {
 #[case::no_issuer("@name=cilium @tls.mode=issuer", "issuerRef.name is empty")]
 #[case::no_client_secret("@tls.existingSecret.name=a", "fluentBit.certificateSecret")]
 #[case::auto_without_a_cluster("@name=auto", "needs access to the cluster")]
-#[case::generated_for_cilium("@name=cilium @tls.mode=generated", "only for the provider node")]
+#[case::generated_for_cilium("@name=cilium @tls.mode=generated", "only for the providers")]
 #[case::enforce_beside_cilium("@name=cilium nodeAgent.enforce=true", "needs the node agents")]
 #[case::no_node_secret("@name=node @tls.existingSecret.name=a", "nodeAgent.certificateSecret")]
 #[case::no_shipper("fluentBit.enabled=false", "logShippersFrom")]

@@ -21,6 +21,7 @@ mod release;
 mod review;
 mod roles;
 mod soak;
+mod sockets;
 mod summary;
 
 use std::fmt::Debug;

@@ -47,10 +47,7 @@ fn a_recording_of_the_nodes_gives_the_proposals_of_hubble() {
 #[test]
 fn the_chart_runs_the_whole_loop_with_the_provider_node() {
     let Some(_release) = Release::exclusive() else { return };
-    let set_level = |level| {
-        kubectl(&format!("label --overwrite ns netenf pod-security.kubernetes.io/enforce={level}"))
-    };
-    set_level("privileged");
+    release::set_security_level("privileged");
     release::install(&["--set=controller.provider.name=node"]);
     let agents = get("-n=netenf pods -l=app.kubernetes.io/component=node-agent");
     let capabilities = items(&agents["items"]).map(|it| Agent::of(it).process_status("CapEff"));
@@ -69,7 +66,7 @@ fn the_chart_runs_the_whole_loop_with_the_provider_node() {
     });
 
     release::install(&[]);
-    set_level("restricted");
+    release::set_security_level("restricted");
 }
 
 /// Connects within and across nodes, through Services of both families and directly, from the

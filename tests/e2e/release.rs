@@ -67,6 +67,11 @@ pub(crate) fn install(arguments: &[&str]) {
     await_settled();
 }
 
+/// Sets the Pod Security level of the release's namespace.
+pub(crate) fn set_security_level(level: &str) {
+    kubectl(&format!("label --overwrite ns netenf pod-security.kubernetes.io/enforce={level}"));
+}
+
 /// Waits until exactly two agents are ready, and one of them receives the flows of all nodes.
 pub(crate) fn await_settled() {
     let states = || Agent::all().iter().map(|it| condition(&it.0, "Ready")).collect::<Vec<_>>();

@@ -74,10 +74,7 @@ fn start(node: &Node, controller: &Controller, observer: &str) -> Option<Backgro
 
 /// The columns of one run.
 fn measure(node: &Node, servers: &[Server], rate: u32, observer: Option<&Background>) -> [f64; 6] {
-    let observer_cpu = || {
-        let threads = observer.and_then(|it| fs::read_dir(format!("/proc/{}/task", it.id())).ok());
-        threads.into_iter().flatten().map(|thread| cpu(&thread.unwrap().path())).sum::<Duration>()
-    };
+    let observer_cpu = || observer.map(process_cpu).unwrap_or_default();
     let (count, start, before) = (rate * SECONDS, Instant::now(), observer_cpu());
     let threads = rate.div_ceil(THREAD_RATE);
     let generate = |server| node.web.enter(|| connect(server, rate / threads));
@@ -115,6 +112,12 @@ fn connect((service, server): &Server, rate: u32) -> (Vec<Duration>, Duration) {
         time
     };
     ((1..=rate * SECONDS).map(connect).collect(), cpu(Path::new("/proc/thread-self")))
+}
+
+/// The CPU time of the running threads of a process.
+pub(crate) fn process_cpu(process: &Background) -> Duration {
+    let threads = fs::read_dir(format!("/proc/{}/task", process.id()));
+    threads.into_iter().flatten().map(|thread| cpu(&thread.unwrap().path())).sum()
 }
 
 /// The CPU time of the thread with this folder in `/proc`.

@@ -15,6 +15,7 @@ mod node;
 mod problems;
 mod record;
 mod reporting;
+mod sockets;
 mod traffic;
 
 use std::time::Duration;

@@ -60,6 +60,11 @@ fn record_a_release() {
 impl Reports {
     /// Listens in the node's namespace, and returns the flags with which an agent reports to it.
     pub(crate) fn serve(&self, host: &Namespace, runtime: &Runtime) -> String {
+        format!("{FLAGS} {}", self.listen(host, runtime))
+    }
+
+    /// Like [`Self::serve`], with only the flags of the connection.
+    pub(crate) fn listen(&self, host: &Namespace, runtime: &Runtime) -> String {
         let incoming = host.enter(|| {
             let _runtime = runtime.enter();
             TcpIncoming::bind(([127, 0, 0, 1], 0).into()).unwrap()
@@ -67,9 +72,7 @@ impl Reports {
         let endpoint = incoming.local_addr().unwrap();
         let service = NodeFlowsServer::new(self.clone());
         runtime.spawn(Server::builder().serve_with_incoming(service, incoming));
-        format!(
-            "{FLAGS} --provider-endpoint={endpoint} --provider-tls-mode=insecure --report-delay=1ms"
-        )
+        format!("--provider-endpoint={endpoint} --provider-tls-mode=insecure --report-delay=1ms")
     }
 
     pub(crate) fn bytes(&self) -> Vec<u8> {

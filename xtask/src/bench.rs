@@ -56,9 +56,10 @@ const DEFAULT_SECTIONS: [Section; 14] = [
 ];
 
 /// The sections that need root or many minutes.
-const OTHER_SECTIONS: [Section; 8] = [
+const OTHER_SECTIONS: [Section; 9] = [
     ("review", Test("cluster", "review::benchmark::figures")),
     ("node", Test("kernel", "benchmark::figures")),
+    ("sockets", Test("kernel", "sockets::figures")),
     ("enforcer", Test("kernel", "enforcing::benchmark::figures")),
     ("enforcer-scale", Test("kernel", "enforcing::scale_benchmark::figures")),
     ("new-pods", Test("e2e", "new_pods::figures")),

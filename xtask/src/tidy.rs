@@ -23,7 +23,14 @@ pub const ALLOWED: [(&str, &[&str]); 29] = [
     ),
     (
         "netenf-workflow",
-        &["netenf-analysis", "netenf-api", "netenf-learn", "netenf-objects", "netenf-proposals"],
+        &[
+            "netenf-analysis",
+            "netenf-api",
+            "netenf-learn",
+            "netenf-objects",
+            "netenf-policy",
+            "netenf-proposals",
+        ],
     ),
     (
         "netenf-reconcile",

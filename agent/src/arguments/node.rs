@@ -51,6 +51,11 @@ pub(crate) struct NodeArguments {
     #[arg(long, env = "NODE_NAME", visible_alias = "hostname-override")]
     node_name: Option<String>,
 
+    /// List only the lasting connections of pods, beside another provider; needs the node's PID
+    /// namespace, and no capability
+    #[arg(long, env = "NETENF_SOCKETS", conflicts_with_all = ["output", "enforce", "dns_names", "dns_servers"])]
+    pub(crate) sockets: bool,
+
     /// Name outside peers by the DNS answers to pods; needs the capability `NET_RAW`
     #[arg(long, env = "NETENF_DNS_NAMES")]
     dns_names: bool,
@@ -64,7 +69,8 @@ pub(crate) struct NodeArguments {
     #[arg(long, env = "NETENF_CLUSTER_DOMAIN", default_value = "cluster.local")]
     cluster_domain: String,
 
-    /// How often connections that stay open are reported again
+    /// How often connections that stay open are reported again; 1m with --sockets
+    #[arg(default_value_if("sockets", "true", "1m"))]
     #[arg(long, env = "NETENF_OPEN_CONNECTIONS_INTERVAL", default_value = "4m", value_parser = duration::parse)]
     open_connections_interval: Duration,
 

@@ -72,6 +72,14 @@ pub(crate) struct ProviderArguments {
     #[arg(long, env = "NETENF_NODE_AGENT_ACCOUNT")]
     node_agent_account: Option<ObjectName>,
 
+    /// Address for the reports of `netenf-agent node --sockets`, beside cilium, calico or istio
+    #[arg(long, env = "NETENF_SOCKETS_BIND_ADDRESS", requires_all = ["provider_name", "sockets_tls_cert_dir"])]
+    sockets_bind_address: Option<ListenAddress>,
+
+    /// Folder with tls.crt, tls.key and ca.crt for that address
+    #[arg(long, env = "NETENF_SOCKETS_TLS_CERT_DIR", requires = "sockets_bind_address")]
+    sockets_tls_cert_dir: Option<PathBuf>,
+
     /// Namespace of ztunnel; log lines of other namespaces are refused
     #[arg(long, env = "NETENF_ZTUNNEL_NAMESPACE", default_value = "istio-system")]
     ztunnel_namespace: String,
@@ -145,6 +153,22 @@ impl ProviderArguments {
         }))
     }
 
+    /// The server for node agents that list sockets, if it is turned on.
+    pub(crate) fn sockets(&self) -> Option<Arc<dyn Source>> {
+        Some(Arc::new(Listener {
+            senders: Senders::NodeAgents(netenf_flows::node::PolicyVersions::default()),
+            address: self.sockets_bind_address?,
+            certificates: Some(CertificateOrigin::Folder(self.sockets_tls_cert_dir.clone()?)),
+            client_auth: ClientAuth::Required,
+            node_tokens: self.node_tokens(),
+        }))
+    }
+
+    fn node_tokens(&self) -> Option<Arc<NodeTokens>> {
+        let account = self.node_agent_account.as_ref();
+        account.map(|account| Arc::new(NodeTokens::new(&account.namespace, &account.name)))
+    }
+
     fn hubble(&self) -> anyhow::Result<Client> {
         let wants_tls = self.provider_tls_mode.is_some() || self.provider_tls_server_name.is_some();
         let certificates =
@@ -192,8 +216,7 @@ impl ProviderArguments {
             ClientAuthMode::Require => ClientAuth::Required,
             ClientAuthMode::None => ClientAuth::None,
         };
-        let account = self.node_agent_account.as_ref();
-        let node_tokens = account.map(|own| Arc::new(NodeTokens::new(&own.namespace, &own.name)));
+        let node_tokens = self.node_tokens();
         let certificates = self.required_certificates()?;
         Ok(Listener { senders, address, certificates, client_auth, node_tokens })
     }

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, RwLock};
 use std::time::{Duration, Instant};
 
-use netenf_api::Violation;
+use netenf_api::{Violation, WorkloadNetworkPolicy};
 use netenf_flows::Receipt;
 use netenf_learn::Snapshot;
 use netenf_learn::name::policy_name;
@@ -84,7 +84,15 @@ impl FlushTask {
         let (violations_by_policy, funnel) = evaluate(&learning, &mut violations, result);
         let mut cache = learning.cache.lock();
         for (key, violations) in violations_by_policy {
-            cache.pending.add_violations(key, violations);
+            let is_urgent = cache
+                .policies
+                .get(&key)
+                .is_some_and(|policy| has_new_unexpected_denial(policy, &violations));
+            cache.pending.add_violations(key.clone(), violations);
+            if is_urgent {
+                cache.pending.release_violations_of(&key);
+                changed.push(key);
+            }
         }
         cache.pending.finish_flush(until);
         drop(cache);
@@ -99,6 +107,19 @@ impl FlushTask {
     }
 }
 
+/// Whether the status lacks unexpected denials under the current spec, and gets one. It may end a
+/// trial, so it does not wait for the status interval.
+fn has_new_unexpected_denial(policy: &WorkloadNetworkPolicy, found: &[Violation]) -> bool {
+    let (Some(since), Some(status)) = (policy.in_force_since(), &policy.status) else {
+        return false;
+    };
+    let is_acknowledged = |new: &Violation| {
+        status.acknowledged_violations.iter().any(|entry| entry.violation.id == new.id)
+    };
+    found.iter().any(|new| new.is_unexpected() && !is_acknowledged(new))
+        && !status.violations.iter().any(|known| known.is_unexpected() && known.last_seen >= since)
+}
+
 /// Evaluates new connections by the current policies.
 pub(super) fn evaluate(
     learning: &Learning,
@@ -106,11 +127,32 @@ pub(super) fn evaluate(
     result: LearningResult,
 ) -> (HashMap<ObjectKey, Vec<Violation>>, Funnel) {
     let policies = monitored_policies(&learning.cache.lock(), learning.backend);
-    violations.evaluate(&learning.index, &policies, result)
+    violations.keeps_repeats = learning.sockets.is_some();
+    let (mut found, funnel) = violations.evaluate(&learning.index, &policies, result);
+    let cache = learning.cache.lock();
+    for (key, violations) in &mut found {
+        // A connection that stays open may have been counted before the policy existed.
+        let is_new = |violation: &Violation| {
+            cache.policies.get(key).is_some_and(|policy| !lists(policy, violation))
+        };
+        violations.retain(|violation| violation.count > 0 || is_new(violation));
+        for violation in violations {
+            violation.count = violation.count.max(1);
+        }
+    }
+    (found, funnel)
 }
 
 /// The key of the objects for the proposal's workload and direction.
 pub(super) fn key_of(proposal: &Proposal) -> ObjectKey {
     let subject = &proposal.subject;
     ObjectKey::new(&*subject.namespace, policy_name(subject, proposal.direction))
+}
+
+/// Whether the policy's status has the violation, acknowledged or not.
+pub(super) fn lists(policy: &WorkloadNetworkPolicy, violation: &Violation) -> bool {
+    policy.status.as_ref().is_some_and(|status| {
+        let acknowledged = status.acknowledged_violations.iter().map(|entry| &entry.violation);
+        status.violations.iter().chain(acknowledged).any(|listed| listed.id == violation.id)
+    })
 }

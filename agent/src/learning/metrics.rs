@@ -26,6 +26,7 @@ pub(crate) struct Metrics {
     edges: Gauge,
     proposals: Gauge,
     violations_dropped: Gauge,
+    unexpected_denials: Gauge,
     differences: Family<[(&'static str, &'static str); 1], Gauge>,
     flush_duration: Histogram,
     flush_pause: Histogram,
@@ -54,6 +55,7 @@ impl Metrics {
             edges: Gauge::default(),
             proposals: Gauge::default(),
             violations_dropped: Gauge::default(),
+            unexpected_denials: Gauge::default(),
             differences: Family::default(),
             // From 1 millisecond to 16 seconds.
             flush_duration: Histogram::new(exponential_buckets(0.001, 4.0, 8)),
@@ -98,6 +100,11 @@ impl Metrics {
             "Connections on which the source and the policies of Cilium, Calico or Istio disagree",
             metrics.differences.clone(),
         );
+        registry.register(
+            "unexpected_denials",
+            "Connections that the enforcer denied although a rule in protect mode allows them",
+            metrics.unexpected_denials.clone(),
+        );
         metrics.set_differences(Differences::default());
         registry.register("flows", "Observations by outcome and reason", metrics.flows.clone());
         registry.register(
@@ -138,7 +145,8 @@ impl Metrics {
         self.proposals.set(proposals.try_into().unwrap_or(i64::MAX));
     }
 
-    pub(super) fn set_differences(&self, Differences { denied, allowed }: Differences) {
+    pub(super) fn set_differences(&self, Differences { denied, allowed, unexpected }: Differences) {
+        self.unexpected_denials.set(saturating(unexpected));
         for (verdict, count) in [("denied", denied), ("allowed", allowed)] {
             self.differences.get_or_create(&[("reported", verdict)]).set(saturating(count));
         }

@@ -6,16 +6,17 @@ use std::mem;
 use std::sync::{Arc, RwLock};
 use std::time::{Duration, Instant};
 
-use netenf_api::{Violation, WorkloadNetworkPolicy};
 use netenf_flows::{Delivery, Receipt, Record};
 use netenf_learn::{Learner, Observation, Timestamp, Verdict};
 use netenf_objects::Index;
 use netenf_proto::netenf::v1::Provider;
 
 use super::Learning;
-use super::flush_task::{ANSWER_DELAY, FinishedFlush, FlushTask, evaluate, key_of};
+use super::flush_task::{ANSWER_DELAY, FinishedFlush, FlushTask, evaluate, key_of, lists};
 use super::missing_agents::{MissingAgents, nodes_without_report};
 use super::overlap::Overlap;
+use super::silence::Silence;
+use super::sockets::Sockets;
 use crate::clock::now;
 use crate::pending_changes::Flush;
 use crate::resume::Resume;
@@ -50,6 +51,9 @@ pub(super) struct Term {
     /// When old connections were last closed.
     connections_closed: Instant,
     missing_agents: MissingAgents,
+    /// `None` for recordings, and for node agents, which also report without traffic.
+    silence: Option<Silence>,
+    sockets: Sockets,
     /// Number of unreadable lines that are counted.
     unreadable: u64,
     /// When the counts that wait were last collected.
@@ -82,6 +86,12 @@ impl Term {
             violations_released: Instant::now(),
             connections_closed: Instant::now(),
             missing_agents: MissingAgents::default(),
+            silence: matches!(
+                learning.source.provider(),
+                Provider::Cilium | Provider::Calico | Provider::Istio
+            )
+            .then(|| Silence::new(now())),
+            sockets: Sockets::default(),
             unreadable: 0,
             counts_collected: Instant::now(),
             has_new_counts: false,
@@ -97,6 +107,18 @@ impl Term {
                 self.learner.add_interruption(&interruption);
             }
             Delivery::Receipt(receipt) => self.received.push(receipt),
+        }
+    }
+
+    /// Adds a part of a node's list of sockets. What is learned before a checkpoint counts as written,
+    /// so until then they wait. Each node sends something every few seconds.
+    pub(super) fn receive_socket(&mut self, delivery: Delivery) {
+        self.sockets.receive(delivery, &self.learning);
+        if self.resume.is_over() {
+            for flow in self.sockets.take_flows(&self.learning) {
+                self.has_news = true;
+                self.learner.observe(&flow);
+            }
         }
     }
 
@@ -130,6 +152,10 @@ impl Term {
         while let Some(checkpoint) = self.resume.next_passed(observation.time) {
             tokio::task::block_in_place(|| self.pass_checkpoint(checkpoint));
         }
+        if let Some(silence) = observation.time.and_then(|time| self.silence.as_mut()?.end(time)) {
+            self.learner.add_interruption(&silence);
+        }
+        self.sockets.follow(&observation);
         if observation.verdict == Verdict::Audit {
             self.learning.status.add_audited(&observation);
         }
@@ -333,12 +359,4 @@ impl Term {
             receipt.confirm();
         }
     }
-}
-
-/// Whether the policy's status has the violation, acknowledged or not.
-fn lists(policy: &WorkloadNetworkPolicy, violation: &Violation) -> bool {
-    policy.status.as_ref().is_some_and(|status| {
-        let acknowledged = status.acknowledged_violations.iter().map(|it| &it.violation);
-        status.violations.iter().chain(acknowledged).any(|listed| listed.id == violation.id)
-    })
 }

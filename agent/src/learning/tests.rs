@@ -66,6 +66,7 @@ impl Agent {
         let learning = Learning {
             source: Arc::new(Recording("/recording".into())),
             certificates: None,
+            sockets: None,
             count_store: None,
             config: Config::default(),
             backend: Backend::Kubernetes,

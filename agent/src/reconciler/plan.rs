@@ -34,6 +34,8 @@ pub(crate) struct Plan {
 /// What the objects of the cluster show about the enforcement of a policy.
 struct ClusterState {
     enforcer: Enforcer,
+    /// Why Cilium would refuse the companion.
+    companion_refusal: Option<String>,
     dry_run: DryRunSupport,
     /// What the policy selects in other namespaces.
     reach: Option<Reach>,
@@ -172,6 +174,7 @@ impl Reconciler {
                     api_server: &cluster.api_server,
                 },
                 companion: cache.native_policy(NativePolicyKind::CiliumNetworkPolicy, key),
+                companion_refusal: cluster.companion_refusal.as_deref(),
                 outdated_nodes: &cluster.outdated_nodes,
             },
             reach: cluster.reach.as_ref(),
@@ -186,11 +189,16 @@ impl Reconciler {
     fn cluster_state(&self, key: &ObjectKey) -> ClusterState {
         let policy = self.policy(key);
         let missed_pods = policy.as_ref().map(|policy| self.enforcement.missed_pods(policy));
+        let (enforcer, companion_refusal) = policy.as_ref().map_or_else(
+            || (self.enforcement.enforcer(), None),
+            |policy| self.enforcement.of_policy(policy),
+        );
         let waiting = policy.as_ref().filter(|_| self.enforcement.waits_for_nodes());
         let nodes = waiting.map(|policy| self.enforcement.node_versions(policy));
         let policy = policy.filter(|policy| has_root_namespace(policy.spec.backend));
         ClusterState {
-            enforcer: self.enforcement.enforcer(),
+            enforcer,
+            companion_refusal,
             dry_run: self.enforcement.dry_run_support(),
             missed_pods: missed_pods.unwrap_or_default(),
             api_server: self.enforcement.api_server_addresses(),

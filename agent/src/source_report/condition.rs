@@ -1,14 +1,10 @@
 //! The conditions of the `FlowSource`.
 
-use std::time::Duration;
-
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
+use netenf_api::flow_source::MAX_SILENCE;
 use netenf_flows::live::{Failure, FailureKind, State};
 use netenf_learn::Timestamp;
 use netenf_objects::time::api_time;
-
-/// How old the newest flow may be while flows count as arriving.
-const MAX_FLOW_AGE: Duration = Duration::from_mins(5);
 
 /// Status, reason and message.
 type Finding<'a> = (&'static str, &'static str, &'a str);
@@ -52,11 +48,11 @@ fn ready(state: &State) -> Finding<'_> {
 fn receiving(state: &State, last_flow: Option<Timestamp>, now: Timestamp) -> Finding<'static> {
     if *state != State::Streaming {
         ("False", "NotReady", "no flows can arrive; see the condition Ready")
-    } else if last_flow >= Some(now.minus(MAX_FLOW_AGE)) {
+    } else if last_flow >= Some(now.minus(MAX_SILENCE)) {
         ("True", "RecentFlows", "flows of the last five minutes have arrived")
     } else {
         let message = "no flow of the last five minutes has arrived; check that there is traffic, \
-                       and for Istio that the log shippers run and find the logs of ztunnel";
+                       and for Istio that the log shippers run and that ztunnel logs at the level info";
         ("False", "NoFlows", message)
     }
 }

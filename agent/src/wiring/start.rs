@@ -7,6 +7,7 @@ use kube::{Client, Config};
 use netenf_api::Backend;
 use netenf_api::leader::{self, LeaderDetails};
 use netenf_api::metadata::LEARNED_UNTIL_ANNOTATION;
+use netenf_cluster::client::without_retries;
 use netenf_cluster::event::EventRecorder;
 use netenf_cluster::health::{self, ServerHealth};
 use netenf_cluster::lease::{self, ElectionConfig, Elector, Leadership, LeaseAnnotation, Timing};
@@ -28,7 +29,7 @@ use crate::controller::Controller;
 use crate::enforcement::Enforcement;
 use crate::flow_buffer::FlowBuffer;
 use crate::grpc_server::Service;
-use crate::learning::Learning;
+use crate::learning::{Learning, SocketServer};
 use crate::metrics::Metrics;
 use crate::object_cache::SharedObjectCache;
 use crate::object_key::ObjectKey;
@@ -69,8 +70,7 @@ pub(super) fn start(
     }
     let telemetry = Telemetry::start(&arguments.telemetry_config(), metrics.telemetry)
         .context("cannot export violations; check the flags --otlp-log-…")?;
-    let writer_client = netenf_cluster::client::without_retries(config.clone())?;
-    let writer = Writer::new(writer_client, metrics.writer);
+    let writer = Writer::new(without_retries(config.clone())?, metrics.writer);
     let client = Client::try_from(config)?;
     if let Some(source) = &source {
         source.connect(&client);
@@ -137,6 +137,7 @@ pub(super) fn start(
         count_store: is_continued(source.history()).then_some(count_store),
         certificates: source.certificates().map(|origin| origin.open(&client)),
         source,
+        sockets: arguments.provider.sockets().map(|source| SocketServer::new(source, &client)),
         config: learning_config,
         backend: shared.backend,
         flush_interval: arguments.learning.learning_flush_interval,
@@ -265,6 +266,7 @@ fn start_learning(
         leadership: learning.leadership.clone(),
         namespace,
         interval: learning.status_interval,
+        lists_sockets: learning.sockets.is_some(),
     });
     let (running, ended) = oneshot::channel();
     tasks.spawn(async move {

@@ -10,6 +10,10 @@
 {{- $mode := $provider.tls.mode }}
 {{- if eq $mode "auto" }}
   {{- $mode = get (dict "istio" "issuer" "calico" "existingSecret" "cilium" "insecure" "node" "generated") $name }}
+  {{- /* Generated certificates stay when cert-manager is installed later: it may lack its CSI driver. */}}
+  {{- if and $isIstio (or (include "netenf.lacksCertManager" .) (lookup "v1" "Secret" .Release.Namespace (include "netenf.name" (list . "istio-otlp")))) }}
+    {{- $mode = "generated" }}
+  {{- end }}
   {{- if $provider.tls.issuerRef.name }}{{ $mode = "issuer" }}{{ end }}
   {{- if $secret.name }}{{ $mode = "existingSecret" }}{{ end }}
 {{- end }}
@@ -25,6 +29,10 @@ receiver:
   service: {{ $isIstio | ternary "istio-otlp" "node-reports" }}
   port: {{ $provider.endpoint | default ($isIstio | ternary 4317 9444) | int }}
 {{- end }}
+{{- if and .Values.nodeAgent.sockets (not $isNode) }}
+# The same for the node agents that list sockets beside the provider.
+sockets: {name: reports, service: node-reports, port: 9444}
+{{- end }}
 hasFluentBit: {{ and $isIstio .Values.fluentBit.enabled }}
 hasCollector: {{ $hasCollector }}
 hasAuthority: {{ or $hasCollector (and (eq $mode "issuer") (not $provider.tls.issuerRef.name)) }}
@@ -35,4 +43,9 @@ secretName: {{ $secret.name | default ($isCalico | ternary "net-enf-goldmane-cli
 secretNamespace: {{ $namespace | quote }}
 mountsSecret: {{ and (eq $mode "existingSecret") $isMountable }}
 watchesSecret: {{ and (eq $mode "existingSecret") (not $isMountable) }}
+{{- end }}
+
+{{/* Not empty if the cluster has no cert-manager. `helm template` cannot know that: its lookup finds nothing. */}}
+{{- define "netenf.lacksCertManager" -}}
+{{- if and (not (.Capabilities.APIVersions.Has "cert-manager.io/v1")) (lookup "v1" "Namespace" "" "kube-system") }}true{{ end }}
 {{- end }}

@@ -17,10 +17,11 @@ spec:
     {{- with .Values.networkPolicy.metricsFrom }}
     from: {{- toYaml . | nindent 4 }}
     {{- end }}
-  {{- if $settings.isNode }}
+  {{- with $settings.isNode | ternary $settings.receiver $settings.sockets }}
   # No selector matches the node agents, which are in the network of their nodes.
-  - ports: [{protocol: TCP, port: {{ $settings.receiver.port }}}]
-  {{- else if $settings.isIstio }}
+  - ports: [{protocol: TCP, port: {{ .port }}}]
+  {{- end }}
+  {{- if $settings.isIstio }}
   - ports: [{protocol: TCP, port: {{ $settings.receiver.port }}}]
     from:
     - podSelector:

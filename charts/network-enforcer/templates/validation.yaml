@@ -46,14 +46,17 @@
 {{- if and (eq $mode "existingSecret") $settings.hasFluentBit (not .Values.fluentBit.certificateSecret) }}
   {{- fail "fluentBit.certificateSecret is empty: name the Secret with the certificates for Fluent Bit" }}
 {{- end }}
-{{- if and (eq $mode "generated") (not $settings.isNode) }}
-  {{- fail "the TLS mode generated is only for the provider node: remove controller.provider.tls.mode" }}
+{{- if and (eq $mode "generated") (not $settings.receiver) }}
+  {{- fail "the TLS mode generated is only for the providers istio and node: remove controller.provider.tls.mode" }}
 {{- end }}
 {{- if and $settings.isNode (ne (eq $mode "existingSecret") (ne .Values.nodeAgent.certificateSecret "")) }}
   {{- fail "set both nodeAgent.certificateSecret and controller.provider.tls.existingSecret.name, or neither" }}
 {{- end }}
+{{- if and $settings.sockets (eq (toString $provider.endpoint) "9444") }}
+  {{- fail "nodeAgent.sockets uses the port 9444: set another controller.provider.endpoint" }}
+{{- end }}
 {{- if and .Values.nodeAgent.enforce (not $settings.isNode) }}
-  {{- fail "nodeAgent.enforce needs the node agents: set controller.provider.name to node" }}
+  {{- fail "nodeAgent.enforce needs the node agents: set controller.provider.name to node, or nodeAgent.enforce to false" }}
 {{- end }}
 {{- if and $settings.isIstio (not $settings.hasFluentBit) .Values.networkPolicy.enabled (not .Values.networkPolicy.logShippersFrom) }}
   {{- fail "no pod may send logs to the agent: select your log shipper in networkPolicy.logShippersFrom" }}
@@ -81,7 +84,6 @@
   {{- fail "metrics.certificateSecret is not used without TLS: remove it, or set metrics.secure" }}
 {{- end }}
 
-{{- /* lookup finds nothing in `helm template`, which does not know the APIs of the cluster. */}}
-{{- if and $settings.needsCertManager (not (.Capabilities.APIVersions.Has "cert-manager.io/v1")) (lookup "v1" "Namespace" "" "kube-system") }}
+{{- if and $settings.needsCertManager (include "netenf.lacksCertManager" .) }}
   {{- fail "cert-manager is missing: install it and its CSI driver, or use a telemetry.collectorStrategy other than default and a controller.provider.tls.mode other than issuer" }}
 {{- end }}

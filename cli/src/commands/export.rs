@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::ValueEnum;
+use netenf_analysis::connection::lookup;
+use netenf_analysis::query::qualified_name;
 use netenf_analysis::root_policy::find_reach;
 use netenf_api::{Backend, Mode, WorkloadNetworkPolicy};
 use netenf_learn::ClusterLookup as _;
@@ -233,7 +235,10 @@ fn add_extended_rules(
     };
     let api_server = index.api_server().map(|target| target.addresses).unwrap_or_default();
     let enforcer = ExtendedEnforcer { support: index.extended_support(), api_server: &api_server };
-    if let Some(obstacle) = enforcer.obstacle(object.extended_rules()) {
+    if let Some(obstacle) = enforcer
+        .obstacle(object.extended_rules())
+        .or_else(|| native_policy::companion_refusal(index, object))
+    {
         return Err(CommandError::negative(format!(
             "nothing was exported: cannot export {}: {obstacle}",
             object.key()
@@ -260,7 +265,19 @@ fn add_extended_rules(
 /// Prints the policy that sends lookups through Cilium's DNS proxy.
 fn print_dns_proxy(global: &GlobalArgs, cluster_state: &[PathBuf]) -> Result<Exit, CommandError> {
     let namespace = global.selected_namespace();
-    let servers = read_cluster_state(cluster_state, namespace)?.dns();
+    let index = read_cluster_state(cluster_state, namespace)?;
+    let restricted = lookup::restricted_workloads(&index, namespace);
+    if index.is_empty() {
+        report(
+            "note: the policy lets pods with egress policies look up every name; --cluster-state names them",
+        );
+    } else if !restricted.is_empty() {
+        let names = output::list_some(restricted.into_iter().map(qualified_name), 10);
+        report(&escaped(&format!(
+            "warning: the policy lets these look up names that are denied to them now: {names}\nhint: leave them out in spec.endpointSelector"
+        )));
+    }
+    let servers = index.dns();
     if servers.is_none() {
         report(
             "note: the policy is for the usual pods of kube-dns; give --cluster-state if the cluster has others",

@@ -1,5 +1,7 @@
 //! `install`: installs or upgrades the agent from the Helm chart in this program.
 
+mod certificates;
+
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use std::{fs, io};
@@ -10,9 +12,10 @@ use netenf_proto::netenf::v1::Provider;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
+use self::certificates::Certificates;
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
-use crate::output::{escaped, print, report};
+use crate::output::{can_ask, confirm, escaped, print, report};
 use crate::wiring::helm::{CHART_NAME, Helm, Release};
 
 static CHART: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../charts/network-enforcer");
@@ -58,12 +61,18 @@ pub(crate) struct Args {
     /// plugin enforces nothing
     #[arg(long, conflicts_with = "provider")]
     enforce: bool,
+    /// Also learn the connections that are open already, with a pod on each node that lists sockets
+    #[arg(long, conflicts_with = "enforce")]
+    sockets: bool,
     /// File with values of the chart (repeatable)
     #[arg(short, long, alias = "values", value_name = "FILE")]
     filename: Vec<PathBuf>,
     /// Value of the chart, as for helm (repeatable)
     #[arg(long, value_name = "KEY=VALUE")]
     set: Vec<String>,
+    /// Use the certificates of Goldmane or Hubble Relay without asking
+    #[arg(short, long)]
+    yes: bool,
     #[command(flatten)]
     dry_run: DryRunArgs,
 }
@@ -72,8 +81,8 @@ pub(crate) struct Args {
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let helm = Helm::connect(global)?;
     let existing = helm.find_release(global.selected_namespace())?;
-    let (verb, defaults) = match existing {
-        Some(_) => ("upgraded", json!({})),
+    let (verb, defaults) = match &existing {
+        Some(release) => ("upgraded", args.outdated_values(&helm, release)?),
         None => ("installed", args.first_values()?),
     };
     let release = existing.unwrap_or_else(|| Release {
@@ -85,10 +94,20 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             .with_cause(error)
             .with_hint("set TMPDIR to a writable folder")
     })?;
-    let answer: Value = helm.query("install the chart", &args.for_helm(&release, folder.path()))?;
+    let timeout = global.timeout_or(DEFAULT_TIMEOUT);
+    let mut arguments = args.for_helm(&release, folder.path());
+    // A script that does not wait may create its Secret afterwards.
+    if !timeout.is_zero() || args.yes || can_ask() {
+        arguments.extend(args.offer_certificates(&helm, &release, &arguments)?);
+    }
+    let answer: Value = helm.query("install the chart", &arguments)?;
     print(&escaped(&format!("release/{} {verb}{}\n", release.name, args.dry_run.suffix())))?;
     report_notes(answer["info"]["notes"].as_str().unwrap_or_default());
-    let timeout = global.timeout_or(DEFAULT_TIMEOUT);
+    if provider_of(&answer) != Some("node") && answer["config"]["nodeAgent"]["sockets"].is_null() {
+        report(
+            "hint: this source misses connections that are open already, such as database pools; kubectl netenf install --sockets finds them",
+        );
+    }
     if args.dry_run.mode.is_none() && !timeout.is_zero() {
         await_agent(&helm.cluster, &release, timeout)?;
         offer_enforcing(&helm.cluster);
@@ -115,6 +134,41 @@ impl Args {
         }))
     }
 
+    /// The chart's defaults for what was set for another provider.
+    fn outdated_values(&self, helm: &Helm, release: &Release) -> Result<Value, CommandError> {
+        let wanted = self.provider.as_deref().or(self.enforce.then_some("node"));
+        let Some(wanted) = wanted.filter(|name| *name != "auto") else { return Ok(json!({})) };
+        let status = ["status", &release.name, "--namespace", &release.namespace, "--output=json"];
+        let running = helm.query("read the release", &status)?;
+        if provider_of(&running).is_none_or(|provider| provider == wanted) {
+            return Ok(json!({}));
+        }
+        report("the provider changes, so the earlier endpoint and certificates are not used");
+        Ok(default_connection())
+    }
+
+    /// Arguments that add the certificates which the provider needs, if the user agrees.
+    fn offer_certificates(
+        &self,
+        helm: &Helm,
+        release: &Release,
+        arguments: &[String],
+    ) -> Result<Option<String>, CommandError> {
+        let dry_run = [arguments, &["--dry-run=server".to_owned()]].concat();
+        let planned: Value = helm.query("install the chart", &dry_run)?;
+        let provider = provider_of(&planned).unwrap_or_default();
+        let needed =
+            Certificates::needed(&helm.cluster, provider, &release.namespace, &planned["config"])?;
+        let Some(certificates) = needed else { return Ok(None) };
+        certificates.require(&helm.cluster)?;
+        if self.yes || self.dry_run.mode.is_some() {
+            report(&format!("the values {}", certificates.action()));
+        } else {
+            confirm(&certificates.action())?;
+        }
+        Ok(Some(format!("--set={}", certificates.values())))
+    }
+
     fn for_helm(&self, release: &Release, folder: &Path) -> Vec<String> {
         let mut arguments = [
             "upgrade",
@@ -138,12 +192,32 @@ impl Args {
         if self.enforce {
             arguments.push("--set=controller.provider.name=node,nodeAgent.enforce=true,nodeAgent.dnsNames=true".to_owned());
         }
+        if self.sockets {
+            arguments.push("--set=nodeAgent.sockets=true".to_owned());
+        }
         arguments.extend(self.set.iter().map(|value| format!("--set={value}")));
         // The provider auto has to look into the cluster, also for a dry run of the client.
         arguments.extend(self.dry_run.mode.map(|_| "--dry-run=server".to_owned()));
         arguments.extend([release.name.clone(), folder.join(CHART_NAME).display().to_string()]);
         arguments
     }
+}
+
+/// The provider that the chart chose for a release, as Helm prints it.
+fn provider_of(release: &Value) -> Option<&str> {
+    let (_, rest) = release["manifest"].as_str()?.split_once("--provider-name=")?;
+    rest.split(|letter: char| !letter.is_ascii_lowercase()).next()
+}
+
+/// The chart's defaults for the connection to the source of flows.
+fn default_connection() -> Value {
+    let text = CHART.get_file("values.yaml").and_then(|file| file.contents_utf8());
+    let all: Value = serde_saphyr::from_str(text.unwrap_or_default()).unwrap_or_default();
+    json!({
+        "controller": {"provider": {"endpoint": "", "tls": all["controller"]["provider"]["tls"]}},
+        "nodeAgent": {"certificateSecret": ""},
+        "fluentBit": {"certificateSecret": ""},
+    })
 }
 
 /// `image` becomes the chart's default, so that an upgrade keeps an image that the user chose.

@@ -3,6 +3,8 @@
 use netenf_api::Mode;
 use netenf_learn::Subjects;
 use netenf_learn::proposal::Funnel;
+use netenf_proposals::text::describe_unexpected_denials;
+use netenf_store::Resource;
 use serde_json::json;
 
 use crate::args::GlobalArgs;
@@ -34,8 +36,8 @@ const SHOWN: usize = 20;
   # For CI: fail if nothing was learned, or if flows were invalid or lost
   kubectl netenf status --dir policies --check")]
 pub(crate) struct Args {
-    /// Exit with 1 if nothing was learned, or after errors, losses, missing nodes or exceeded
-    /// limits; on a cluster also if the agent or its source is down, or of another version
+    /// Exit with 1 if nothing was learned, or after unexpected denials, errors, losses, missing nodes
+    /// or exceeded limits; on a cluster also if the agent or its source is down, silent or of another version
     #[arg(long)]
     check: bool,
     /// Output: json or a template
@@ -57,7 +59,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         Some(JsonFormat::Json) => output::json(&as_json(&state, &funnel))?,
         None => text(&session, &state, &funnel),
     })?;
-    let problems = if args.check { find_problems(&state, &funnel) } else { Vec::new() };
+    let problems = if args.check { find_problems(&session, &state, &funnel) } else { Vec::new() };
     Ok(session.fail_if_unreadable(report_problems(&problems)))
 }
 
@@ -71,10 +73,11 @@ fn report_problems(problems: &[String]) -> Exit {
 }
 
 /// The problems for which `--check` fails.
-fn find_problems(state: &LearnedState, funnel: &Funnel) -> Vec<String> {
+fn find_problems(session: &Session, state: &LearnedState, funnel: &Funnel) -> Vec<String> {
     let missing = missing_nodes(state);
     let lost = funnel.lost;
     [
+        unexpected_denials(session, None),
         (funnel.learned == 0).then(|| "nothing was learned".to_owned()),
         (funnel.errors > 0).then(|| format!("errors: {}", funnel.errors)),
         (lost > 0).then(|| format!("lost by the sources: {lost}")),
@@ -100,12 +103,21 @@ fn as_json(state: &LearnedState, funnel: &Funnel) -> serde_json::Value {
     value
 }
 
+fn unexpected_denials(session: &Session, namespace: Option<&str>) -> Option<String> {
+    let objects = session.listing().objects.iter().map(|stored| &stored.object);
+    let selected =
+        objects.filter(|object| namespace.is_none_or(|name| object.key().namespace == name));
+    describe_unexpected_denials(selected.flat_map(Resource::violations))
+}
+
 fn missing_nodes(state: &LearnedState) -> usize {
     state.nodes.values().filter(|word| *word != "Connected").count()
 }
 
 fn text(session: &Session, state: &LearnedState, funnel: &Funnel) -> String {
-    let mut lines = vec![objects(session)];
+    let mut lines =
+        Vec::from_iter(unexpected_denials(session, None).map(|text| format!("DEGRADED    {text}")));
+    lines.push(objects(session));
     let recorded = state.recorded();
     match (recorded.window(), &state.first, &state.last) {
         (Some(window), Some(first), Some(last)) => {

@@ -7,7 +7,7 @@ use netenf_analysis::denied_traffic::monitored_policies;
 use netenf_analysis::violation_list::{self, ListedViolation};
 use netenf_api::{Violation, ViolationReason};
 use netenf_proposals::render::learned_direction;
-use netenf_proposals::text::port_name;
+use netenf_proposals::text::{UNEXPECTED_DENIAL_HINT, describe_unexpected_denials, port_name};
 use netenf_store::Stored;
 use netenf_workflow::StoreView as _;
 use serde_json::{Value, json};
@@ -115,6 +115,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     });
     let hidden = if args.acknowledged { 0 } else { remove_acknowledged(&mut entries) };
     print(&args.text(global, &entries, &denials)?)?;
+    let active = entries.iter().filter(|entry| entry.acknowledged.is_none());
+    if let Some(denials) = describe_unexpected_denials(active.map(|entry| &*entry.violation)) {
+        report(&escaped(&format!("warning: {denials}\nhint: {UNEXPECTED_DENIAL_HINT}")));
+    }
     if args.recording.is_given() && !entries.is_empty() {
         report(&format!("listed: {}", total(&entries)));
     }
@@ -319,7 +323,7 @@ fn reason(reason: ViolationReason) -> &'static str {
     match reason {
         ViolationReason::NoRule => "no-rule",
         ViolationReason::DeniedByPolicy => "denied-by-policy",
-        ViolationReason::Unknown => "unknown",
+        ViolationReason::Unexpected => "unexpected-denial",
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use netenf_api::FlowSourceStatus;
+use netenf_api::flow_source::MAX_SILENCE;
 use netenf_client::{ClientError, Connection, Leader};
 use netenf_objects::Plugin;
 use netenf_policy::ExtendedSupport;
@@ -241,10 +242,19 @@ impl From<FlowSourceStatus> for Flows {
 
 // === impl Source ===
 
+impl Source {
+    /// Whether flows have stopped to arrive. A replay has no flows of the present.
+    pub(crate) fn is_silent(&self) -> bool {
+        let last = self.last_flow.as_ref().and_then(|time| time.parse::<Timestamp>().ok());
+        self.provider != "replay" && last.is_some_and(|last| last < clock::now() - MAX_SILENCE)
+    }
+}
+
 impl std::fmt::Display for Source {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(formatter, "{} at {}, ", self.provider, self.endpoint)?;
         match (self.ready, self.message.as_str(), self.flows_per_second) {
+            (true, ..) if self.is_silent() => write!(formatter, "connected but silent")?,
             (true, _, Some(rate)) => write!(formatter, "ready, {rate:.1} flows/s")?,
             (true, _, None) => write!(formatter, "ready")?,
             (false, "", _) => write!(formatter, "connecting")?,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use netenf_analysis::connection::restricted_probes;
 use netenf_analysis::endpoint::{EndpointPattern, endpoint_name};
-use netenf_analysis::preflight::{DeclaredConnection, Host};
+use netenf_analysis::preflight::{DeclaredConnection, Host, control_plane_calls};
 use netenf_analysis::query::qualified_name;
 use netenf_derive::{
     Derivation, Document, Documents, Edge, EdgeEnd, Options, Origin, Plugin, Rule, Symbol, Unknown,
@@ -121,6 +121,9 @@ impl Declarations {
             (workload.id.clone(), PodEndpoint { labels, ports: ports.collect(), ..pod })
         });
         let mut declared = Declared { operands: operands.collect(), ..Declared::default() };
+        declared.connections = control_plane_calls(index);
+        let sidecars: Vec<_> =
+            declared.connections.iter().map(|call| call.client.clone()).collect();
         let to_unknown_hosts = derivation.gaps.iter().filter(|gap| is_to_unknown_host(gap));
         let edges = derivation.edges.iter().filter(is_wanted).chain(to_unknown_hosts);
         for edge in edges.filter(|edge| !edge.is_dns()) {
@@ -128,7 +131,9 @@ impl Declarations {
                 declared.unchecked.extend(unchecked_connections(&derivation, edge, kind));
             };
             if edge.has_rule(Rule::Sidecar) {
-                add(edge, UncheckedKind::Mesh);
+                if !pattern(&edge.source).is_some_and(|client| sidecars.contains(&client)) {
+                    add(edge, UncheckedKind::Mesh);
+                }
             } else if is_guess(edge) {
                 add(edge, UncheckedKind::Guess);
             } else {

@@ -147,6 +147,7 @@ impl LearnedState {
             coverage,
             is_complete: self.dropped.edges == 0,
             declared: Vec::new(),
+            source: None,
         }
     }
 

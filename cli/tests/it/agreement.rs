@@ -13,29 +13,28 @@ struct Case {
     fields: Value,
 }
 
-/// The second argument lists the commands that still give another answer.
 #[rstest]
-#[case::ambient_app_port("ambient-app-port", "")]
-#[case::ambient_tunnel_port("ambient-tunnel-port", "")]
-#[case::aws_service_port("aws-service-port", "")]
-#[case::cilium_dns_rule("cilium-dns-rule", "map works, draft unknown, against works, audit works")]
-#[case::cluster_domain("cluster-domain", "")]
-#[case::control_allowed("control-allowed", "")]
-#[case::control_service_port("control-service-port", "")]
-#[case::dns_by_other_policy("dns-by-other-policy", "")]
-#[case::dns_egress("dns-egress", "")]
-#[case::dns_ingress("dns-ingress", "audit works")]
-#[case::host_network_client("host-network-client", "")]
-#[case::linkerd_opaque_port("linkerd-opaque-port", "")]
-#[case::name_except("name-except", "map works, draft works, against works, preflight works")]
-#[case::name_in_block("name-in-block", "against fails, preflight works")]
-#[case::pod_network("pod-network", "")]
-#[case::principal("principal", "map+flows unknown, draft+flows unknown")]
-#[case::rollout("rollout", "")]
-#[case::second_replica("second-replica", "")]
-#[case::sidecar_istiod("sidecar-istiod", "map works, draft unknown")]
-#[case::waypoint_hop("waypoint-hop", "")]
-fn the_commands_agree(#[case] name: &str, #[case] known_differences: &str) {
+#[case::ambient_app_port("ambient-app-port")]
+#[case::ambient_tunnel_port("ambient-tunnel-port")]
+#[case::aws_service_port("aws-service-port")]
+#[case::cilium_dns_rule("cilium-dns-rule")]
+#[case::cluster_domain("cluster-domain")]
+#[case::control_allowed("control-allowed")]
+#[case::control_service_port("control-service-port")]
+#[case::dns_by_other_policy("dns-by-other-policy")]
+#[case::dns_egress("dns-egress")]
+#[case::dns_ingress("dns-ingress")]
+#[case::host_network_client("host-network-client")]
+#[case::linkerd_opaque_port("linkerd-opaque-port")]
+#[case::name_except("name-except")]
+#[case::name_in_block("name-in-block")]
+#[case::pod_network("pod-network")]
+#[case::principal("principal")]
+#[case::rollout("rollout")]
+#[case::second_replica("second-replica")]
+#[case::sidecar_istiod("sidecar-istiod")]
+#[case::waypoint_hop("waypoint-hop")]
+fn the_commands_agree(#[case] name: &str) {
     let environment = Environment::with_testdata(&format!("agreement/{name}"));
     let fields = serde_saphyr::from_str(&environment.read("case.yaml")).unwrap();
     let case = Case { environment, fields };
@@ -64,7 +63,7 @@ fn the_commands_agree(#[case] name: &str, #[case] known_differences: &str) {
             .filter(|answer| case.fields["right"] != *answer)
             .map(|answer| format!("{command} {answer}"))
     });
-    assert_eq!(differences.collect::<Vec<_>>().join(", "), known_differences, "{name}");
+    assert_eq!(differences.collect::<Vec<_>>().join(", "), "", "{name}");
 }
 
 #[rstest]

@@ -86,6 +86,8 @@ fn allows_a_workload_by_its_pod_labels() {
     exit 0
     ----- stdout -----
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-web-egress allows uv1v9c5
+    ----- stderr -----
+    warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow ugjtth2 -n shop
     ");
     insta::assert_snapshot!(egress_diff(&environment), @"
     proposal shop/deployment-web-egress
@@ -202,6 +204,7 @@ fn warns_about_a_cidr_for_pods() {
     ----- stderr -----
     warning: uv1v9c5: its address is not known: check that it is in 10.99.0.0/16
     warning: uv1v9c5: the addresses of pods change, and some network plugins do not match pods by address
+    warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow ugjtth2 -n shop
     ");
 }
 

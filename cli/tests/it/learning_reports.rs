@@ -11,7 +11,7 @@ fn learn(name: &str, flags: &str) -> Environment {
 }
 
 #[track_caller]
-fn assert_output(environment: &Environment, words: &str, parts: &[&str]) -> String {
+pub(crate) fn assert_output(environment: &Environment, words: &str, parts: &[&str]) -> String {
     let run = environment.run(&format!("{words} --dir policies"));
     let text = run.to_string().split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(parts.iter().all(|part| text.contains(part)), "{parts:?} in {words}: {run}");
@@ -131,4 +131,16 @@ fn check_knows_the_port_of_linkerd() {
     let run = environment
         .run("check --from shop/deploy/web --to shop/sts/redis:6379 --cluster-state linkerd.yaml");
     assert!(run.code == 1 && run.stdout.contains("port 4143 of Linkerd's tunnel"), "{run}");
+}
+
+#[test]
+fn the_solver_of_the_next_certificate_stays_allowed() {
+    let environment = learn("acme", "--cluster-state acme.yaml");
+    for (server, exit) in [("pod/cm-acme-http-solver-m5x7k", "exit 0"), ("deploy/web", "exit 1")] {
+        let check = format!(
+            "check --from ingress-nginx/deploy/controller --to shop/{server}:8089 \
+             --cluster-state acme-next.yaml --assume-protect"
+        );
+        assert_output(&environment, &check, &[exit]);
+    }
 }

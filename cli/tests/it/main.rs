@@ -53,6 +53,7 @@ mod preflight;
 mod preflight_property;
 mod progress;
 mod promote;
+mod real_networks;
 mod recording;
 mod review;
 mod small_inputs;

@@ -60,19 +60,20 @@ fn a_cron_job_that_did_not_run_is_named_with_what_it_declares() {
     let environment = monitoring("weekly", "weekly");
     let run = preflight(&environment, "weekly.yaml");
     insta::assert_snapshot!(run, @r#"
-    exit 0
+    exit 1
     ----- stdout -----
     PREFLIGHT  pass      11 of 13 checks; --all-checks lists them
-    PREFLIGHT  warn      declared connections that would be denied: 1
-      in statefulset-db-ingress
-      - shop/cronjob/backup -> shop/statefulset/db 5432/TCP, declared in cronjob/backup spec.jobTemplate.spec.template.spec.containers[0].env[0] (DATABASE_URL)
-      hint: add to spec.kubernetes.ingress of the policy: {"from":[{"namespaceSelector":{"matchLabels":{"kubernetes.io/metadata.name":"shop"}},"podSelector":{"matchLabels":{"app":"backup"}}}],"ports":[{"port":5432,"protocol":"TCP"}]}; or accept with --accept declared
     PREFLIGHT  warn      possible clients that were not seen: 1
       in statefulset-db-ingress
       - shop/cronjob/backup did not run in the window, or made no connection
       hint: if they call this workload, run them while you learn (for a CronJob: kubectl create job --from); or accept with --accept unseen
-    shop/workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-egress promoted (protect) (dry run)
-    shop/workloadnetworkpolicy.networkenforcer.kubewarden.io/statefulset-db-ingress promoted (protect) (dry run)
+    PREFLIGHT  FAIL      declared connections that would be denied: 1
+      in statefulset-db-ingress
+      - shop/cronjob/backup -> shop/statefulset/db 5432/TCP, declared in cronjob/backup spec.jobTemplate.spec.template.spec.containers[0].env[0] (DATABASE_URL)
+      hint: add to spec.kubernetes.ingress of the policy: {"from":[{"namespaceSelector":{"matchLabels":{"kubernetes.io/metadata.name":"shop"}},"podSelector":{"matchLabels":{"app":"backup"}}}],"ports":[{"port":5432,"protocol":"TCP"}]}; or accept with --accept declared
+    ----- stderr -----
+    error: not promoted: 1 check failed (statefulset-db-ingress)
+    hint: each FAIL comes with what to do; without --protect the policy only monitors
     "#);
     let accepted = preflight(&environment, "weekly.yaml --accept declared,unseen");
     assert!(!accepted.stdout.contains("warn"), "{accepted}");
@@ -143,7 +144,7 @@ fn an_egress_policy_must_let_the_sidecar_start(#[case] label: &str, #[case] serv
         "{run}"
     );
     follow_hint(&environment, &run, "deployment-web-egress");
-    assert_eq!(preflight(&environment, "meshed.yaml").code, 0);
+    assert_eq!(preflight(&environment, "meshed.yaml --accept declared").code, 0);
 }
 
 #[rstest::rstest]

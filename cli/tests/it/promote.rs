@@ -448,9 +448,9 @@ fn requires_a_workload_or_all() {
     exit 2
     ----- stderr -----
     error: invalid value 'uncovered' for '--accept <ITEM>'
-      [possible values: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed]
+      [possible values: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed, source, restart, unverified]
 
-      tip: a similar value exists: 'unseen'
+      tip: a similar value exists: 'unverified'
 
     For more information, try '--help'.
     ");

@@ -19,7 +19,21 @@ use crate::hop::{Ports, Proxy};
 use crate::monitor::EdgeVerdict;
 use crate::reachability::{Answer, Reachability};
 
+pub mod lookup;
 mod route;
+pub(crate) mod sidecar;
+mod unknown_address;
+
+/// Whether a connection is allowed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Verdict {
+    /// It is allowed for all pairs of endpoints.
+    Allowed,
+    /// It is denied for some pairs.
+    Denied,
+    /// It depends on something that is not known, such as an address.
+    Unknown,
+}
 
 /// Connections from each of some clients to each of some servers.
 #[derive(Debug, Clone, Copy)]
@@ -67,6 +81,8 @@ struct Hop<'a> {
     ports: Ports,
     /// What policies may see instead, and why the objects cannot tell.
     alternative: Option<(Ports, &'static str)>,
+    /// Set if one end is a domain name.
+    name: Option<unknown_address::Name<'a>>,
 }
 
 impl Via {
@@ -154,11 +170,14 @@ impl Hop<'_> {
     }
 
     fn is_allowed(&self, reach: &Reachability) -> bool {
-        self.possible_ports().all(|ports| reach.allows(self.ends(), ports))
+        self.name.is_none() && self.possible_ports().all(|ports| reach.allows(self.ends(), ports))
     }
 
     /// A denial is certain only if the alternative is denied too.
     fn evaluate(&self, reach: &Reachability) -> Option<Answer> {
+        if let Some(name) = &self.name {
+            return name.evaluate(reach, self.ends(), &self.ports);
+        }
         let check = |ports: &Ports| reach.check(&self.clients, &self.servers, ports.clone());
         let answer = check(&self.ports)?;
         let Some((ports, reason)) = &self.alternative else { return Some(answer) };

@@ -18,7 +18,7 @@ pub fn monitored_policies<'a>(
 
 /// The object ready to be evaluated, if it is a policy.
 pub fn monitored_policy(object: &Resource) -> Option<MonitoredPolicy> {
-    MonitoredPolicy::in_mode(object, object.mode()?)
+    MonitoredPolicy::of(object.as_policy()?)
 }
 
 /// Finds the connections that `objects` would deny if all of them protected, together with the

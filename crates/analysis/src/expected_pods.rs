@@ -11,7 +11,7 @@ use netenf_policy::{
     Direction, Doubt, Endpoint, PodEndpoint, Policies, Policy, Protocol, TransportSet,
 };
 
-use crate::connection::{Call, Route, Via};
+use crate::connection::{Call, Route, Via, lookup};
 use crate::query::{NoRecordedSelectors, QueryContext, trust_domain};
 use crate::reachability::waypoint::{at, behind, passes_waypoints};
 use crate::reachability::{Answer, Reachability};
@@ -89,6 +89,11 @@ impl<'a> ExpectedPods<'a> {
             Direction::Ingress => &self.sides[1],
         };
         let [clients, servers] = &ends.map(|end| self.as_running(end));
+        if direction == Direction::Egress
+            && lookup::refusal(index, reach, [clients, servers], names).is_some()
+        {
+            return Ok(TransportSet::default());
+        }
         let mut allowed = reach.allowed_transports(clients, servers).every_pair;
         // A range is checked at its first port, its first denied one, and those of waypoints.
         let waypoints = servers[0].as_pod().into_iter().flat_map(|pod| index.waypoints(pod));

@@ -11,12 +11,13 @@ use netenf_api::ViolationReason;
 use netenf_learn::classify::{Class, SkipReason, classify};
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer, Reason};
 use netenf_learn::{
-    ClusterLookup as _, Config, Direction, FlowEndpoint, Observation, Reporter, Timestamp, Workload,
+    ClusterLookup as _, Config, Direction, FlowEndpoint, Observation, Provider, Reporter,
+    Timestamp, Workload,
 };
 use netenf_policy::{ExplainedDecision, Protocol};
 
 use crate::monitor;
-use crate::monitor::{ConnectionAttempt, DenyingPolicy, Monitor};
+use crate::monitor::{ConnectionAttempt, DenialCause, DenyingPolicy, Monitor};
 use netenf_objects::index::Index;
 use netenf_proposals::render;
 
@@ -47,10 +48,8 @@ pub struct EvaluatedFlow {
     pub decision: Option<ExplainedDecision>,
     /// The edge that policies are evaluated for.
     edge: Option<ObservedEdge>,
-    /// Whether the flow source reports it as denied.
-    is_denied: bool,
-    /// The policy that the flow source names for the denial.
-    denied_by: Option<Arc<netenf_learn::PolicyRef>>,
+    /// Set if the flow source reports it as denied.
+    denied: Option<DenialCause>,
 }
 
 /// The outcome of an observation.
@@ -103,7 +102,10 @@ impl EvaluatedFlow {
         let flow = from_client(observation, class);
         let mut evaluated = Self::resolve_endpoints(index, &flow);
         evaluated.is_reversed = matches!(flow, Cow::Owned(_));
-        evaluated.is_denied = matches!(class, Class::Denied(_));
+        if let Class::Denied(_) = class {
+            evaluated.denied =
+                Some(DenialCause { by: flow.denied_by.clone(), kind: flow.denial_kind });
+        }
         evaluated.outcome = match (skipped, class) {
             (Some(skip), _) => FlowOutcome::Skipped(skip),
             (None, Class::UnsupportedProtocol) => FlowOutcome::Uncovered(Reason::Protocol),
@@ -119,7 +121,10 @@ impl EvaluatedFlow {
                 | Class::Skip(_),
             ) => expressible::outcome(index, config, &evaluated),
         };
-        if evaluated.outcome == FlowOutcome::Learned && observation.answered == Some(false) {
+        // Goldmane often counts no answer of a connection that works.
+        let is_unanswered =
+            observation.answered == Some(false) && observation.provider != Provider::Goldmane;
+        if evaluated.outcome == FlowOutcome::Learned && is_unanswered {
             evaluated.outcome = FlowOutcome::Uncovered(Reason::Unanswered);
         }
         evaluated
@@ -155,8 +160,7 @@ impl EvaluatedFlow {
             outcome: FlowOutcome::Undecided,
             decision: None,
             edge,
-            is_denied: false,
-            denied_by: flow.denied_by.clone(),
+            denied: None,
         };
         if let Some(service) = &flow.service {
             evaluated.destination.service =
@@ -188,7 +192,7 @@ pub fn evaluate_flows(index: &Index, monitor: &Monitor, all: &mut [EvaluatedFlow
             Some(ConnectionAttempt {
                 edge: evaluated.edge.as_ref()?,
                 direction: evaluated.direction,
-                denied: evaluated.is_denied.then(|| evaluated.denied_by.clone()),
+                denied: evaluated.denied.clone(),
             })
         })
         .collect();
@@ -310,11 +314,10 @@ fn observed_edge(
     (source, destination): (&ObservedEndpoint, &ObservedEndpoint),
     (protocol, port): (Protocol, u16),
 ) -> ObservedEdge {
-    let Peer { kind, namespace, name, .. } = &destination.peer;
-    let workload = kind.clone().zip(namespace.clone()).zip(name.clone());
-    let workload = workload.map(|((kind, namespace), name)| Workload::new(namespace, kind, name));
+    let workload = destination.peer.workload();
+    let client = netenf_learn::client_in_rules(index, flow, &destination.peer);
     ObservedEdge {
-        source: Arc::new(source.clone()),
+        source: Arc::new(client.unwrap_or_else(|| source.clone())),
         destination: Arc::new(destination.clone()),
         protocol,
         port,

@@ -16,7 +16,6 @@ pub mod query;
 pub mod reachability;
 pub mod recorded_traffic;
 pub mod root_policy;
-mod sidecar;
 pub mod suggestion;
 pub mod test_case;
 pub mod violation_list;

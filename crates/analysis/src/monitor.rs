@@ -2,15 +2,17 @@
 
 use std::sync::Arc;
 
-use netenf_api::{Direction, Mode, Provenance, RuleEvidence, WorkloadNetworkPolicySpec};
-use netenf_learn as learn;
+use netenf_api::{
+    Direction, Mode, Provenance, RuleEvidence, WorkloadNetworkPolicy, WorkloadNetworkPolicySpec,
+};
 use netenf_learn::proposal::{Denial, Funnel, LearningResult, ObservedEdge};
+use netenf_learn::{self as learn, ClusterLookup as _};
 use netenf_objects::index::Index;
 use netenf_objects::object::Diagnostic;
 use netenf_policy::{ExplainedDecision, Layer, Peer, Policy, PolicyObject, RuleId};
 use netenf_proposals::backend::Body;
-use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::lifecycle::peer::{address_blocks, is_added_for_network};
+use netenf_proposals::lifecycle::{Resource, ResourceKind};
 use netenf_proposals::native_policy::NativePolicyKind;
 use netenf_proposals::render;
 
@@ -18,14 +20,16 @@ mod comparison;
 mod compiled;
 mod denial_by_others;
 mod endpoint;
+mod in_force;
 mod traffic;
 mod violation;
 
 pub use comparison::{Comparison, DenyingPolicy, compare_with_source, describe_edge};
 pub use compiled::Monitor;
 pub use denial_by_others::denials_by_others;
+use in_force::InForce;
 use traffic::TrafficEvaluator;
-pub use traffic::{EdgeVerdict, SideVerdict};
+pub use traffic::{DenialCause, EdgeVerdict, SideVerdict};
 pub use violation::{merge_violations, record_violations, to_violation, unacknowledged_violations};
 
 /// A `WorkloadNetworkPolicy`, prepared for evaluation.
@@ -41,6 +45,7 @@ pub struct MonitoredPolicy {
     model: Arc<Policy>,
     /// Evidence of rules for addresses that a person added.
     added: Vec<RuleEvidence>,
+    in_force: InForce,
 }
 
 /// Recorded traffic that a monitored policy does not allow.
@@ -58,6 +63,8 @@ pub struct DeniedTraffic {
     pub rule: Option<RuleId>,
     /// If the policy protects: the policies in monitor mode that would allow it if they did too.
     pub allowed_by: Vec<PolicyObject>,
+    /// Whether the enforcer denied it although a rule of the policy allows it.
+    pub is_unexpected: bool,
 }
 
 impl MonitoredPolicy {
@@ -72,6 +79,17 @@ impl MonitoredPolicy {
         Some(Self::of_model(model, spec.mode))
     }
 
+    /// Prepares the rules and the status of a policy.
+    pub fn of(policy: &WorkloadNetworkPolicy) -> Option<Self> {
+        let [namespace, name] = [&policy.metadata.namespace, &policy.metadata.name]
+            .map(|text| text.as_deref().unwrap_or_default());
+        let mut prepared = Self::new(ResourceKind::Policy.as_str(), namespace, name, &policy.spec)?;
+        if prepared.mode == Mode::Protect {
+            prepared.in_force = InForce::of(policy);
+        }
+        Some(prepared.with_evidence(policy.status.as_ref().map_or(&[], |status| &status.rules)))
+    }
+
     /// Prepares the rules and the evidence of a proposal or policy, as if it were in `mode`.
     pub fn in_mode(object: &Resource, mode: Mode) -> Option<Self> {
         Some(Self::of_model(object.translate()?.0, mode).with_evidence(object.evidence()))
@@ -81,7 +99,7 @@ impl MonitoredPolicy {
         let (namespace, name) = model.object.key();
         let (namespace, name) = (namespace.to_owned(), name.to_owned());
         let model = Arc::new(Policy { is_staged: mode == Mode::Monitor, ..model });
-        Self { namespace, name, mode, model, added: Vec::new() }
+        Self { namespace, name, mode, model, added: Vec::new(), in_force: InForce::NotYet }
     }
 
     /// Adds the evidence of its rules, which shows the peers that a person allowed although no flow
@@ -135,7 +153,15 @@ impl MonitoredPolicy {
     fn denied_traffic(&self, direction: Direction, edge: &ObservedEdge) -> DeniedTraffic {
         let policy = (self.namespace.clone(), self.name.clone());
         let (mode, edge) = (self.mode, edge.clone());
-        DeniedTraffic { policy, mode, direction, edge, rule: None, allowed_by: Vec::new() }
+        DeniedTraffic {
+            policy,
+            mode,
+            direction,
+            edge,
+            rule: None,
+            allowed_by: Vec::new(),
+            is_unexpected: false,
+        }
     }
 }
 
@@ -156,8 +182,8 @@ pub struct ConnectionAttempt<'a> {
     pub edge: &'a ObservedEdge,
     /// The side whose verdict is wanted.
     pub direction: learn::Direction,
-    /// Set if the flow source reports it as denied, with the policy that the source names.
-    pub denied: Option<Option<Arc<learn::PolicyRef>>>,
+    /// Set if the flow source reports it as denied.
+    pub denied: Option<DenialCause>,
 }
 
 /// The verdict of all policies on one connection.
@@ -181,7 +207,7 @@ impl Monitor {
             let decision = evaluator.decision(edge, *direction);
             let denied = match denied {
                 None => evaluator.denied(edge),
-                Some(by) => evaluator.reported_denial((Some(*direction), by.as_deref()), edge),
+                Some(cause) => evaluator.reported_denial(Some(*direction), cause, edge),
             };
             ConnectionVerdict { decision, denied }
         });
@@ -208,8 +234,8 @@ impl Monitor {
             all.extend(found);
         }
         for denial in &outcome.denials {
-            let Some(edge) = attempted(denial) else { continue };
-            let found = evaluator.reported_denial((denial.direction, denial.by.as_deref()), &edge);
+            let Some(edge) = attempted(index, denial) else { continue };
+            let found = evaluator.reported_denial(denial.direction, &denial.into(), &edge);
             if !found.is_empty() {
                 move_to_violations(&mut outcome.funnel, &edge);
             }
@@ -245,17 +271,21 @@ fn move_to_violations(funnel: &mut Funnel, edge: &ObservedEdge) {
 
 /// The edge that a denied connection would have had; `None` if its protocol or port is not
 /// reported.
-fn attempted(denial: &Denial) -> Option<ObservedEdge> {
+fn attempted(index: &Index, denial: &Denial) -> Option<ObservedEdge> {
+    let (protocol, port) = (denial.protocol?, denial.port?);
+    let server = denial.destination.peer.workload();
     Some(ObservedEdge {
         source: Arc::new(denial.source.clone()),
         destination: Arc::new(denial.destination.clone()),
-        protocol: denial.protocol?,
-        port: denial.port?,
+        protocol,
+        port,
         count: denial.count,
         observations: denial.observations,
         is_learned: false,
         skipped: Some(learn::classify::SkipReason::Denied),
-        port_names: Vec::new(),
+        port_names: server
+            .map(|server| index.port_names(&server, port, protocol))
+            .unwrap_or_default(),
         first: denial.first,
         last: denial.last,
     })

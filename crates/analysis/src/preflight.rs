@@ -1,5 +1,6 @@
 //! Checks whether a policy is safe to enforce, and shows what it would block.
 
+use netenf_api::Backend;
 use netenf_learn::cluster_lookup::DnsTarget;
 use netenf_objects::Index;
 use netenf_objects::enforcer::Enforcer;
@@ -9,6 +10,7 @@ use netenf_proposals::lifecycle::Resource;
 use crate::monitor::DeniedTraffic;
 use crate::root_policy::Reach;
 
+mod blind_spots;
 mod check_name;
 mod cluster;
 mod dns;
@@ -25,9 +27,10 @@ mod unseen;
 mod window;
 mod workload;
 
+pub use blind_spots::{LiveSource, find_blind_spots};
 pub use check_name::CheckName;
 pub use cluster::ClusterChecks;
-pub use expected::{DeclaredConnection, Host};
+pub use expected::{DeclaredConnection, Host, control_plane_calls};
 pub use outlook::Outlook;
 pub use recorded_time::RecordedTime;
 pub use recorded_workloads::RecordedWorkloads;
@@ -116,6 +119,7 @@ pub fn run_checks(input: &PreflightInput<'_>, requirements: &Requirements) -> Ve
         traffic(input),
         enforcer(input),
     ];
+    items.extend(traffic::unexpected_denials(input.object));
     items.extend(extended::check(input));
     items.extend(unchecked(input));
     items.extend(dns::check(input));
@@ -130,12 +134,18 @@ pub fn run_checks(input: &PreflightInput<'_>, requirements: &Requirements) -> Ve
     items
 }
 
+/// What enforces the object for all of its pods, in a cluster with this `enforcer`.
+pub fn enforcer_of(index: &Index, object: &Resource, enforcer: Enforcer) -> Enforcer {
+    let in_mesh = (object.backend() == Backend::Istio).then(|| object.translate()).flatten();
+    in_mesh.map_or(enforcer, |(policy, _)| index.enforcer_of(&policy, enforcer))
+}
+
 /// Marks the failed checks that the user accepts.
 pub fn accept_failures(items: &mut [Check], requirements: &Requirements) {
     for item in items {
         let is_accepted = requirements.accept.contains(&item.name)
             && CheckName::ACCEPTED_BY_NAME.contains(&item.name);
-        if is_accepted && (item.result == CheckResult::Fail || item.name.only_warns()) {
+        if is_accepted && (item.result == CheckResult::Fail || item.name.warns()) {
             item.result = CheckResult::Accepted;
         }
     }
@@ -167,11 +177,16 @@ fn unchecked(input: &PreflightInput<'_>) -> Option<Check> {
 }
 
 fn enforcer(input: &PreflightInput<'_>) -> Check {
-    let (result, finding) = match input.enforcer {
+    let (result, finding) = match enforcer_of(input.index, input.object, input.enforcer) {
         Enforcer::Present { name } => (CheckResult::Pass, name),
         Enforcer::Absent { why } => {
-            let hint = "run kubectl netenf install --enforce or install a network plugin that enforces policies, \
-                 or accept with --accept enforcer";
+            let fix = match input.object.backend() {
+                Backend::Kubernetes => {
+                    "run kubectl netenf install --enforce or install a network plugin that enforces policies"
+                }
+                Backend::Istio => "add the pods to the mesh",
+            };
+            let hint = format!("{fix}, or accept with --accept enforcer");
             return failure(CheckName::Enforcer, format!("no enforcer: {why}"), hint);
         }
         Enforcer::Unknown if has_no_objects(input) => {

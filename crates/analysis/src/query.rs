@@ -32,13 +32,13 @@ mod cluster_name;
 mod connection;
 mod destination;
 mod identity;
-mod name_resolution;
 mod network_note;
 mod node_firewall;
 mod policies;
-mod unknown_address;
 
-pub use answer::{FamilyVerdicts, Lookup, QueryAnswer, Verdict};
+pub use crate::connection::Verdict;
+pub use crate::connection::lookup::Lookup;
+pub use answer::{FamilyVerdicts, QueryAnswer};
 pub use connection::Query;
 pub use policies::{
     ApplicablePolicies, PolicyScope, applicable_policies, in_scope, without_rules,

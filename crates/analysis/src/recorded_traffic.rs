@@ -1,7 +1,7 @@
 //! The connections that a folder or a cluster has recorded.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
-use netenf_api::PeerRef;
+use netenf_api::{FlowSourceStatus, PeerRef};
 use netenf_learn::label;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_objects::Index;
@@ -9,7 +9,7 @@ use netenf_policy::Selector;
 use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::render;
 
-use crate::preflight::{DeclaredConnection, RecordedTime};
+use crate::preflight::{DeclaredConnection, LiveSource, RecordedTime};
 
 mod evidence;
 
@@ -26,6 +26,8 @@ pub struct RecordedTraffic {
     pub is_complete: bool,
     /// The connections that the cluster's objects declare. Only a preflight reads them.
     pub declared: Vec<DeclaredConnection>,
+    /// The agent's source, for a preflight on a cluster.
+    pub source: Option<LiveSource>,
 }
 
 /// When flows were recorded.
@@ -51,7 +53,22 @@ impl RecordedTraffic {
             None => Coverage::Recordings(RecordedTime::default()),
         };
         let edges = evidence::edges(objects, &index);
-        Self { edges, index, coverage, is_complete: true, declared: Vec::new() }
+        Self { edges, index, coverage, is_complete: true, declared: Vec::new(), source: None }
+    }
+
+    /// Adds the state of the agent's source. A replay has no flows of the present.
+    pub fn set_source(&mut self, status: &FlowSourceStatus, now: jiff::Timestamp) {
+        let counted = match self.coverage {
+            Coverage::AgentUntil(end) => Some(end),
+            Coverage::Recordings(_) => None,
+        };
+        let last = counted.max(status.last_flow.as_ref().map(|time| time.0.as_second()));
+        let unlisted = &status.nodes_without_sockets;
+        let is_listed = status.lists_sockets && unlisted.len() < netenf_api::flow_source::MAX_NODES;
+        self.source = (status.provider != "replay").then(|| LiveSource {
+            silence: last.map(|last| now.as_second() - last),
+            unlisted_nodes: (is_listed || status.provider == "node").then(|| unlisted.clone()),
+        });
     }
 
     /// The time in which flows were recorded for an object.

@@ -120,7 +120,7 @@ pub fn denials_by_others(
 ) -> (Vec<Violation>, Vec<Diagnostic>) {
     let monitor::Comparison { mut attributed, only_reported, only_evaluated } =
         monitor::compare_with_source(index, policies, learned);
-    attributed.extend(monitor::denials_by_others(policies, &learned.denials));
+    attributed.extend(monitor::denials_by_others(index, policies, &learned.denials));
     let differences = [
         (only_reported, "denied, and the policies allow"),
         (only_evaluated, "allowed, and policies of the cluster deny"),
@@ -143,11 +143,12 @@ pub fn deciding_policy(violation: &Violation) -> String {
     parts.into_iter().flatten().flatten().collect::<Vec<_>>().join("/")
 }
 
-/// Sorts by time, the latest first, then by id and policy.
+/// Sorts as the status of a policy does, then by policy.
 fn sort(entries: &mut [ListedViolation<'_>]) {
     entries.sort_by(|left, right| {
-        (right.violation.last_seen.0, &left.violation.id)
-            .cmp(&(left.violation.last_seen.0, &right.violation.id))
+        left.violation
+            .sort_key()
+            .cmp(&right.violation.sort_key())
             .then_with(|| left.policy.object.key().cmp(&right.policy.object.key()))
     });
 }

@@ -19,6 +19,8 @@ words! {
         WouldDeny = "WouldDeny",
         /// On a policy in protect mode: its rules no longer fit the cluster.
         Stale = "Stale",
+        /// On a policy: the enforcer denied connections that its rules allow.
+        Degraded = "Degraded",
     }
 }
 
@@ -76,9 +78,11 @@ words! {
         NothingObserved = "NothingObserved",
         /// A policy denies connections that were observed before it protected.
         DeniesObserved = "DeniesObserved",
+        /// The enforcer denied connections that the policy's rules allow.
+        UnexpectedDenials = "UnexpectedDenials",
         /// The proposal was promoted to a policy.
         Promoted = "Promoted",
-        /// Protect mode had a time limit, and nobody confirmed it.
+        /// Protect mode had a time limit, and nobody confirmed it or it had unexpected denials.
         Reverted = "Reverted",
         /// Connections were learned during the promotion.
         LearnedLate = "LearnedLate",

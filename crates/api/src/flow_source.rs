@@ -1,5 +1,7 @@
 //! The state of the agent's connection to Hubble, Goldmane, the logs of ztunnel or the node agents.
 
+use std::time::Duration;
+
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use kube::CustomResource;
 use schemars::JsonSchema;
@@ -9,6 +11,12 @@ use crate::schema::without_null;
 
 /// The name of the only `FlowSource`, which is in the agent's namespace.
 pub const NAME: &str = "netenf";
+
+/// How old the newest flow may be while flows count as arriving.
+pub const MAX_SILENCE: Duration = Duration::from_mins(5);
+
+/// The most nodes in a list of the status.
+pub const MAX_NODES: usize = 100;
 
 /// Empty: the flags of the agent configure the source.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, CustomResource, JsonSchema)]
@@ -80,6 +88,10 @@ pub struct FlowSourceStatus {
     pub unreadable_sample: String,
     /// The first 100 nodes whose flows are missing.
     pub unavailable_nodes: Vec<String>,
+    /// Whether node agents list the open connections of pods, beside the provider.
+    pub lists_sockets: bool,
+    /// The first 100 nodes whose list is missing or incomplete. The log of their agent says why.
+    pub nodes_without_sockets: Vec<String>,
     /// Flows that passed only because a policy is in audit mode (Cilium), staged (Calico) or a dry
     /// run (Istio), for the first 100 such policies.
     pub audited: Vec<AuditedPolicy>,

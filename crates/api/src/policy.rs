@@ -2,18 +2,22 @@
 
 use k8s_openapi::api::networking::v1::NetworkPolicySpec;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, LabelSelector, MicroTime, Time};
+use k8s_openapi::jiff::SignedDuration;
 use kube::CustomResource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::backend::{self, Backend, Mode};
-use crate::condition::ConditionReason;
+use crate::condition::{ConditionReason, ConditionType};
 use crate::evidence::{Gap, RuleEvidence, UncoveredPeer};
 use crate::extended::ExtendedRule;
 use crate::istio::IstioPolicySpec;
 use crate::reference::{Direction, TargetRef};
 use crate::schema::{atomic_selectors, without_null};
 use crate::violation::{AcknowledgedViolation, Violation};
+
+/// How long an enforcer may take to apply a changed policy.
+const ENFORCER_DELAY: SignedDuration = SignedDuration::from_secs(5);
 
 /// The allowed connections of a workload, and what happens to all others.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, CustomResource, JsonSchema)]
@@ -161,6 +165,22 @@ pub struct WorkloadNetworkPolicyStatus {
 }
 
 impl WorkloadNetworkPolicy {
+    /// The time from which the enforcer has this very spec; `None` until the agent has written it.
+    pub fn in_force_since(&self) -> Option<Time> {
+        let mut conditions = self.status.as_ref()?.conditions.iter();
+        let enforced =
+            conditions.find(|condition| condition.type_ == ConditionType::Enforced.as_str())?;
+        let is_written = matches!(
+            enforced.reason.parse(),
+            Ok(ConditionReason::Protecting
+                | ConditionReason::EnforcerUnknown
+                | ConditionReason::NoEnforcer)
+        );
+        let since = enforced.last_transition_time.0.checked_add(ENFORCER_DELAY).ok()?;
+        (is_written && enforced.observed_generation == self.metadata.generation)
+            .then_some(Time(since))
+    }
+
     /// Whether its status says that nodes have yet to put it in force.
     pub fn waits_for_nodes(&self) -> bool {
         let mut conditions = self.status.iter().flat_map(|status| &status.conditions);

@@ -24,8 +24,9 @@ words! {
         NoRule = "NoRule",
         /// Another policy denies it.
         DeniedByPolicy = "DeniedByPolicy",
-        /// The source reported a denial without a reason.
-        Unknown = "Unknown",
+        /// The enforcer denied it, although a rule of the policy allows it.
+        // Released programs refuse an object with a word that they do not know.
+        Unexpected = "Unknown",
     }
 }
 
@@ -119,4 +120,16 @@ pub struct AcknowledgedViolation {
     /// The earlier mode of the policy, if the mode was changed after the acknowledgement.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub previous_mode: Option<Mode>,
+}
+
+impl Violation {
+    /// Whether the enforcer denied what a rule allows.
+    pub fn is_unexpected(&self) -> bool {
+        self.reason == ViolationReason::Unexpected
+    }
+
+    /// Its place in lists: unexpected denials first, then the latest.
+    pub fn sort_key(&self) -> impl Ord {
+        (!self.is_unexpected(), std::cmp::Reverse(self.last_seen.0), &self.id)
+    }
 }

@@ -2,6 +2,7 @@
 
 mod flow_stream;
 mod leader;
+mod prerequisites;
 mod rollout;
 mod seen_flows;
 mod service;

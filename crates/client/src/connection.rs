@@ -138,7 +138,7 @@ impl Connection {
     }
 
     /// The time of the latest answer by the API server's clock. The user's clock may be wrong.
-    pub(crate) fn server_time(&self) -> jiff::Timestamp {
+    pub fn server_time(&self) -> jiff::Timestamp {
         self.0.transport.server_time().unwrap_or_else(jiff::Timestamp::now)
     }
 

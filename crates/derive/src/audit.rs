@@ -33,6 +33,8 @@ pub struct Audit<'a> {
     pub undeclared: Vec<Undeclared>,
     /// Declared connections whose peer or verdict is unknown.
     pub unchecked: Vec<&'a Edge>,
+    /// Whether one of these is to a domain name, and only listed networks are allowed.
+    pub may_block_name: bool,
 }
 
 /// Connections that are allowed and not declared. What a wider source may do is not repeated for
@@ -60,7 +62,9 @@ pub trait Verdicts: Sized {
         ends: [&Endpoint; 2],
         (_wanted, _names): (&TransportSet, &[String]),
     ) -> Option<TransportSet> {
-        Some(self.allowed(direction, ends))
+        let by_address =
+            ends.map(|end| if let Endpoint::DomainName(_) = end { OUTSIDE } else { end.clone() });
+        Some(self.allowed(direction, ends).union(&self.allowed(direction, by_address.each_ref())))
     }
 
     /// The same verdicts for the connections to `server`, which may be faster.
@@ -87,7 +91,10 @@ pub fn audit<'a>(derivation: &'a Derivation<'a>, policies: &impl Verdicts) -> Au
     let mut audit = Audit::default();
     for edge in derivation.edges.iter().filter(|edge| derivation.is_accepted(edge)) {
         match denials(derivation, policies, edge) {
-            None => audit.unchecked.push(edge),
+            None => {
+                audit.may_block_name |= needs_listed_address(derivation, policies, edge);
+                audit.unchecked.push(edge);
+            }
             Some(directions) if directions.is_empty() => {}
             Some(directions) => audit.blocked.push((edge, directions)),
         }
@@ -144,16 +151,17 @@ pub fn denials(
         let mut pairs =
             sources.iter().flat_map(|source| servers.iter().map(move |server| (source, server)));
         pairs.any(|(source, server)| {
-            let Some(mut allowed) =
-                policies.allowed_by_service(direction, [source, server], (&wanted, &names))
+            let [client, target] = [(&edge.source, source), (&edge.destination, server)]
+                .map(|(end, endpoint)| by_entity(end).unwrap_or_else(|| endpoint.clone()));
+            let is_name = matches!(target, Endpoint::DomainName(_));
+            let ends = [source, if is_name { &target } else { server }];
+            let Some(mut allowed) = policies.allowed_by_service(direction, ends, (&wanted, &names))
             else {
                 is_unknown.set(true);
                 return false;
             };
-            // Cilium knows the API server and names as such, whatever their addresses are.
-            let [client, target] = [(&edge.source, source), (&edge.destination, server)]
-                .map(|(end, endpoint)| by_entity(end).unwrap_or_else(|| endpoint.clone()));
-            if (&client, &target) != (source, server) {
+            // Cilium knows the API server as such, whatever its addresses are.
+            if [&client, &target] != ends {
                 allowed = allowed.union(&policies.allowed(direction, [&client, &target]));
             }
             let has = |port| !has_ports(&to_set(port).difference(&allowed));
@@ -174,6 +182,22 @@ pub fn denials(
         ends.into_iter().filter(|(_, direction, own)| !is_group(own) && is_denied(*direction));
     let denied: Vec<Direction> = denied.map(|(direction, ..)| direction).collect();
     (!denied.is_empty() || !is_unknown.get()).then_some(denied)
+}
+
+/// Whether the edge is to a domain name, and its client may not reach an arbitrary public address.
+fn needs_listed_address(
+    derivation: &Derivation<'_>,
+    policies: &impl Verdicts,
+    edge: &Edge,
+) -> bool {
+    let is_denied =
+        |client: &Endpoint| {
+            has_ports(&to_set(edge.port).difference(
+                &policies.allowed(netenf_policy::Direction::Egress, [client, &OUTSIDE]),
+            ))
+        };
+    matches!(edge.destination, EdgeEnd::DomainName(_))
+        && endpoints(derivation, &edge.source).iter().flatten().any(is_denied)
 }
 
 /// The pods of a workload as the policy engine sees them.

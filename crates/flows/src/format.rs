@@ -51,6 +51,11 @@ pub struct Format {
 pub trait Decode: fmt::Debug + Send {
     /// Decodes one JSON text. `None` is a text that the source writes but that holds no flow.
     fn decode(&mut self, line: &[u8]) -> Result<Option<Record>, DecodeError>;
+
+    /// Whether the last entry continues on lines that cannot be decoded, and that are no errors.
+    fn expects_continuation(&self) -> bool {
+        false
+    }
 }
 
 // === impl Format ===

@@ -311,6 +311,13 @@ impl Replay {
         if let Some(lines) = current.reader.detect_wrapper(text) {
             return Ok(self.replace_line(lines));
         }
+        if current
+            .format
+            .is_some_and(|format| decoder(&mut self.decoders, format).expects_continuation())
+        {
+            self.summary.ignored += 1;
+            return Ok(Step::Skipped);
+        }
         match error {
             DecodeError::WrongFormat { .. } | DecodeError::UnknownFormat { .. } => {
                 self.count_bad(error.to_string())

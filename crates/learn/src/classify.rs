@@ -101,6 +101,8 @@ pub fn classify(observation: &Observation) -> Class {
     match observation.event {
         Event::Socket => return Class::Skip(SkipReason::Socket),
         Event::PolicyLog => return Class::Skip(SkipReason::PolicyLog),
+        // Only then its end has the same key, so that a rejection cancels it.
+        Event::Opened if observation.reply == Some(false) => return classify_passed(observation),
         Event::Opened => return Class::Skip(SkipReason::Opened),
         Event::Packet
         | Event::PolicyVerdict
@@ -164,7 +166,7 @@ fn classify_passed(observation: &Observation) -> Class {
     }
     match (observation.event, observation.reply) {
         (Event::Response, _) => Class::Answer(protocol),
-        (Event::Connection, _) => Class::Open(protocol),
+        (Event::Connection | Event::Opened, _) => Class::Open(protocol),
         (_, reply) => match observation.transport {
             Transport::Tcp(flags) if flags != TcpFlags::NONE => classify_tcp_flags(flags, reply),
             _ if reply == Some(true) => Class::Answer(protocol),

@@ -56,6 +56,11 @@ pub trait ClusterLookup {
         None
     }
 
+    /// Whether the address is in a range from which pods and the routers of nodes get theirs.
+    fn is_in_pod_network(&self, _address: IpAddr) -> bool {
+        false
+    }
+
     /// The namespace of Linkerd's control plane, if the workload's pods have its proxy.
     fn linkerd_namespace(&self, _workload: &Workload) -> Option<Arc<str>> {
         None
@@ -256,6 +261,7 @@ forward_queries! {
     label_rules() -> LabelRules;
     left_out_labels(workload: &Workload) -> Keys;
     exposing_service(workload: &Workload, port: u16, protocol: Protocol) -> Option<String>;
+    is_in_pod_network(address: IpAddr) -> bool;
     linkerd_namespace(workload: &Workload) -> Option<Arc<str>>;
     address_owner(address: IpAddr, time: Option<Timestamp>) -> Option<AddressOwner>;
     is_address_reused(address: IpAddr) -> bool;

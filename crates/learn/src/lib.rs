@@ -65,10 +65,12 @@ pub use identity::{DeletedWorkload, Identity, SelectorOrigin, Workload, Workload
 pub use learner::{Learner, Sizes, Snapshot};
 pub use mesh::{AMBIENT_TUNNEL_NOTE, AMBIENT_TUNNEL_PORT};
 pub use observation::{
-    Direction, DnsAnswer, DropReason, Entities, Event, FlowEndpoint, Icmp, Interruption,
-    LostEvents, Network, NodeState, NodeStatus, Observation, PodName, PolicyRef, Provider,
-    ReportedIdentity, Reporter, ServiceRef, TcpFlags, Transport, Verdict, WorkloadName,
+    DenialKind, Direction, DnsAnswer, DropReason, Entities, Event, FlowEndpoint, Icmp,
+    Interruption, LostEvents, Network, NodeState, NodeStatus, Observation, PodName, PolicyRef,
+    Provider, ReportedIdentity, Reporter, ServiceRef, TcpFlags, Transport, Verdict, WorkloadName,
 };
-pub use proposal_builder::{Proposals, Traffic, TrafficState, describe_endpoint, resolve_endpoint};
+pub use proposal_builder::{
+    Proposals, Traffic, TrafficState, client_in_rules, describe_endpoint, resolve_endpoint,
+};
 pub use resolve::is_own_node_address;
 pub use time::Timestamp;

@@ -18,6 +18,9 @@ pub const AMBIENT_PROBES: [IpAddr; 2] = [
 pub const AMBIENT_TUNNEL_NOTE: &str = "Istio ambient: the connection arrives through a tunnel, which leads to every port of the pod; \
      limit ports with an AuthorizationPolicy";
 
+/// The note on calls from the mesh to a server for which no policy of the mesh is enforced.
+pub const SERVER_OUTSIDE_NOTE: &str = "no mesh identity: this server is outside the mesh";
+
 /// The label that Linkerd adds to pods with its proxy: the namespace of the control plane.
 const LINKERD_LABEL: &str = "linkerd.io/control-plane-ns";
 

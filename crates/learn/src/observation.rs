@@ -67,6 +67,8 @@ pub struct Observation {
     pub reporter: Option<Reporter>,
     /// The policy that denied it, if the source names one.
     pub denied_by: Option<Arc<PolicyRef>>,
+    /// How it was denied, if the source reports more than [`Self::denied_by`] shows.
+    pub denial_kind: Option<DenialKind>,
     /// The service that the client addressed, if the source reports it.
     pub service: Option<Arc<ServiceRef>>,
     /// What the client called, if the destination is from after the translation of that address.
@@ -172,7 +174,7 @@ pub enum Event {
     Socket,
     /// One or more whole connections, opened by the source endpoint.
     Connection,
-    /// A connection was opened and is still open. Its end is reported too.
+    /// A connection was opened and is still open.
     Opened,
     /// A policy's decision about a connection that is reported elsewhere; not a flow.
     PolicyLog,
@@ -230,6 +232,15 @@ pub enum DropReason {
     Policy,
     /// Another reason, as the source spells it.
     Other(Arc<str>),
+}
+
+/// How policies deny a connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub enum DenialKind {
+    /// A rule denies it.
+    Rule,
+    /// Policies of the tier of NetworkPolicies select the pod, and none allows it.
+    Isolation,
 }
 
 /// The side of a connection that reported it.
@@ -308,6 +319,7 @@ impl Observation {
             direction: None,
             reporter: None,
             denied_by: None,
+            denial_kind: None,
             service: None,
             service_address: None,
             idle_since: None,
@@ -323,6 +335,11 @@ impl Observation {
         let is_unnamed =
             |endpoint: &FlowEndpoint| *endpoint.identity == ReportedIdentity::default();
         self.provider == Provider::Node && is_unnamed(&self.source) && is_unnamed(&self.destination)
+    }
+
+    /// Whether it is from a list of open sockets. Each list repeats them, and flows may do so too.
+    pub(crate) fn is_listed_socket(&self) -> bool {
+        self.event == Event::Opened && self.answered.is_some()
     }
 
     /// The time at which the addresses belonged to the endpoints.

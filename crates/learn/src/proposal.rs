@@ -10,7 +10,7 @@ use netenf_policy::{ExtendedTarget, Labels, Protocol, Selector};
 use crate::classify::SkipReason;
 use crate::config::Capabilities;
 use crate::identity::{Workload, WorkloadSelector};
-use crate::observation::{Direction, NodeState, PolicyRef};
+use crate::observation::{DenialKind, Direction, NodeState, PolicyRef};
 use crate::time::Timestamp;
 use crate::wording::list_some;
 
@@ -296,6 +296,8 @@ pub struct Denial {
     pub port: Option<u16>,
     /// The policy that denied it, if the source names one.
     pub by: Option<Arc<PolicyRef>>,
+    /// How it was denied, if the source reports it.
+    pub kind: Option<DenialKind>,
     /// Number of connections.
     pub count: u64,
     /// Number of observations. They count as skipped.
@@ -359,6 +361,15 @@ pub fn summarize_workloads(workloads: &[Workload]) -> String {
         workloads.iter().map(|workload| format!("{}/{}", workload.kind, workload.name)),
         SHOWN,
     )
+}
+
+// === impl Peer ===
+
+impl Peer {
+    /// The workload of its kind, namespace and name; `None` if one of them is missing.
+    pub fn workload(&self) -> Option<Workload> {
+        Some(Workload::new(self.namespace.clone()?, self.kind.clone()?, self.name.clone()?))
+    }
 }
 
 // === impl Reason ===

@@ -34,7 +34,7 @@ mod small_map;
 mod traffic;
 mod unassigned;
 
-pub use traffic::{Traffic, TrafficState, describe_endpoint, resolve_endpoint};
+pub use traffic::{Traffic, TrafficState, client_in_rules, describe_endpoint, resolve_endpoint};
 
 use assignment::{Assigner, Assignments, Subject};
 use draft::{Draft, UncoveredKey};

@@ -17,6 +17,7 @@ use crate::name::{is_label, is_namespace_name, is_object_name};
 use crate::observation::{Entities, FlowEndpoint, Network, PodName, ReportedIdentity};
 use crate::time::Timestamp;
 
+pub(crate) mod hidden_client;
 mod owner;
 mod reported;
 

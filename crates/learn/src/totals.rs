@@ -9,7 +9,7 @@ use netenf_policy::{Labels, Protocol};
 
 use crate::classify::SkipReason;
 use crate::identity::{DeletedWorkload, Identity};
-use crate::observation::{Direction, PolicyRef, ServiceRef};
+use crate::observation::{DenialKind, Direction, PolicyRef, ServiceRef};
 use crate::time::Timestamp;
 
 mod connection;
@@ -45,6 +45,8 @@ pub(crate) struct IdentityRecord {
     pub(crate) nodes: BTreeSet<Arc<str>>,
     /// Whether its address was reported as a node's own address.
     pub(crate) is_node_address: bool,
+    /// Whether clients outside the cluster have arrived with its address.
+    pub(crate) hides_clients: bool,
     /// Whether ztunnel reported it.
     pub(crate) is_reported_by_ztunnel: bool,
 }
@@ -73,6 +75,8 @@ pub(crate) struct EdgeTotals {
     pub(crate) connections: u64,
     /// The nodes that reported attempts.
     pub(crate) reporting_nodes: ReportingNodes,
+    /// Whether a source that misses some answers has reported none.
+    pub(crate) may_lack_answer: bool,
     /// The services that clients addressed: the smallest ones, sorted.
     pub(crate) services: Box<[Arc<ServiceRef>]>,
     /// The smallest observed pair of pod names.
@@ -106,6 +110,7 @@ pub(crate) struct DenialKey {
     pub(crate) edge: (u32, u32, Option<u16>, Option<Protocol>),
     pub(crate) direction: Option<Direction>,
     pub(crate) by: Option<Arc<PolicyRef>>,
+    pub(crate) kind: Option<DenialKind>,
 }
 
 /// What observations add up to for one denial.

@@ -1,7 +1,8 @@
 //! Observes the connections of a Linux node, and enforces policies on them.
 //!
 //! The [`Observer`] reads what the kernel's connection tracking announces, and changes no rule and
-//! no setting. Only the [`enforcer`] adds rules.
+//! no setting. Only the [`enforcer`] adds rules. Beside another source of flows, the
+//! [`SocketLister`] runs instead of both.
 //!
 //! ```text
 //! conntrack events and table ──► tracker ──► Window of edges ──► Outbox ──► controller or file
@@ -24,6 +25,7 @@ mod problem;
 mod receive_buffer;
 mod report;
 mod socket_filter;
+mod sockets;
 mod tracker;
 mod window;
 
@@ -31,3 +33,4 @@ pub use dns::configured_resolvers;
 pub use observer::{Config, Observer};
 pub use outbox::Outbox;
 pub use problem::Problem;
+pub use sockets::SocketLister;

@@ -54,8 +54,11 @@ impl Outbox {
 
     /// Waits until all reports are acknowledged.
     pub async fn wait_until_empty(&self) {
-        let is_empty = |queue: &Queue| queue.sent.is_empty() && queue.waiting.is_empty();
-        drop(self.queue.subscribe().wait_for(is_empty).await);
+        drop(self.queue.subscribe().wait_for(Queue::is_empty).await);
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.queue.borrow().is_empty()
     }
 
     pub(crate) fn push(&self, window: Window) {
@@ -106,6 +109,10 @@ impl ReportQueue for Outbox {
 // === impl Queue ===
 
 impl Queue {
+    fn is_empty(&self) -> bool {
+        self.sent.is_empty() && self.waiting.is_empty()
+    }
+
     fn push(&mut self, window: Window) {
         self.waiting.push_back(window);
         if self.waiting.len() > MAX_WINDOWS || count_edges(&self.waiting) > self.max_edges {

@@ -123,6 +123,22 @@ fn from_plugins(detected: impl Iterator<Item = DetectedPlugin>, backend: Backend
 
 /// Detects a network plugin or mesh by its `DaemonSet`.
 pub(crate) fn detect_in_daemon_set(set: &DaemonSet) -> Option<DetectedPlugin> {
+    match detect_in_template(set)? {
+        DetectedPlugin::Enforces(_) if runs_nowhere(set) => Some(DetectedPlugin::NotEnforcing(
+            "the DaemonSet of the network plugin runs on no node",
+        )),
+        detected => Some(detected),
+    }
+}
+
+/// Whether its controller has found no node for it.
+pub fn runs_nowhere(set: &DaemonSet) -> bool {
+    set.status.as_ref().is_some_and(|status| {
+        status.observed_generation.is_some() && status.desired_number_scheduled == 0
+    })
+}
+
+fn detect_in_template(set: &DaemonSet) -> Option<DetectedPlugin> {
     let name = set.metadata.name.as_deref()?;
     let pod = set.spec.as_ref()?.template.spec.as_ref()?;
     if name == "ztunnel" {

@@ -43,10 +43,12 @@ mod extended_rules;
 mod hidden_client;
 mod istio;
 mod languages;
+mod mesh_coverage;
 mod namespace_contents;
 mod native_policy;
 mod node;
 mod pod;
+mod pod_age;
 mod pod_traits;
 mod policy;
 mod probe;
@@ -54,6 +56,7 @@ mod route;
 mod service;
 mod service_endpoint;
 mod small_set;
+mod socket;
 mod workload;
 
 pub use apply::ObjectNames;
@@ -172,6 +175,8 @@ struct Pod {
     account: Arc<str>,
     /// When the kubelet accepted it, shortly before it got its addresses.
     start: Option<Timestamp>,
+    /// When one of its containers last started.
+    container_start: Option<Timestamp>,
     /// How Istio has added it to the mesh, if it has.
     mesh: Option<netenf_policy::MeshMode>,
     /// When it released them.

@@ -25,4 +25,4 @@ pub use index::{EngineFeed, Index, ObjectNames};
 pub use netenf_policy::ExtendedSupport;
 pub use netenf_policy::NAMESPACE_NAME;
 pub use object::{Diagnostic, Object};
-pub use plugin::{Language, Plugin};
+pub use plugin::{Language, OpenConnections, Plugin};

@@ -24,6 +24,8 @@ pub struct Plugin {
     /// Whether policies apply when a Service sends a pod's connection back to that pod; `None` if
     /// that was not measured.
     pub restricts_hairpin: Option<bool>,
+    /// What its own source of flows reports of idle connections; `None` if it has no source.
+    pub open_connections: Option<OpenConnections>,
     /// How it deviates from Kubernetes' rules.
     pub compat: Compat,
     /// The names of its `DaemonSets`.
@@ -37,6 +39,15 @@ pub enum Language {
     NetworkPolicy,
     /// `CiliumNetworkPolicy`: also entities and domain names, and a status.
     Cilium,
+}
+
+/// Which connections a source of flows reports although they were opened before netenf listened.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OpenConnections {
+    /// None that is idle.
+    Unreported,
+    /// Those that are younger than the plugin's pod on their node.
+    SincePluginStart,
 }
 
 const NO_DEVIATION: Compat = Compat { service_ports: false, node_probes: false };
@@ -94,6 +105,7 @@ impl Plugin {
 
     pub(crate) const CALICO: Self = Self {
         restricts_hairpin: Some(true),
+        open_connections: Some(OpenConnections::SincePluginStart),
         ..Self::standard("calico", "Calico", &["calico-node"])
     };
 
@@ -101,6 +113,7 @@ impl Plugin {
         language: Language::Cilium,
         has_sctp: false,
         blocks_match_nodes: false,
+        open_connections: Some(OpenConnections::Unreported),
         restricts_hairpin: Some(false),
         ..Self::standard("cilium", "Cilium", &["cilium"])
     };
@@ -159,6 +172,7 @@ impl Plugin {
             has_sctp: true,
             blocks_match_nodes: true,
             restricts_hairpin: None,
+            open_connections: None,
             compat: NO_DEVIATION,
             daemon_sets,
         }

@@ -65,11 +65,6 @@ pub(crate) enum Verdict {
     Unknown,
 }
 
-/// The workload of a recorded peer.
-pub(crate) fn workload_of(peer: &Peer) -> Option<Workload> {
-    Some(Workload::new(peer.namespace.clone()?, peer.kind.clone()?, peer.name.clone()?))
-}
-
 impl<'a> Cluster<'a> {
     pub(crate) fn new(input: &'a Input<'a>) -> Self {
         let index = input.context.index;
@@ -119,7 +114,7 @@ impl<'a> Cluster<'a> {
 
     /// The workload at an end of an edge, if it is known.
     pub(crate) fn member(&self, peer: &Peer) -> Option<&Member<'a>> {
-        Some(&self.members[self.position(&workload_of(peer)?)?])
+        Some(&self.members[self.position(&peer.workload()?)?])
     }
 
     /// The workloads of a namespace.
@@ -321,7 +316,7 @@ fn members<'a>(input: &'a Input<'a>, engine: &Engine) -> Vec<Member<'a>> {
         add(workload, true, &|| pod(operand.clone()));
     }
     for end in input.edges.iter().flat_map(|edge| [&edge.source, &edge.destination]) {
-        if let Some((workload, labels)) = workload_of(&end.peer).zip(end.labels.as_ref()) {
+        if let Some((workload, labels)) = end.peer.workload().zip(end.labels.as_ref()) {
             add(&workload, false, &|| {
                 let (labels, identity) = (labels.clone(), end.peer.identity.clone());
                 pod(PodEndpoint { labels, identity, ..index.pod_in(&workload.namespace) })

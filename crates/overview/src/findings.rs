@@ -13,11 +13,13 @@ use crate::traffic::Traffic;
 mod egress;
 mod enforcement;
 mod identities;
+mod lookups;
 mod one_sided;
 mod proxies;
 mod selectors;
 mod service_port;
 mod shadowed;
+mod unexpected_denials;
 mod usage;
 
 /// Collects the findings.
@@ -37,6 +39,7 @@ pub(crate) fn find<'a>(
 ) -> (Vec<Finding>, Vec<String>) {
     let (findings, notes, explained) = Default::default();
     let mut audit = Audit { cluster, traffic, findings, notes, explained };
+    unexpected_denials::check(&mut audit);
     enforcement::check(&mut audit);
     selectors::check(&mut audit);
     identities::check(&mut audit);
@@ -44,6 +47,7 @@ pub(crate) fn find<'a>(
     shadowed::check(&mut audit);
     one_sided::check(&mut audit);
     egress::check(&mut audit);
+    lookups::check(&mut audit);
     usage::check(&mut audit);
     audit.check_annotations();
     let Audit { mut findings, notes, .. } = audit;
@@ -56,7 +60,7 @@ fn order(finding: &Finding) -> impl Ord {
     let Finding { severity, object, rule, check, message, .. } = finding;
     // By their length, the paths of one list are in the order of their indexes.
     let rule = rule.as_deref().map(|path| (path.split('[').next(), path.len(), path));
-    (Reverse(*severity), object, rule, *check, message)
+    (Reverse(*severity), *check != Check::UnexpectedDenial, object, rule, *check, message)
 }
 
 impl<'a> Audit<'a> {

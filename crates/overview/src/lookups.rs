@@ -8,7 +8,7 @@ use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
 use netenf_policy::dns::DomainName;
 use netenf_policy::{Direction, ExplainedDecision, Protocol};
 
-use crate::cluster::{Cluster, Compiled, Member, workload_of};
+use crate::cluster::{Cluster, Compiled, Member};
 use crate::dns::{Dns, is_cluster_lookup, uses_cluster_dns};
 use crate::rule::DNS_PORTS;
 use crate::traffic::DeclaredEdge;
@@ -42,7 +42,7 @@ pub(crate) fn declared_lookups(
     declared: &[DeclaredEdge],
 ) -> Vec<Lookup> {
     let input = cluster.input;
-    let client_of = |edge: &ObservedEdge| cluster.position(&workload_of(&edge.source.peer)?);
+    let client_of = |edge: &ObservedEdge| cluster.position(&edge.source.peer.workload()?);
     let recorded = input.edges.iter().filter(|edge| DNS_PORTS.contains(&edge.port));
     // A query to a server outside does not replace the lookups of a pod that uses the cluster's DNS.
     let recorded = recorded.filter_map(|edge| {
@@ -110,7 +110,7 @@ pub(crate) fn unlisted_names(
     let server = &edge.destination.peer;
     let needed = match (server.namespace.as_deref(), host) {
         (None, _) => server.names.iter().map(ToString::to_string).collect(),
-        (Some(_), Host::Address) => Vec::new(),
+        (Some(_), Host::Address | Host::ControlPlane) => Vec::new(),
         (Some(_), Host::Names(names)) => {
             names.iter().map(|name| qualified(cluster, name, &client.id.namespace)).collect()
         }

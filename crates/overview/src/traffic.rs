@@ -16,14 +16,14 @@ use netenf_objects::time::observation_time;
 use netenf_policy::{MeshMode, Protocol, Rule};
 use netenf_proposals::render;
 
-use crate::cluster::{Cluster, workload_of};
+use crate::cluster::Cluster;
 use crate::report::Window;
 use crate::rule::WrittenRule;
 
 mod call;
 pub(crate) mod unknown_address;
 
-pub(crate) use call::Way;
+pub(crate) use call::{Way, refused_lookup};
 
 /// Addresses for the domain names that objects declare; no real server has one (RFC 2544).
 const STAND_IN_ADDRESSES: Ipv4Addr = Ipv4Addr::new(198, 18, 0, 0);
@@ -46,6 +46,8 @@ pub(crate) struct Link<'a> {
     pub(crate) way: Option<Box<Way>>,
     /// The object and the field that declare it, if this is not a record of traffic.
     pub(crate) declared_by: Option<&'a str>,
+    /// What the client of a declared connection calls the server.
+    pub(crate) host: Option<&'a Host>,
     /// Its violations, each with the namespace of our policy if it is still open.
     pub(crate) violations: Vec<(&'a Violation, Option<&'a str>)>,
 }
@@ -80,13 +82,14 @@ impl<'a> Traffic<'a> {
             for rule in &verdict.matching {
                 by_rule.entry(*rule).or_default().push(position);
             }
-            let member = |end: &ObservedEndpoint| cluster.position(&workload_of(&end.peer)?);
+            let member = |end: &ObservedEndpoint| cluster.position(&end.peer.workload()?);
             links.push(Link {
                 members: [member(&edge.source), member(&edge.destination)],
                 edge,
                 verdict,
                 way,
                 declared_by: declarations[position].map(|declared| declared.place.as_str()),
+                host: declarations[position].map(|declared| &declared.host),
                 violations: violations.remove(&position).unwrap_or_default(),
             });
         }
@@ -119,6 +122,11 @@ impl<'a> Traffic<'a> {
 }
 
 impl Link<'_> {
+    /// Says that the client cannot look up the declared name of the server.
+    pub(crate) fn refused_lookup(&self, cluster: &Cluster<'_>) -> Option<String> {
+        refused_lookup(cluster, &self.edge, self.host?)
+    }
+
     pub(crate) fn is_seen(&self) -> bool {
         self.declared_by.is_none()
     }
@@ -128,7 +136,7 @@ impl Link<'_> {
 pub(crate) fn verdicts<'c>(
     cluster: &'c Cluster<'_>,
     edges: &[(&ObservedEdge, Option<&Host>)],
-) -> impl Iterator<Item = (EdgeVerdict<'c>, Option<Box<Way>>)> + use<'c> {
+) -> Vec<(EdgeVerdict<'c>, Option<Box<Way>>)> {
     let (mut calls, mut others) = (HashMap::default(), Vec::new());
     for (position, &(edge, host)) in edges.iter().enumerate() {
         match host.and_then(|host| call::evaluate(cluster, edge, host)) {
@@ -137,8 +145,18 @@ pub(crate) fn verdicts<'c>(
         }
     }
     let mut others = cluster.monitor.verdicts(cluster.index, &others).into_iter();
-    (0..edges.len())
-        .map_while(move |position| calls.remove(&position).or_else(|| Some((others.next()?, None))))
+    let verdicts = edges.iter().enumerate().map_while(|(position, &(edge, host))| {
+        calls.remove(&position).or_else(|| {
+            let mut verdict = others.next()?;
+            if host.is_some() && !verdict.is_denied() {
+                verdict.doubt = call::doubt_about_name(cluster, edge);
+            } else if verdict.doubt.is_some() {
+                verdict = call::in_mesh(cluster, edge).unwrap_or(verdict);
+            }
+            Some((verdict, None))
+        })
+    });
+    verdicts.collect()
 }
 
 /// The declared connections whose ends are known.

@@ -16,7 +16,9 @@ use crate::dns::Dns;
 use crate::input::Input;
 use crate::lookups::{Lookup, LookupVerdict, declared_lookups, unlisted_names};
 use crate::rule;
-use crate::traffic::{DeclaredEdge, edges_with_known_client, is_known, unknown_address, verdicts};
+use crate::traffic::{
+    DeclaredEdge, edges_with_known_client, is_known, refused_lookup, unknown_address, verdicts,
+};
 
 /// Why the policies in force do not allow a connection.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -113,9 +115,10 @@ fn recorded(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> Vec<Outcome> {
     let hosts: HashMap<_, _> = hosts.collect();
     let host = |edge| keys(edge).find_map(|key| hosts.get(&key).copied()).unwrap_or(&Host::Unknown);
     let edges: Vec<_> = input.edges.iter().map(|edge| (edge, host(edge))).collect();
-    let verdicts = cluster.monitor.verdicts(cluster.index, &Vec::from_iter(input.edges));
+    let verdicts =
+        verdicts(cluster, &input.edges.iter().map(|edge| (edge, None)).collect::<Vec<_>>());
     let judged = outcomes(cluster, &edges).zip(verdicts);
-    judged.map(|(outcome, verdict)| Outcome { denial: denial(&verdict), ..outcome }).collect()
+    judged.map(|(outcome, (verdict, _))| Outcome { denial: denial(&verdict), ..outcome }).collect()
 }
 
 fn declared(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> BTreeMap<usize, Declared> {
@@ -143,11 +146,18 @@ fn declared(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> BTreeMap<usize,
             denial.reason += &format!("; {detour}");
         }
         let denying = verdict.denials().find(|(_, side)| !side.is_staged);
+        let doubtful = verdict.egress.as_ref().filter(|_| verdict.doubt.is_some());
+        let denying = denying.or(doubtful.map(|side| (Direction::Egress, side)));
         let candidates = denying.map(|side| unknown_address::candidates(cluster, edge, side));
         outcome.candidates = candidates.into_iter().flatten().cloned().collect();
         if !outcome.candidates.is_empty() {
             let reason = unknown_address::DOUBT.to_owned();
             outcome.denial = Some(Denial { is_certain: false, reason });
+        }
+        if !verdict.is_denied()
+            && let Some(reason) = refused_lookup(cluster, edge, &input.declared[*position].host)
+        {
+            outcome.denial = Some(Denial { is_certain: true, reason });
         }
         let place = input.declared[*position].place.clone();
         (*position, Declared { edge: edge.clone(), place, outcome })

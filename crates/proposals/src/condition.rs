@@ -1,5 +1,7 @@
 //! The conditions that learning sets on proposals and policies.
 
+use std::collections::BTreeMap;
+
 use jiff::Timestamp as Time;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, LabelSelector, Time as ApiTime};
 use netenf_api::{Backend, Suggestion, WorkloadNetworkPolicyProposalStatus};
@@ -55,11 +57,15 @@ pub(crate) fn from_learning(
 
 /// Other policies denied flows while learning.
 fn blocked(denials: &[Denial], last: Option<learn::Timestamp>) -> Option<Condition> {
-    let messages = denials.iter().map(|denial| {
+    let mut counts = BTreeMap::new();
+    for denial in denials {
+        *counts.entry(&denial.by).or_insert(0) += denial.count;
+    }
+    let messages = counts.into_iter().map(|(by, count)| {
         let unnamed = || "a policy that the source does not name".to_owned();
-        let by = denial.by.as_ref().map_or_else(unnamed, ToString::to_string);
-        let flows = if denial.count == 1 { "flow was" } else { "flows were" };
-        format!("{} {flows} denied by {by} while learning", denial.count)
+        let by = by.as_ref().map_or_else(unnamed, ToString::to_string);
+        let flows = if count == 1 { "flow was" } else { "flows were" };
+        format!("{count} {flows} denied by {by} while learning")
     });
     let message = messages.collect::<Vec<_>>().join("; ");
     (!denials.is_empty()).then(|| holds(BLOCKED, DENIED, message, last))

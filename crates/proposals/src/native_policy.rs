@@ -33,7 +33,7 @@ use crate::lifecycle::{Refusal, RefusalReason, Resource, ResourceKind, check_fie
 mod extended;
 pub mod manual;
 
-pub use extended::{ExtendedEnforcer, unenforceable_targets};
+pub use extended::{ExtendedEnforcer, companion_refusal, unenforceable_targets};
 
 /// The kind of a native policy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]

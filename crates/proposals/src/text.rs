@@ -7,12 +7,14 @@ mod escape;
 mod next_step;
 mod peer_names;
 mod transports;
+mod unexpected_denials;
 
 pub use escape::{escaped, escaped_json, escaped_line, markdown_cell};
 pub use netenf_learn::wording::pluralize;
 pub use next_step::NextStep;
 pub use peer_names::{PeerNames, port_text};
 pub use transports::transports_text;
+pub use unexpected_denials::{UNEXPECTED_DENIAL_HINT, describe_unexpected_denials};
 
 /// A workload as `KIND/NAME`, such as `deployment/web`.
 pub fn workload(target: &TargetRef) -> String {

@@ -34,7 +34,16 @@ pub(super) fn set(
 ) -> Vec<Condition> {
     let new = updates.iter().map(|update| update.to_condition(generation, now)).collect();
     let is_updated = |one: &Condition| updates.iter().any(|new| new.type_.as_str() == one.type_);
-    condition::replace(known, new, is_updated)
+    // The time of `Enforced` says since when this very spec is in force.
+    let is_outdated = |old: &Condition| {
+        let mut enforced = updates.iter().filter(|new| new.type_ == ConditionType::Enforced);
+        enforced.any(|new| {
+            new.type_.as_str() == old.type_
+                && (new.reason.as_str(), generation) != (&*old.reason, old.observed_generation)
+        })
+    };
+    let current: Vec<Condition> = known.iter().filter(|old| !is_outdated(old)).cloned().collect();
+    condition::replace(&current, new, is_updated)
 }
 
 /// Events about changed conditions: one for each reason, and none if a new condition reports no

@@ -59,6 +59,7 @@ impl EventKind {
             | ConditionReason::LearnedLate
             | ConditionReason::StaleRules
             | ConditionReason::DeniesObserved
+            | ConditionReason::UnexpectedDenials
             | ConditionReason::Unreadable
             | ConditionReason::AcknowledgementRejected => Self::Warning,
         }

@@ -1,7 +1,7 @@
 //! Reconciles a policy: its native policy, and the conditions in its status.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use netenf_api::{Backend, ConditionReason, Mode, WorkloadNetworkPolicy};
+use netenf_api::{Backend, ConditionReason, ConditionType, Mode, WorkloadNetworkPolicy};
 
 use crate::condition::{self, ConditionUpdate};
 use crate::{ManagedObject, Step, effect, stale};
@@ -213,7 +213,12 @@ impl PolicyState<'_> {
         let stale = stale::condition(self.missed_pods).filter(|_| protects);
         let mut kept = known.conditions.clone();
         kept.retain(|condition| stale.is_some() || !stale::is_stale(condition));
-        let updates: &[ConditionUpdate] = &updates.iter().cloned().chain(stale).collect::<Vec<_>>();
+        let degraded = status::degraded(&known.violations);
+        kept.retain(|condition| {
+            degraded.is_some() || condition.type_ != ConditionType::Degraded.as_str()
+        });
+        let updates: &[ConditionUpdate] =
+            &updates.iter().cloned().chain(stale).chain(degraded).collect::<Vec<_>>();
         kept.retain(|one| effect.is_some() || !effect::is_effect(one));
         let all: Vec<ConditionUpdate> = updates.iter().cloned().chain(effect).collect();
         status.conditions = condition::set(&kept, &all, generation, self.now);

@@ -1,9 +1,11 @@
 //! Clears violations that a policy allows after a change.
 
 use std::net::IpAddr;
+use std::sync::Arc;
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{
-    ConditionReason, ExtendedRule, PeerRef, Violation, ViolationReason, WorkloadNetworkPolicy,
+    ConditionReason, ExtendedRule, Mode, PeerRef, Violation, ViolationReason, WorkloadNetworkPolicy,
 };
 use netenf_learn::{self as learn, Workload};
 use netenf_policy::{Endpoint, Layer, Policy, Transport};
@@ -17,12 +19,13 @@ use netenf_proposals::render::{learned_direction, port_protocol};
 
 /// Removes violations from the status that the policy now allows, acknowledged or not.
 ///
-/// Violations stay if their peer is unknown to the index, or if another policy denies them.
+/// Violations stay if their peer is unknown to the index, if another policy denies them, or if the
+/// enforcer denied them under the same rules.
 pub fn clear_allowed_violations(policy: &WorkloadNetworkPolicy, index: &Index) -> Vec<Step> {
     // The enforcer then still has the rules of an earlier spec.
-    let mut conditions = policy.status.iter().flat_map(|status| &status.conditions);
-    let is_held_back = policy.spec.mode == netenf_api::Mode::Protect
-        && conditions.any(|condition| condition.reason == ConditionReason::Unenforceable.as_str());
+    let has_conditions = policy.status.as_ref().is_some_and(|status| !status.conditions.is_empty());
+    let is_held_back =
+        policy.spec.mode == Mode::Protect && has_conditions && policy.in_force_since().is_none();
     if policy.metadata.deletion_timestamp.is_some() || !has_violations(policy) || is_held_back {
         return Vec::new();
     }
@@ -53,7 +56,9 @@ pub fn has_violations(policy: &WorkloadNetworkPolicy) -> bool {
 
 /// Decides whether a policy allows a violation's traffic.
 struct Allowed<'a> {
-    model: Option<Policy>,
+    /// As the network plugin evaluates it.
+    model: Option<Arc<Policy>>,
+    in_force_since: Option<Time>,
     extended: &'a [ExtendedRule],
     index: &'a Index,
 }
@@ -65,7 +70,9 @@ impl<'a> Allowed<'a> {
         let key = crate::policy::policy_key(policy);
         let object = (ResourceKind::Policy.as_str(), &*key.namespace, &*key.name);
         Self {
-            model: Body::of_policy(&policy.spec).map(|body| body.translate(object).0),
+            model: Body::of_policy(&policy.spec)
+                .and_then(|body| index.as_evaluated(&body.translate(object).0.into())),
+            in_force_since: policy.in_force_since(),
             extended: &policy.spec.extended_rules,
             index,
         }
@@ -73,7 +80,9 @@ impl<'a> Allowed<'a> {
 
     fn contains(&self, violation: &Violation) -> bool {
         let Some(port) = violation.dst_port else { return false };
-        if violation.reason == ViolationReason::DeniedByPolicy {
+        let is_under_these_rules =
+            self.in_force_since.as_ref().is_some_and(|since| violation.last_seen >= *since);
+        if violation.reason != ViolationReason::NoRule || is_under_these_rules {
             return false;
         }
         let peer = violation_peer(violation);

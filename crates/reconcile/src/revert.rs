@@ -1,4 +1,5 @@
-//! Ends protect mode when its time limit passes without a confirmation.
+//! Ends protect mode when its time limit passes without a confirmation, or at an unexpected denial
+//! within it. Without a limit traffic changes no mode: a pod could turn its own policy off.
 
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
@@ -6,6 +7,7 @@ use netenf_api::metadata::{REVERT_AFTER_ANNOTATION, REVERT_AT_ANNOTATION};
 use netenf_api::{ConditionReason, Mode, WorkloadNetworkPolicy};
 use netenf_objects::time::parse_duration;
 use netenf_proposals::lifecycle::{Resource, set_time_limit};
+use netenf_proposals::text::describe_unexpected_denials;
 
 use crate::{ManagedObject, Step};
 
@@ -26,11 +28,21 @@ pub fn reconcile_revert(policy: &WorkloadNetworkPolicy, now: &Time) -> Vec<Step>
             }
         }
         (Mode::Protect, None, Some(at)) => match at.parse::<Timestamp>() {
-            Ok(deadline) if now.0 < deadline => Vec::new(),
+            Ok(deadline) if now.0 < deadline => {
+                unexpected_denials(policy).map(|cause| revert(policy, &cause)).unwrap_or_default()
+            }
             Ok(_) => revert(policy, &format!("protect mode was not confirmed by {at}")),
             Err(_) => revert(policy, &format!("{at:?} is not a time")),
         },
     }
+}
+
+/// Describes the unexpected denials under the current spec. Those of an earlier trial do not count.
+fn unexpected_denials(policy: &WorkloadNetworkPolicy) -> Option<String> {
+    let (since, status) = (policy.in_force_since()?, policy.status.as_ref()?);
+    describe_unexpected_denials(
+        status.violations.iter().filter(|violation| violation.last_seen >= since),
+    )
 }
 
 fn set_deadline(policy: WorkloadNetworkPolicy, deadline: Option<Timestamp>) -> Step {

@@ -48,7 +48,11 @@ fn compare(path: &str, old: &Value, new: &Value, ignored: &[&str], found: &mut V
                 compare(&format!("{path}.{key}"), value, &new[key.as_str()], ignored, found);
             }
         }
-        (Value::Array(old), Value::Array(new)) if old.len() == new.len() => {
+        // SARIF lists all checks of the audit, and a release may add some.
+        (Value::Array(old), Value::Array(new))
+            if old.len() == new.len()
+                || (path.ends_with(".driver.rules") && old.len() < new.len()) =>
+        {
             for (index, (old, new)) in old.iter().zip(new).enumerate() {
                 compare(&format!("{path}[{index}]"), old, new, ignored, found);
             }

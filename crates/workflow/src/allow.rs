@@ -10,13 +10,15 @@ use netenf_proposals::lifecycle::{
     self, AllowScope, Refusal, Resource, ServerBehindPort, Stored, Verb, is_id_match,
 };
 use netenf_proposals::render;
-use netenf_proposals::text::NextStep;
+use netenf_proposals::text::{NextStep, UNEXPECTED_DENIAL_HINT, describe_unexpected_denials};
 
 use crate::decide::record_cleared_entries;
 use crate::identifier;
 use crate::message::{Level, RequestError};
 use crate::plan::Plan;
 use crate::store_view::StoreView;
+
+mod other_end;
 
 /// Private, shared, loopback and link-local ranges, which [`AllowBy::Any`] leaves out.
 const NOT_EXTERNAL: [&str; 9] = [
@@ -76,6 +78,13 @@ pub fn allow<S: StoreView>(
         }
         let allowed = lifecycle::allow(object, id, &scope(store, object, id, by)?)
             .map_err(|refusal| with_next_step(refusal, object, id, by))?;
+        let chosen = object.violations().iter().filter(|violation| violation.id == allowed.id);
+        if let Some(denial) = describe_unexpected_denials(chosen)
+            && object.has_same_spec(&allowed.object)
+        {
+            let message = format!("the same rule again would not help, because {denial}");
+            return Err(RequestError::new(message, UNEXPECTED_DENIAL_HINT).into());
+        }
         for warning in &allowed.warnings {
             plan.warnings.push(Level::Warning.message(format!("{}: {warning}", allowed.id)));
         }
@@ -88,6 +97,16 @@ pub fn allow<S: StoreView>(
         covered.extend(allowed.cleared);
         ids.push(allowed.id);
         *object = allowed.object;
+    }
+    let objects = changed
+        .iter()
+        .map(|(_, object, _)| object)
+        .chain(store.objects().iter().map(|stored| &stored.object));
+    for (stored, _, ids) in &changed {
+        for id in ids {
+            let step = other_end::next_step(&stored.object, id, objects.clone());
+            plan.warnings.extend(step.map(|text| Level::Warning.message(format!("{id}: {text}"))));
+        }
     }
     for (stored, object, ids) in changed {
         require_enforceable(store, &stored.object, &object)?;
@@ -243,14 +262,11 @@ pub(crate) fn peer_selector<S: StoreView>(
     store: &S,
     peer: &PeerRef,
 ) -> Result<Option<LabelSelector>, S::Error> {
-    let is_own = |stored: &&Stored| {
-        peer.namespace.as_ref() == Some(&stored.object.key().namespace)
-            && stored.object.target_ref().is_some_and(|target| {
-                Some(target.workload_kind()) == peer.kind.as_deref()
-                    && Some(&target.name) == peer.name.as_ref()
-            })
-    };
-    let objects = store.objects().iter().filter(is_own).map(|stored| &stored.object);
+    let objects = store
+        .objects()
+        .iter()
+        .map(|stored| &stored.object)
+        .filter(|object| other_end::is_for(object, peer));
     let mut objects = objects.filter(|object| object.capabilities().peers == PeerKind::Network);
     let of_rule = || {
         let rules = store.objects().iter().flat_map(|stored| stored.object.evidence());

@@ -1,14 +1,25 @@
 //! Keeps protect mode that has a time limit.
 
-use netenf_api::Mode;
-use netenf_proposals::lifecycle::{self, Stored, Verb};
+use netenf_api::{Mode, WorkloadNetworkPolicy};
+use netenf_proposals::lifecycle::{self, Resource, Stored, Verb};
+use netenf_proposals::text::{UNEXPECTED_DENIAL_HINT, describe_unexpected_denials};
 
 use crate::message::{Level, RequestError};
 use crate::plan::Plan;
 use crate::store_view::StoreView;
 
-/// Removes the time limits of the `selected` policies. Fails if none of them protects.
+/// Removes the time limits of the `selected` policies. Fails if none of them protects, or if one that
+/// is not confirmed has unexpected denials.
 pub fn confirm(store: &impl StoreView, selected: &[&Stored]) -> Result<Plan, RequestError> {
+    let objects = selected.iter().map(|stored| &stored.object);
+    let unconfirmed = objects
+        .filter(|object| object.mode() == Some(Mode::Monitor) || lifecycle::has_time_limit(object));
+    if let Some(denials) = describe_unexpected_denials(unconfirmed.flat_map(Resource::violations)) {
+        return Err(RequestError::new(
+            format!("nothing is confirmed, because {denials}"),
+            UNEXPECTED_DENIAL_HINT,
+        ));
+    }
     if selected.iter().all(|stored| stored.object.mode() != Some(Mode::Protect)) {
         return Err(RequestError::new(
             "no selected policy is in protect mode; its time limit may have passed",
@@ -21,6 +32,11 @@ pub fn confirm(store: &impl StoreView, selected: &[&Stored]) -> Result<Plan, Req
         let note = |state| Level::Info.message(format!("{key} {state}"));
         match stored.object.mode() {
             Some(Mode::Protect) if lifecycle::has_time_limit(&stored.object) => {
+                if stored.object.as_policy().is_some_and(WorkloadNetworkPolicy::waits_for_nodes) {
+                    plan.warnings.push(Level::Warning.message(format!(
+                        "{key} was not tried on all nodes, because some do not enforce it yet"
+                    )));
+                }
                 let mut policy = stored.object.clone();
                 lifecycle::set_time_limit(&mut policy, None);
                 plan.replace(store, stored, policy, Verb::Promote, "confirmed protect");

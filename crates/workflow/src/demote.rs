@@ -8,7 +8,7 @@ use netenf_proposals::lifecycle::{
     self, Demoted, DemotionTarget, Resource, ResourceKey, Stored, Verb,
 };
 use netenf_proposals::merge::merge_leftover_proposal;
-use netenf_proposals::text::pluralize;
+use netenf_proposals::text::{describe_unexpected_denials, pluralize};
 
 use crate::allow::peer_selector;
 use crate::message::{Level, RequestError};
@@ -63,6 +63,9 @@ fn demote_policy<S: StoreView>(
             "monitor"
         }
         Demoted::Proposal(mut proposal) => {
+            if let Some(denials) = describe_unexpected_denials(stored.object.violations().iter()) {
+                plan.warnings.push(Level::Warning.message(format!("{denials}; a proposal does not remember that, so correct the rule before you protect again")));
+            }
             // Violations have no selectors, and the review needs one to allow an item.
             let items = proposal.status.iter_mut().flat_map(|status| &mut status.uncovered);
             for item in items.filter(|item| item.reason == UncoveredReason::Late) {

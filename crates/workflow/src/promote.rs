@@ -225,6 +225,7 @@ impl PromoteRequest {
             let mut found = preflight::run_checks(&input, &self.requirements);
             found.extend(unevaluated_violations(object).filter(|_| store.is_cluster()));
             found.extend(cluster.run(object));
+            found.extend(preflight::find_blind_spots(index, object, traffic.source.as_ref()));
             found.extend(outlook.checks(object, &denied));
             preflight::accept_failures(&mut found, &self.requirements);
             checks.splice(0..0, found);

@@ -134,6 +134,39 @@ fn the_agent_ends_protect_mode_unless_it_is_confirmed() {
 }
 
 #[test]
+fn a_denial_of_allowed_traffic_ends_a_trial() {
+    let Environment { plane, feed, agent, account } = Environment::start();
+    let user = User { client: plane.admin(), namespace: "shop" };
+    Namespace::new(plane.admin(), "shop", (&feed, &agent)).learn("db:5432");
+    let kubectl = Kubectl::new(plane.admin(), "shop");
+    agent.stop();
+    let agent = feed.start_with(&account, "two", &["--wnp-status-update-interval=1h"]);
+    user.run(&format!("{PROTECT} --revert-after 1h"));
+
+    kubectl.wait("nothing is blocked", |kubectl| {
+        feed.deny("shop/web > shop/db:5432");
+        kubectl.get(NATIVE).is_none()
+    });
+    kubectl.wait("Events report it", |kubectl| {
+        let events = kubectl.events();
+        events.contains("Warning Reverted") && events.contains("Warning UnexpectedDenials")
+    });
+    kubectl.run(&format!("wait --for=condition=Degraded {POLICY}"));
+    assert!(agent.metric("unexpected_denials") > Some(0));
+    assert_eq!(user.column("violations", "REASON"), ["unexpected-denial"]);
+    let id = user.column("violations", "ID").concat();
+    for command in ["confirm deployment/web", "status --check", PROTECT, &format!("allow {id}")] {
+        user.expect(command, 1, "the enforcer denied what a rule allows");
+    }
+
+    user.run(&format!("ack {id} --reason corrected"));
+    kubectl.wait("the condition is gone", |kubectl| {
+        !kubectl.get(POLICY).unwrap().to_string().contains("Degraded")
+    });
+    user.run(PROTECT);
+}
+
+#[test]
 fn a_person_is_asked_before_monitor_mode_is_skipped() {
     let Some(tmux) = Tmux::with_plugin(admin(), 200, 50) else { return };
     let kubectl = Kubectl::in_new_namespace(admin(), "unmonitored");

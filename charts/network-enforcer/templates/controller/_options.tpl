@@ -38,7 +38,11 @@ provider-tls-mode: {{ $settings.tlsMode | replace "generated" "existingSecret" |
 {{- if $settings.isIstio }}
 ztunnel-namespace: {{ quote .Values.istio.ztunnelNamespace }}
 {{- end }}
-{{- if and $settings.isNode (ne $settings.tlsMode "insecure") (ne (toString .Values.nodeAgent.requireToken) "false") }}
+{{- with $settings.sockets }}
+sockets-bind-address: ":{{ .port }}"
+sockets-tls-cert-dir: /etc/network-enforcer/sockets
+{{- end }}
+{{- if and (or $settings.sockets (and $settings.isNode (ne $settings.tlsMode "insecure"))) (ne (toString .Values.nodeAgent.requireToken) "false") }}
 {{- $name := include "netenf.name" (list . "node-agent") }}
 {{- /* Node agents that run without a token keep reporting until the DaemonSet has replaced them. */}}
 {{- $running := lookup "apps/v1" "DaemonSet" .Release.Namespace $name }}
@@ -112,7 +116,7 @@ provider-tls:
 {{- else if eq $settings.tlsMode "generated" }}
 provider-tls:
   mountPath: {{ quote $settings.tlsFolder }}
-  secret: {secretName: {{ include "netenf.name" (list . "node-reports") | quote }}}
+  secret: {secretName: {{ include "netenf.name" (list . ($settings.receiver).service) | quote }}}
 {{- else if eq $settings.tlsMode "issuer" }}
 {{- $server := dict "component" (list . ($settings.receiver).service) "usage" "server auth" "alias" $tls.serverName }}
 {{- $client := dict "component" (list . "controller-manager") "usage" "client auth" }}
@@ -120,6 +124,11 @@ provider-tls:
 provider-tls:
   mountPath: {{ quote $settings.tlsFolder }}
   {{- include "netenf.certificateVolume" $certificate | nindent 2 }}
+{{- end }}
+{{- with $settings.sockets }}
+sockets-tls:
+  mountPath: /etc/network-enforcer/sockets
+  secret: {secretName: {{ include "netenf.name" (list $ .service) | quote }}}
 {{- end }}
 {{- with $collector.otelCollectorCertificateSecret }}
 collector-ca:

@@ -55,7 +55,7 @@ spec:
         ports:
         - {name: health, containerPort: 8081}
         - {name: metrics, containerPort: 8443}
-        {{- with $settings.receiver }}
+        {{- range list $settings.receiver $settings.sockets | compact }}
         - {name: {{ .name }}, containerPort: {{ .port }}}
         {{- end }}
         livenessProbe:

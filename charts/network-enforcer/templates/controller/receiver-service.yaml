@@ -1,11 +1,12 @@
 {{- $settings := include "netenf.settings" . | fromYaml }}
-{{- with $settings.receiver }}
+{{- range list $settings.receiver $settings.sockets | compact }}
+---
 # Only the leader listens. The other replicas refuse connections, and the client tries again.
 apiVersion: v1
 kind: Service
 {{ include "netenf.metadata" (list $ .service) }}
 spec:
-  {{- if $settings.isNode }}
+  {{- if eq .name "reports" }}
   # A node agent tries all addresses in turn, and so finds the leader at once.
   clusterIP: None
   {{- end }}

@@ -55,5 +55,8 @@ spec:
       {{- else if eq $settings.tlsMode "existingSecret" }}
       - name: tls
         secret: {secretName: {{ quote $values.certificateSecret }}}
+      {{- else if eq $settings.tlsMode "generated" }}
+      - name: tls
+        secret: {secretName: {{ include "netenf.name" $fluentBit | quote }}}
       {{- end }}
 {{- end }}

@@ -1,8 +1,17 @@
 {{- $settings := include "netenf.settings" . | fromYaml }}
-{{- if $settings.isNode }}
+{{- if or $settings.isNode $settings.sockets }}
 {{- $agent := list . "node-agent" }}
 {{- $tls := .Values.controller.provider.tls }}
 {{- $values := merge (deepCopy .Values.nodeAgent) (pick .Values.controller "image" "imagePullSecrets") }}
+{{- if $settings.sockets }}
+  {{- /* The values for TLS are those of the provider. */}}
+  {{- $tls = dict }}
+  {{- $settings = dict "sockets" true "receiver" $settings.sockets "tlsMode" "generated" "tlsFolder" "/etc/network-enforcer/sockets" }}
+  {{- $values = omit $values "dnsNames" "certificateSecret" }}
+  {{- $_ := unset (dig "containerSecurityContext" "capabilities" dict $values) "add" }}
+  {{- /* A process can inspect those of the same user, so this is one that images do not use. */}}
+  {{- $values = merge $values (dict "podSecurityContext" (dict "runAsUser" 64217 "runAsGroup" 64217 "runAsNonRoot" true)) }}
+{{- end }}
 {{- if $values.enforce }}
   {{- /* New connections wait for this pod, so others must not take its place. */}}
   {{- $values = merge $values (dict "priorityClassName" "system-node-critical") }}
@@ -28,6 +37,9 @@ spec:
   template:
     {{- include "netenf.pod" (dict "component" $agent "values" $values) | nindent 4 }}
       hostNetwork: true
+      {{- if $settings.sockets }}
+      hostPID: true
+      {{- end }}
       # The agent finds the controller, and the DNS servers of pods, in its resolv.conf.
       dnsPolicy: ClusterFirstWithHostNet
       terminationGracePeriodSeconds: 15
@@ -44,6 +56,9 @@ spec:
         {{- end }}
         {{- with $tls.serverName }}
         - --provider-tls-server-name={{ . }}
+        {{- end }}
+        {{- if $settings.sockets }}
+        - --sockets
         {{- end }}
         {{- if $values.dnsNames }}
         - --dns-names

@@ -1,7 +1,7 @@
 //! `derive --against`: compares existing policies with the declared connections.
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use clap::ValueEnum;
@@ -37,7 +37,8 @@ pub(super) enum FailOn {
 /// The verdicts of all policies, which note why some are unknown.
 struct NotingVerdicts<'a> {
     pods: ExpectedPods<'a>,
-    doubts: &'a RefCell<BTreeSet<String>>,
+    /// Each with whether more objects could decide it.
+    doubts: &'a RefCell<BTreeMap<String, bool>>,
 }
 
 impl Verdicts for NotingVerdicts<'_> {
@@ -52,7 +53,10 @@ impl Verdicts for NotingVerdicts<'_> {
         wanted: (&TransportSet, &[String]),
     ) -> Option<TransportSet> {
         let allowed = self.pods.allowed_by_service(direction, ends, wanted);
-        allowed.map_err(|doubt| self.doubts.borrow_mut().insert(doubt.to_string())).ok()
+        let needs_objects = !matches!(ends[1], Endpoint::DomainName(_));
+        allowed
+            .map_err(|doubt| self.doubts.borrow_mut().insert(doubt.to_string(), needs_objects))
+            .ok()
     }
 
     fn for_server(&self, server: &Endpoint) -> Self {
@@ -81,7 +85,8 @@ pub(super) fn run(
     let audit =
         audit(derivation, &NotingVerdicts { pods: policies.for_expected_pods(), doubts: &doubts });
     let unknown = |message| Diagnostic { location: "a verdict is unknown".to_owned(), message };
-    let doubts: Vec<Diagnostic> = doubts.into_inner().into_iter().map(unknown).collect();
+    let needs_objects = doubts.borrow().values().any(|needs_objects| *needs_objects);
+    let doubts: Vec<Diagnostic> = doubts.into_inner().into_keys().map(unknown).collect();
     report_diagnostics(doubts.iter());
     print(&if is_json { output::json(&as_json(&audit))? } else { text(&audit) })?;
     report(&format!(
@@ -95,12 +100,13 @@ pub(super) fn run(
         report(&format!("error: cannot evaluate {ignored}, so the result may be wrong"));
         return Ok(Exit::Failed);
     }
-    if !doubts.is_empty() {
+    if needs_objects {
         report("error: some verdicts are unknown; add the missing objects with --cluster-state");
         return Ok(Exit::Failed);
     }
-    let differs =
-        !audit.blocked.is_empty() || (fail_on == FailOn::Any && !audit.undeclared.is_empty());
+    let differs = !audit.blocked.is_empty()
+        || audit.may_block_name
+        || (fail_on == FailOn::Any && !audit.undeclared.is_empty());
     Ok(policies.fail_if_unreadable(if differs || lacks_objects(derivation) {
         Exit::Negative
     } else {

@@ -10,14 +10,19 @@ use crate::output::{colored, escaped};
 
 /// Whether the flow is a reply, a packet of an open connection or a socket event.
 pub(super) fn is_noise(flow: &Observation) -> bool {
-    matches!(
-        classify(flow),
-        Class::Answer(_)
-            | Class::Ambiguous(_)
-            | Class::Skip(
-                SkipReason::Reply | SkipReason::Socket | SkipReason::PolicyLog | SkipReason::Opened
-            )
-    )
+    let is_start_shown = flow.provider == netenf_learn::Provider::Ztunnel && flow.connections == 0;
+    is_start_shown
+        || matches!(
+            classify(flow),
+            Class::Answer(_)
+                | Class::Ambiguous(_)
+                | Class::Skip(
+                    SkipReason::Reply
+                        | SkipReason::Socket
+                        | SkipReason::PolicyLog
+                        | SkipReason::Opened
+                )
+        )
 }
 
 /// Whether the flow resets a connection.

@@ -76,7 +76,7 @@ impl Args {
             && outcome.funnel.skipped.contains_key(SkipReason::ClusterDns.name())
         {
             report("hint: the cluster's DNS gets no ingress policy, since every workload needs it");
-        } else if outcome.proposal_count == 0 {
+        } else if outcome.proposal_count == 0 && outcome.funnel.violations == 0 {
             report(
                 "hint: no selected workload was seen; check the reasons above, and -n, --subjects and --exclude-workload",
             );

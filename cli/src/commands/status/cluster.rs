@@ -7,7 +7,7 @@ use netenf_client::{ClientError, Connection, version_skew};
 use netenf_store::Resource;
 use serde_json::{Value, json};
 
-use super::{Args, SHOWN, objects, report_problems};
+use super::{Args, SHOWN, objects, report_problems, unexpected_denials};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, JsonFormat, escaped, print};
@@ -40,7 +40,7 @@ pub(super) fn run(
         None => status.text(),
     })?;
     status.agent.report_missing();
-    Ok(if args.check { report_problems(&find_problems(&status.agent)) } else { Exit::Done })
+    Ok(if args.check { report_problems(&status.problems()) } else { Exit::Done })
 }
 
 fn rights(
@@ -62,7 +62,7 @@ fn rights(
     Ok(rights)
 }
 
-/// The problems for which `--check` fails.
+/// The problems of the agent and its source.
 fn find_problems(agent: &AgentStatus) -> Vec<String> {
     let Some(flows) = &agent.flows else {
         let problem = match (agent.absence(), &agent.answer) {
@@ -77,6 +77,7 @@ fn find_problems(agent: &AgentStatus) -> Vec<String> {
     [
         agent.version().and_then(version_skew),
         (!flows.source.ready).then(|| "the source is not ready".to_owned()),
+        flows.source.is_silent().then(|| "the source is silent".to_owned()),
         (learned == 0).then(|| "nothing was learned".to_owned()),
         (flows.errors > 0).then(|| format!("errors: {}", flows.errors)),
         (flows.lost > 0).then(|| format!("lost by the sources: {}", flows.lost)),
@@ -104,6 +105,15 @@ impl Status<'_> {
         gaps.collect::<BTreeMap<_, _>>().into_values().rev().collect()
     }
 
+    fn unexpected_denials(&self) -> Option<String> {
+        unexpected_denials(self.session.as_ref()?, self.namespace)
+    }
+
+    /// The problems for which `--check` fails.
+    fn problems(&self) -> Vec<String> {
+        self.unexpected_denials().into_iter().chain(find_problems(&self.agent)).collect()
+    }
+
     fn enforcer(&self) -> Option<&str> {
         self.agent.answer.as_ref().ok().map(|it| it.enforcer.as_str()).filter(|it| !it.is_empty())
     }
@@ -122,7 +132,7 @@ impl Status<'_> {
         value["rights"] = self.rights.iter().copied().collect();
         value["window"] = json!(LearningWindow::of(self.objects()));
         value["gaps"] = json!(self.gaps());
-        value["problems"] = json!(find_problems(&self.agent));
+        value["problems"] = json!(self.problems());
         value
     }
 
@@ -138,6 +148,9 @@ impl Status<'_> {
             format!("agent       {}", self.agent_text()),
             format!("enforcer    {}", self.enforcer().unwrap_or("<unknown>")),
         ];
+        if let Some(denials) = self.unexpected_denials() {
+            lines.insert(0, format!("DEGRADED    {denials}"));
+        }
         lines.extend(self.agent.lines());
         if let Some(session) = &self.session {
             let gaps = self.gaps();

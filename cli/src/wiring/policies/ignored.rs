@@ -60,7 +60,11 @@ pub(super) fn find_ignored(
                 // The index evaluates Istio's policies that others wrote.
                 let is_translated =
                     PolicyKind::of_document(document).is_some() && !is_written_by_us(document);
-                if is_translated || is_written_for(document, ours) {
+                let is_dry_run = document["metadata"]["annotations"]["istio.io/dry-run"] == "true";
+                if is_translated
+                    || (is_dry_run && is_written_by_us(document))
+                    || is_written_for(document, ours)
+                {
                     continue;
                 }
                 let Some((kind, message, policy)) = read(document) else { continue };

@@ -92,7 +92,15 @@ impl Session {
             global.selected_namespace(),
             &self.reporter,
         )?;
-        let traffic = RecordedTraffic { declared, ..self.traffic_with(index)? };
+        let mut traffic = RecordedTraffic { declared, ..self.traffic_with(index)? };
+        if let Some(cluster) = cluster {
+            match cluster.flow_source(None) {
+                Some(source) => traffic.set_source(&source, cluster.server_time()),
+                None => self.reporter.send([Level::Warning.message(
+                    "cannot read the FlowSource, so it is unknown whether flows still arrive",
+                )]),
+            }
+        }
         warn_unseen_denials(global);
         Ok(traffic)
     }

@@ -7,6 +7,7 @@ use netenf_learn::mesh::Tunnel;
 use netenf_objects::{Index, Plugin};
 use netenf_policy::{DEFAULT_TRUST_DOMAIN, Endpoint, Labels, PodEndpoint, Protocol, Waypoint};
 
+use super::unknown_address::Name;
 use super::{Call, Hop, Route, Via};
 use crate::hop::{Detour, LINKERD_OPAQUE_PORTS, Ports, Proxy};
 use crate::reachability::waypoint::{at, behind};
@@ -54,6 +55,7 @@ impl<'a> Router<'a> {
         let (protocol, port) = self.call.transport;
         let plain = Ports::from(self.call.transport);
         let mut hop = Hop::new(clients.clone(), servers.clone(), plain.clone());
+        hop.name = Name::among(self.index, hop.ends());
         let is_proxied = protocol == Protocol::Tcp && *client != Proxy::None;
         let tunnel = client.tunnel_to(*server).filter(|tunnel| is_proxied && tunnel.carries(port));
         match (self.call.via, tunnel) {
@@ -162,7 +164,13 @@ impl<'a> Hop<'a> {
         servers: impl Into<Cow<'a, [Endpoint]>>,
         ports: Ports,
     ) -> Self {
-        Self { clients: clients.into(), servers: servers.into(), ports, alternative: None }
+        Self {
+            clients: clients.into(),
+            servers: servers.into(),
+            ports,
+            alternative: None,
+            name: None,
+        }
     }
 }
 

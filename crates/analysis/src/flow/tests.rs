@@ -74,10 +74,7 @@ fn evaluate(observation: &Observation, skipped: Option<SkipReason>) -> Evaluated
     let (objects, problems) = parse_objects("state", STATE);
     assert_eq!(problems, []);
     let monitored_policies = objects.iter().filter_map(|object| match object {
-        Object::Policy(it) => {
-            let (namespace, name) = (it.metadata.namespace.as_ref()?, it.metadata.name.as_ref()?);
-            MonitoredPolicy::new("WorkloadNetworkPolicy", namespace, name, &it.spec)
-        }
+        Object::Policy(policy) => MonitoredPolicy::of(policy),
         _ => None,
     });
     let monitored_policies: Vec<MonitoredPolicy> = monitored_policies.collect();
@@ -132,7 +129,7 @@ fn evaluates_no_policy_for_skipped_flows() {
 }
 
 #[test]
-fn a_denial_explained_by_a_monitored_policy_is_its_violation() {
+fn each_denial_at_a_protected_pod_is_a_violation() {
     let denied = |port| Observation {
         verdict: Verdict::Dropped,
         drop_reason: Some(netenf_learn::DropReason::Policy),
@@ -143,7 +140,10 @@ fn a_denial_explained_by_a_monitored_policy_is_its_violation() {
         word(&evaluate(&denied(9090), Some(SkipReason::Denied)).outcome),
         "violation NoRule"
     );
-    assert_eq!(word(&evaluate(&denied(8080), Some(SkipReason::Denied)).outcome), "skipped Denied");
+    assert_eq!(
+        word(&evaluate(&denied(8080), Some(SkipReason::Denied)).outcome),
+        "violation Unknown"
+    );
 }
 
 #[test]

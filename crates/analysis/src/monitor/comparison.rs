@@ -62,7 +62,7 @@ impl Monitor {
             _ => true,
         };
         for denial in &learned.denials {
-            let Some(edge) = attempted(denial) else { continue };
+            let Some(edge) = attempted(index, denial) else { continue };
             match evaluator.denial_in_force(&edge, &sides(denial.direction)) {
                 None => comparison.only_reported.push(edge),
                 Some((direction, reason)) if denial.by.is_none() && is_of_others(&reason) => {

@@ -3,20 +3,32 @@
 use netenf_api::{DecidingPolicy, Direction, Mode, Protocol, Tier, Violation, ViolationReason};
 use netenf_learn as learn;
 use netenf_learn::proposal::Denial;
+use netenf_objects::Index;
 use netenf_proposals::render;
 
-use super::MonitoredPolicy;
+use super::traffic::TrafficEvaluator;
 use super::violation::{seen_at, without_details};
+use super::{Monitor, MonitoredPolicy, attempted};
 
 /// The denials that the flow source attributes to a policy that is not one of
-/// `monitored_policies`, in the form of violations. `decidedBy` names that policy.
+/// `monitored_policies` and that violate none, in the form of violations.
+/// `decidedBy` names that policy.
 pub fn denials_by_others(
+    index: &Index,
     monitored_policies: &[MonitoredPolicy],
     denials: &[Denial],
 ) -> Vec<Violation> {
+    if denials.iter().all(|denial| denial.by.is_none()) {
+        return Vec::new();
+    }
+    let monitor = Monitor::new(index, monitored_policies);
+    let mut evaluator = TrafficEvaluator::new(&monitor, index);
     let by_others = denials.iter().filter_map(|denial| {
         let by = denial.by.as_deref()?;
-        let is_ours = monitored_policies.iter().any(|policy| policy.is_enforced_by(by));
+        let is_ours = monitored_policies.iter().any(|policy| policy.is_enforced_by(by))
+            || attempted(index, denial).is_some_and(|edge| {
+                !evaluator.reported_denial(denial.direction, &denial.into(), &edge).is_empty()
+            });
         if is_ours { None } else { to_violation(denial, by) }
     });
     by_others.collect()

@@ -144,11 +144,6 @@ fn only_policies_in_force_allow_the_traffic_of_others(
     };
     let found = find_denied_traffic(&index(), &policies, std::slice::from_ref(&edge));
     assert_eq!(names(&found), expected);
-    // A denial that the source reports without a policy has the same cause.
-    let attempt =
-        ConnectionAttempt { edge: &edge, direction: learn::Direction::Egress, denied: Some(None) };
-    let verdicts = Monitor::new(&index(), &policies).evaluate_connections(&index(), &[attempt]);
-    assert_eq!(names(&verdicts[0].denied), expected);
 }
 
 #[rstest]
@@ -253,6 +248,7 @@ fn istio_policies_match_the_identity_of_the_client() {
 
 fn denied_once(port: u16) -> DeniedTraffic {
     DeniedTraffic {
+        is_unexpected: false,
         policy: ("shop".to_owned(), "deployment-web-egress".to_owned()),
         direction: Direction::Egress,
         edge: edge(pod("web"), pod("db"), port),

@@ -25,8 +25,10 @@ use netenf_proposals::render;
 use super::endpoint::EndpointResolver;
 use super::{DeniedTraffic, Monitor};
 
+mod reported;
 mod verdict;
 
+pub use reported::DenialCause;
 pub use verdict::{EdgeVerdict, SideVerdict};
 
 /// Evaluates one batch of recorded traffic.
@@ -138,28 +140,6 @@ impl<'a> TrafficEvaluator<'a> {
     pub(super) fn is_doubtful(&mut self, edge: &ObservedEdge) -> bool {
         let compiled = self.compile(edge);
         self.doubt(edge, &compiled).is_some()
-    }
-
-    /// The monitored policies that explain a reported denial: the one that the flow source names,
-    /// or else those that do not allow the connection on the side that reported it.
-    ///
-    /// This includes policies in monitor mode, because they would have denied the connection too.
-    pub(super) fn reported_denial(
-        &mut self,
-        (direction, by): (Option<Direction>, Option<&learn::PolicyRef>),
-        edge: &ObservedEdge,
-    ) -> Vec<DeniedTraffic> {
-        let reported = direction.map(render::direction);
-        let Some(by) = by else {
-            let mut found = self.denied(edge);
-            found.retain(|denied| reported.is_none_or(|direction| direction == denied.direction));
-            return found;
-        };
-        let named = self.monitor.named(by.namespace.as_deref().unwrap_or_default(), &by.name);
-        let named = named.filter(|policy| policy.is_enforced_by(by));
-        named
-            .map(|policy| policy.denied_traffic(reported.unwrap_or(policy.direction()), edge))
-            .collect()
     }
 
     fn compile(&mut self, edge: &ObservedEdge) -> CompiledEdge<'a> {

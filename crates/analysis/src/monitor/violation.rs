@@ -35,6 +35,7 @@ pub fn to_violation(denied: &DeniedTraffic, mode: Mode) -> Option<Violation> {
         action: mode,
         reason: match &denied.rule {
             Some(_) => ViolationReason::DeniedByPolicy,
+            None if denied.is_unexpected => ViolationReason::Unexpected,
             None => ViolationReason::NoRule,
         },
         decided_by: Some(decision(denied)),
@@ -76,12 +77,29 @@ fn decision(denied: &DeniedTraffic) -> DecidingPolicy {
 
 /// Adds violations to a policy's status.
 ///
-/// A repeated violation adds to the count of its entry, and an acknowledged one stays acknowledged.
-/// The newest come first; those over the limit are removed and counted.
+/// A repeated violation adds to the count of its entry, and an acknowledged one stays acknowledged,
+/// unless it is unexpected under a later spec.
+/// Unexpected denials come first, then the newest; those over the limit are removed and counted.
 pub fn record_violations(policy: &mut WorkloadNetworkPolicy, violations: Vec<Violation>) {
+    let since = policy.in_force_since();
+    let is_changing = since.is_none() && policy.metadata.generation.is_some();
     let status = policy.status.get_or_insert_default();
-    for violation in violations {
+    for mut violation in violations {
         status.violation_count = status.violation_count.saturating_add(violation.count);
+        if violation.is_unexpected() {
+            // Who corrects a rule must learn that it still does not work.
+            status.acknowledged_violations.retain(|entry| {
+                entry.violation.id != violation.id
+                    || since.as_ref().is_none_or(|since| entry.acknowledged_at >= *since)
+            });
+        } else if is_changing
+            && status
+                .violations
+                .iter()
+                .any(|known| known.id == violation.id && known.is_unexpected())
+        {
+            violation.reason = ViolationReason::Unexpected;
+        }
         let mut acknowledged = status.acknowledged_violations.iter_mut();
         match acknowledged.find(|one| one.violation.id == violation.id) {
             Some(acknowledged) => {
@@ -121,7 +139,7 @@ pub fn unacknowledged_violations(
     unacknowledged.map(|one| stored(&one).unwrap_or(one)).collect()
 }
 
-/// Merges violations with the same id; the newest come first.
+/// Merges violations with the same id, and sorts them.
 pub fn merge_violations(violations: Vec<Violation>) -> Vec<Violation> {
     let mut positions: HashMap<String, usize> = HashMap::new();
     let mut merged: Vec<Violation> = Vec::new();
@@ -133,12 +151,16 @@ pub fn merge_violations(violations: Vec<Violation>) -> Vec<Violation> {
             merged.push(violation);
         }
     }
-    merged.sort_by(|a, b| (b.last_seen.0, &a.id).cmp(&(a.last_seen.0, &b.id)));
+    merged.sort_by(|left, right| left.sort_key().cmp(&right.sort_key()));
     merged
 }
 
 /// Adds a repeated violation to its entry.
 fn add(known: &mut Violation, again: &Violation) {
+    if again.is_unexpected() || (known.is_unexpected() && again.last_seen > known.last_seen) {
+        known.reason = again.reason;
+        known.decided_by.clone_from(&again.decided_by);
+    }
     known.count = known.count.saturating_add(again.count);
     if again.first_seen.0 != Time::UNIX_EPOCH {
         known.first_seen.0 = known.first_seen.0.min(again.first_seen.0);

@@ -35,12 +35,16 @@ pub enum CheckName {
     Policies,
     /// No rule is new.
     Quiet,
+    /// Pods whose open connections the source may have missed.
+    Restart,
     /// The policy has a rule.
     Rules,
     /// The selectors match the intended pods.
     Selectors,
     /// The proxy of a mesh can reach its control plane.
     Sidecar,
+    /// The source still sends flows.
+    Source,
     /// Selectors that match no pod.
     Stale,
     /// No recorded connection would be denied.
@@ -49,10 +53,14 @@ pub enum CheckName {
     Unattributed,
     /// No uncovered item is open.
     Uncovered,
+    /// The enforcer has denied nothing that a rule allows.
+    Unexpected,
     /// Connections whose verdict depends on something that is not known.
     Unknown,
     /// Workloads that did not run while flows were recorded.
     Unseen,
+    /// Rules for addresses that the source hides.
+    Unverified,
     /// Waypoints that no rule allows.
     Waypoint,
     /// Flows were recorded for long enough.
@@ -62,7 +70,7 @@ pub enum CheckName {
 impl CheckName {
     /// The checks that `--accept` accepts if they fail. The others have flags of their own, or
     /// cannot be accepted.
-    pub const ACCEPTED_BY_NAME: [Self; 16] = [
+    pub const ACCEPTED_BY_NAME: [Self; 19] = [
         Self::Window,
         Self::Quiet,
         Self::Traffic,
@@ -79,10 +87,13 @@ impl CheckName {
         Self::Open,
         Self::Blocked,
         Self::Unattributed,
+        Self::Source,
+        Self::Restart,
+        Self::Unverified,
     ];
 
-    /// Whether the check never fails, so that `--accept` accepts its warning.
-    pub(super) const fn only_warns(self) -> bool {
+    /// Whether `--accept` also accepts a warning of the check.
+    pub(super) const fn warns(self) -> bool {
         matches!(
             self,
             Self::Declared
@@ -91,6 +102,8 @@ impl CheckName {
                 | Self::Open
                 | Self::Blocked
                 | Self::Unattributed
+                | Self::Restart
+                | Self::Unverified
         )
     }
 
@@ -112,15 +125,19 @@ impl CheckName {
             Self::Open => "open",
             Self::Policies => "policies",
             Self::Quiet => "quiet",
+            Self::Restart => "restart",
             Self::Rules => "rules",
             Self::Selectors => "selectors",
             Self::Sidecar => "sidecar",
+            Self::Source => "source",
             Self::Stale => "stale",
             Self::Traffic => "traffic",
             Self::Unattributed => "unattributed",
             Self::Uncovered => "uncovered",
+            Self::Unexpected => "unexpected",
             Self::Unknown => "unknown",
             Self::Unseen => "unseen",
+            Self::Unverified => "unverified",
             Self::Waypoint => "waypoint",
             Self::Window => "window",
         }

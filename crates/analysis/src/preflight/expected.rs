@@ -3,6 +3,8 @@
 //! A recording shows the pods and addresses of its own time. Since then pods may have got other
 //! labels, Services other endpoints, and the API server other addresses.
 
+use std::collections::BTreeSet;
+
 use std::collections::BTreeMap;
 
 use netenf_api::{Direction, PeerRef, RuleEvidence};
@@ -10,12 +12,14 @@ use netenf_learn::proposal::ObservedEdge;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_objects::index::Server;
+use netenf_policy::dns::DomainName;
 use netenf_policy::{Endpoint, Protocol};
 use netenf_proposals::lifecycle::{Resource, is_rule_for_api_server};
 use netenf_proposals::{render, text};
 
 use super::selectors::target;
 use crate::connection::Via;
+use crate::connection::sidecar::ControlPlanes;
 use crate::endpoint::{EndpointPattern, endpoint_name};
 use crate::query::qualified_name;
 
@@ -43,6 +47,8 @@ pub enum Host {
     Address,
     /// Each of these names, which may be short ones.
     Names(Vec<String>),
+    /// Its proxy knows the server as its control plane.
+    ControlPlane,
     /// The objects do not say.
     Unknown,
 }
@@ -84,6 +90,29 @@ pub(super) enum Cause {
     Sidecar,
     /// This field declares it.
     Declared(String, Host),
+}
+
+/// The calls of proxies to the control planes that are among the objects.
+pub fn control_plane_calls(index: &Index) -> Vec<DeclaredConnection> {
+    let (planes, mut calls) = (ControlPlanes::new(index), Vec::new());
+    for client in index.top_workloads().take_while(|_| !planes.is_empty()) {
+        for plane in planes.needed_by_any(&index.endpoints_of(client).unwrap_or_default()) {
+            let pods = plane.endpoints.iter().filter_map(Endpoint::as_pod);
+            let servers: BTreeSet<_> = pods
+                .flat_map(|pod| index.workloads_by_labels(&pod.namespace, &pod.labels))
+                .collect();
+            calls.extend(servers.iter().filter(|server| *server != client).map(|server| {
+                DeclaredConnection {
+                    client: EndpointPattern::from_workload(client),
+                    server: EndpointPattern::from_workload(server),
+                    transport: (Protocol::Tcp, plane.port),
+                    host: Host::ControlPlane,
+                    place: format!("the sidecar of {}", qualified_name(client)),
+                }
+            }));
+        }
+    }
+    calls
 }
 
 /// The connection of a recorded edge; `None` if one of its ends is gone, or cannot change.
@@ -236,7 +265,7 @@ impl Host {
         transport: (Protocol, u16),
     ) -> Vec<Via> {
         match self {
-            Self::Address => vec![Via::Address],
+            Self::Address | Self::ControlPlane => vec![Via::Address],
             Self::Names(names) => Via::declared(index, ends, transport, names),
             Self::Unknown => Via::declared(index, ends, transport, &[]),
         }
@@ -327,7 +356,9 @@ impl Party {
                 Self::new(format!("external/{pattern}"), vec![index.endpoint_at(block.addr())])
             }
             EndpointPattern::DomainName(name) => {
-                Self::any(format!("external/{name}"), outside.to_vec())
+                // Any name below a pattern stands for it.
+                let domain = DomainName::parse(&name.replace('*', "any"))?;
+                Self::new(format!("external/{name}"), vec![Endpoint::DomainName(domain)])
             }
             EndpointPattern::World => Self::any(pattern.to_string(), outside.to_vec()),
             EndpointPattern::Pod { .. }

@@ -8,7 +8,7 @@ use netenf_objects::Enforcer;
 use netenf_policy::ExtendedTarget;
 use netenf_proposals::backend::extended;
 use netenf_proposals::lifecycle::Resource;
-use netenf_proposals::native_policy::unenforceable_targets;
+use netenf_proposals::native_policy::{companion_refusal, unenforceable_targets};
 
 use super::cluster::warning;
 use super::{Check, CheckName, CheckResult, PreflightInput, failure, item};
@@ -33,6 +33,13 @@ pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
     {
         let hint = "change each to a CIDR in kubectl netenf review, or roll back and allow the peer with --addresses or --cidr";
         return Some(Check { result: CheckResult::Fail, hint: Some(hint.to_owned()), ..check });
+    }
+    if let Some(refusal) = companion_refusal(input.index, input.object) {
+        return Some(failure(
+            NAME,
+            refusal,
+            "change the rules in kubectl netenf review, or the settings in cilium-config",
+        ));
     }
     // The agent also knows the versions of the node agents.
     let condition = input.object.condition(ConditionType::WouldDeny.as_str());

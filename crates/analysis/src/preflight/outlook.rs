@@ -16,16 +16,18 @@ use netenf_proposals::render;
 use serde_json::{Value, json};
 
 use super::cluster::{MAX_DETAILS, warning};
-use super::expected::{self, Cause, ConnectionKey, DeclaredConnection, ExpectedConnection, Party};
+use super::expected::{
+    self, Cause, ConnectionKey, DeclaredConnection, ExpectedConnection, Host, Party,
+};
 use super::open::OtherPolicies;
 use super::unseen::RecordedEnds;
 use super::{Check, CheckName, CheckResult, find_missed_pods, stale};
+use crate::connection::sidecar::{ControlPlane, ControlPlanes};
 use crate::connection::{Call, Route};
 use crate::hop::Ports;
 use crate::monitor::DeniedTraffic;
 use crate::query::{NoRecordedSelectors, QueryContext, trust_domain};
 use crate::reachability::{Answer, Reachability};
-use crate::sidecar::{ControlPlane, ControlPlanes};
 
 /// What policies that are promoted together do to the connections that are expected.
 #[derive(Debug)]
@@ -202,7 +204,7 @@ impl<'a> Outlook<'a> {
             CheckName::Sidecar => "connections of sidecars that would be denied",
             _ => "connections that would be denied to the current pods",
         };
-        let details = findings.iter().map(|finding| finding.describe());
+        let details = findings.iter().map(|finding| finding.describe(policy.tier.layer));
         let check = warning(name, message, details.collect())?;
         let rules = findings.iter().take(MAX_DETAILS).filter_map(|finding| self.rule(finding));
         let rules: BTreeSet<String> = rules.map(|rule| rule.to_string()).collect();
@@ -217,9 +219,19 @@ impl<'a> Outlook<'a> {
                 None if name == CheckName::Blocked => {
                     "kubectl netenf check names these policies".to_owned()
                 }
+                None if name == CheckName::Declared => {
+                    "add rules for them to the policy, as kubectl netenf derive proposes them"
+                        .to_owned()
+                }
                 None => "add rules for them to the policy".to_owned(),
             };
-        let result = if name.only_warns() { CheckResult::Warn } else { CheckResult::Fail };
+        let is_doubtful =
+            name == CheckName::Declared && findings.iter().all(|finding| finding.is_doubtful());
+        let result = if name == CheckName::Blocked || is_doubtful {
+            CheckResult::Warn
+        } else {
+            CheckResult::Fail
+        };
         Some(Check {
             result,
             hint: Some(format!("{next}; or accept with --accept {name}")),
@@ -288,10 +300,7 @@ fn expected_connections(
     );
     let control_planes = ControlPlanes::new(index);
     for client in index.top_workloads().filter_map(|workload| Party::of_workload(index, workload)) {
-        let pods = client.endpoints.iter().filter_map(Endpoint::as_pod);
-        let needed =
-            pods.map(|pod| control_planes.needed_by(pod)).find(|needed| !needed.is_empty());
-        all.extend(needed.into_iter().flatten().filter_map(
+        all.extend(control_planes.needed_by_any(&client.endpoints).into_iter().filter_map(
             |ControlPlane { name, endpoints, port }| {
                 let (client, server) = (client.clone(), Party::new(name.to_owned(), endpoints)?);
                 let transport = (Protocol::Tcp, port);
@@ -306,16 +315,47 @@ fn expected_connections(
         ));
     }
     all.extend(rules().filter_map(|(object, rule)| expected::derived(index, object, rule)));
-    all.extend(declared.iter().filter_map(|declared| expected::declared(index, declared, outside)));
+    // A recording has a name with its addresses, so it shows more than the declaration.
+    let recorded_names: HashSet<_> = edges
+        .iter()
+        .flat_map(|edge| {
+            let peer = &edge.destination.peer;
+            let addresses =
+                peer.address.iter().chain(&peer.addresses).filter(|_| !peer.names.is_empty());
+            let hosts = peer
+                .names
+                .iter()
+                .map(ToString::to_string)
+                .chain(addresses.map(ToString::to_string));
+            hosts.map(|name| {
+                (expected::key_of(edge).0, format!("external/{name}"), (edge.protocol, edge.port))
+            })
+        })
+        .collect();
+    let declared =
+        declared.iter().filter_map(|declared| expected::declared(index, declared, outside));
+    all.extend(declared.filter(|connection| !recorded_names.contains(&connection.key())));
     all
 }
 
 // === impl Finding ===
 
 impl Finding {
-    fn describe(&self) -> String {
-        let detour = self.ports.detour.as_ref().map(|detour| format!("; {detour}"));
+    fn describe(&self, layer: Layer) -> String {
+        let detour = self
+            .ports
+            .detour
+            .as_ref()
+            .filter(|_| layer == Layer::Network || self.direction.is_none());
+        let detour = detour.map(|detour| format!("; {detour}"));
         self.connection.describe() + &detour.unwrap_or_default()
+    }
+
+    /// Whether it may be allowed, or never be made: replicas need not call each of their ports.
+    fn is_doubtful(&self) -> bool {
+        let ExpectedConnection { client, server, cause, .. } = &self.connection;
+        self.doubt.is_some()
+            || (client.name == server.name && matches!(cause, Cause::Declared(_, Host::Unknown)))
     }
 
     fn check_name(&self) -> CheckName {

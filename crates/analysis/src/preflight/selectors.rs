@@ -7,7 +7,7 @@ use netenf_api::{Direction, RuleEvidence};
 use netenf_learn as learn;
 use netenf_learn::Workload;
 use netenf_objects::{Index, translation};
-use netenf_policy::{Endpoint, PodEndpoint, Policy, Transport};
+use netenf_policy::{Endpoint, Peer, PodEndpoint, Policy, Transport};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::render::port_protocol;
 
@@ -27,8 +27,21 @@ pub fn find_missed_pods(index: &Index, object: &Resource) -> Vec<String> {
         let rules = object.evidence().iter().filter(|rule| !rule.refused);
         let peers = rules.filter_map(|rule| peer_pods(index, &policy, direction, rule));
         missed.extend(peers.collect::<BTreeSet<_>>());
+        missed.extend(ignored_labels(index, &policy));
     }
     missed
+}
+
+/// Names the labels in selectors that the network plugin does not see.
+fn ignored_labels(index: &Index, policy: &Policy) -> BTreeSet<String> {
+    let peers = policy
+        .all_peers()
+        .filter_map(|peer| if let Peer::Pods(pods) = peer { Some(pods) } else { None });
+    let keys = peers.chain([&policy.subject]).filter_map(|set| index.ignored_label(&set.pods));
+    keys.map(|key| {
+        format!("the network plugin ignores the label {key}, so its selector matches no pod")
+    })
+    .collect()
 }
 
 /// The workload that the object is for.

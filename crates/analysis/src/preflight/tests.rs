@@ -158,6 +158,7 @@ fn denied() -> Vec<DeniedTraffic> {
         ..learn::proposal::Peer::default()
     };
     let edge = |destination, port, count| DeniedTraffic {
+        is_unexpected: false,
         policy: ("shop".to_owned(), "deployment-web-egress".to_owned()),
         direction: Direction::Egress,
         mode: netenf_api::Mode::Protect,

@@ -6,6 +6,7 @@ use netenf_api::{Mode, PeerRef, Provenance, UncoveredPeer, UncoveredReason};
 use netenf_learn::{self as learn, PeerKind};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::render;
+use netenf_proposals::text::describe_unexpected_denials;
 
 use super::{Check, CheckName, CheckResult, PreflightInput, failure, item};
 use crate::monitor::{DeniedTraffic, to_violation};
@@ -114,6 +115,12 @@ pub(super) fn traffic(input: &PreflightInput<'_>) -> Check {
         "promote {names} -n {namespace} together with it, which allows some of them; {hint}"
     );
     failure(CheckName::Traffic, message, hint)
+}
+
+/// Fails for denials of an earlier time in protect mode, which an evaluation does not show.
+pub(super) fn unexpected_denials(object: &Resource) -> Option<Check> {
+    let hint = "correct the rule, and then run kubectl netenf ack ID --reason TEXT";
+    Some(failure(CheckName::Unexpected, describe_unexpected_denials(object.violations())?, hint))
 }
 
 /// Whether a rule was learned from connections.

@@ -30,16 +30,7 @@ impl<'a> RecordedEnds<'a> {
         for edge in edges {
             for direction in Direction::BOTH {
                 let (end, _) = direction.subject_and_peer(&edge.source, &edge.destination);
-                let peer = &end.peer;
-                if let (Some(namespace), Some(kind), Some(name)) =
-                    (&peer.namespace, &peer.kind, &peer.name)
-                {
-                    ends.workloads.insert(Workload::new(
-                        namespace.clone(),
-                        kind.clone(),
-                        name.clone(),
-                    ));
-                }
+                ends.workloads.extend(end.peer.workload());
                 if is_unknown_pod(index, end) {
                     ends.unattributed.push((direction, edge));
                 }

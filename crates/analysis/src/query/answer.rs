@@ -1,7 +1,9 @@
 //! The answer to a query.
 
-use netenf_policy::{Endpoint, Explanation};
+use netenf_policy::{Doubt, Endpoint, Explanation};
 
+use crate::connection::Verdict;
+use crate::connection::lookup::Lookup;
 use crate::reachability::Answer;
 
 /// Whether a connection is allowed, and why.
@@ -27,28 +29,6 @@ pub struct QueryAnswer {
     pub notes: Vec<String>,
 }
 
-/// Whether the clients can resolve a name.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Lookup {
-    /// The name.
-    pub name: String,
-    /// The verdict for all clients.
-    pub verdict: Verdict,
-    /// Why it is not allowed.
-    pub reason: Option<String>,
-}
-
-/// Whether a connection is allowed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Verdict {
-    /// It is allowed for all pairs of endpoints.
-    Allowed,
-    /// It is denied for some pairs.
-    Denied,
-    /// It depends on something that is not known, such as an address.
-    Unknown,
-}
-
 /// Whether a connection is allowed over IPv4 and over IPv6.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FamilyVerdicts {
@@ -61,7 +41,16 @@ pub struct FamilyVerdicts {
 impl QueryAnswer {
     /// An answer with the verdict that follows from its pairs.
     pub(super) fn new(answer: Answer, notes: Vec<String>) -> Self {
-        let Answer { explanation, endpoints, ports, pairs, denied, doubt, narrowing } = answer;
+        let Answer {
+            explanation,
+            endpoints,
+            ports,
+            pairs,
+            denied,
+            doubt,
+            depends_on_address,
+            narrowing,
+        } = answer;
         let verdict = match (denied, &doubt) {
             (0, _) => Verdict::Allowed,
             (_, None) => Verdict::Denied,
@@ -69,8 +58,9 @@ impl QueryAnswer {
         };
         let narrowed =
             narrowing.iter().map(|rule| format!("allowed, narrowed by HTTP rules: {rule}"));
-        let mut remarks: Vec<String> =
-            doubt.iter().map(ToString::to_string).chain(narrowed).collect();
+        let describe =
+            |doubt: Doubt| if depends_on_address { doubt.reason } else { doubt.to_string() };
+        let mut remarks: Vec<String> = doubt.into_iter().map(describe).chain(narrowed).collect();
         remarks.dedup();
         if denied > 0 {
             remarks.extend(ports.detour.as_ref().map(ToString::to_string));

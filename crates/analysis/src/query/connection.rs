@@ -5,14 +5,14 @@ use std::net::IpAddr;
 use netenf_objects::index::ExternalClients;
 use netenf_policy::{Direction, Endpoint, PodEndpoint, Protocol};
 
-use super::answer::{FamilyVerdicts, QueryAnswer, Verdict};
 use super::destination::{Destination, Target};
-use super::{QueryContext, network_note, node_firewall, unknown_address};
-use crate::connection::{Call, Route, Via};
+use super::{FamilyVerdicts, QueryAnswer, Verdict};
+use super::{QueryContext, network_note, node_firewall};
+use crate::connection::sidecar::ControlPlanes;
+use crate::connection::{Call, Route, Via, lookup};
 use crate::endpoint::EndpointPattern;
 use crate::error::QueryError;
 use crate::reachability::{Answer, Reachability};
-use crate::sidecar::ControlPlanes;
 
 /// A parsed query.
 #[derive(Debug, Clone, PartialEq)]
@@ -131,7 +131,7 @@ impl Query {
             answer.remarks.extend(evaluator.node_denial(reach, &servers));
         }
         if let Some(name) = self.name.as_ref().filter(|_| answer.verdict != Verdict::Denied) {
-            let lookup = context.lookup(reach, &sources.endpoints, name);
+            let lookup = lookup::evaluate(context.index, reach, &sources.endpoints, name);
             answer.remarks.extend(lookup.reason.clone());
             answer.lookup = Some(lookup);
         }
@@ -155,44 +155,11 @@ impl Evaluator<'_> {
         servers: &[Server],
         notes: Vec<String>,
     ) -> Option<QueryAnswer> {
-        if let [(destinations, port)] = servers
-            && let [Endpoint::DomainName(name)] = &destinations[..]
-        {
-            let check = |reach: &Reachability, address| {
-                self.check(reach, sources, &[(vec![address], *port)])
-            };
-            return self.answer_for_name(&reach.selecting(sources), name.as_str(), check, notes);
-        }
-        if let [Endpoint::DomainName(name)] = sources {
-            let check = |reach: &Reachability, address| self.check(reach, &[address], servers);
-            let endpoints = servers.iter().flat_map(|(endpoints, _)| endpoints).cloned();
-            let reach = reach.selecting(&endpoints.collect::<Vec<_>>());
-            return self.answer_for_name(&reach, name.as_str(), check, notes);
-        }
         let answer = self.check(reach, sources, servers)?;
         let is_partial =
             answer.doubt.is_none() && answer.denied > 0 && answer.denied < answer.pairs;
         let families = is_partial.then(|| self.family_verdicts(reach, sources, servers)).flatten();
         Some(QueryAnswer { families, ..QueryAnswer::new(answer, notes) })
-    }
-
-    fn answer_for_name(
-        &self,
-        reach: &Reachability,
-        name: &str,
-        check: impl Fn(&Reachability, Endpoint) -> Option<Answer>,
-        notes: Vec<String>,
-    ) -> Option<QueryAnswer> {
-        let found = unknown_address::evaluate(name, self.context.index, reach, check)?;
-        let answer = QueryAnswer::new(found.answer, notes);
-        Some(match found.condition {
-            None => answer,
-            Some(condition) => QueryAnswer {
-                verdict: Verdict::Unknown,
-                remarks: vec![format!("the address of {name} is unknown: {condition}")],
-                ..answer
-            },
-        })
     }
 
     fn check(

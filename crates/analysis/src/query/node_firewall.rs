@@ -7,7 +7,7 @@ use std::sync::Arc;
 use netenf_objects::Index;
 use netenf_policy::{Direction, Doubt, Endpoint, PodEndpoint, Protocol, Truth};
 
-use crate::connection::doubt_about;
+use crate::connection::{Call, Route, Via, doubt_about};
 use crate::reachability::{Answer, Reachability, in_direction};
 
 /// The denial of a connection by the firewall of a node among its ends, a certain one first. Only
@@ -51,7 +51,7 @@ fn denial_on_forward(
     let peers: Vec<Endpoint> = peers.iter().filter(is_remote).cloned().collect();
     let (sources, destinations) = direction.subject_and_peer(std::slice::from_ref(pod), &peers);
     let reach = Reachability::of_direction(&policies, direction);
-    let answer = reach.check(sources, destinations, transport)?;
+    let answer = check(index, &reach, [sources, destinations], transport)?;
     let (side, _) =
         direction.subject_and_peer(&answer.explanation.egress, &answer.explanation.ingress);
     let doubt =
@@ -87,7 +87,8 @@ fn denial_by(
         [Endpoint::Pod(PodEndpoint { node: node.node().cloned(), ..PodEndpoint::default() })];
     let (sources, destinations) = direction.subject_and_peer(&stand_in[..], &peers[..]);
     let [with_certain, with_possible] = [certain, possible].map(|policies| {
-        let answer = Reachability::new(&policies).check(sources, destinations, transport);
+        let answer =
+            check(index, &Reachability::new(&policies), [sources, destinations], transport);
         answer.filter(|answer| answer.denied > 0)
     });
     let mut answer = match (with_certain, with_possible) {
@@ -98,4 +99,14 @@ fn denial_by(
     let (source, destination) = &mut answer.endpoints;
     *direction.subject_and_peer(source, destination).0 = node.clone();
     Some(answer)
+}
+
+fn check(
+    index: &Index,
+    reach: &Reachability,
+    [clients, servers]: [&[Endpoint]; 2],
+    transport: (Protocol, u16),
+) -> Option<Answer> {
+    Route::new(index, None, Call { clients, servers, transport, via: &Via::Recording })
+        .evaluate(reach)
 }

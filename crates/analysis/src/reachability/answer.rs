@@ -26,6 +26,8 @@ pub struct Answer {
     pub denied: usize,
     /// Set if no pair is certainly denied, and one may be.
     pub doubt: Option<Doubt>,
+    /// Whether that is because the address of a domain name is not known.
+    pub depends_on_address: bool,
     /// The rules by which only some HTTP requests pass, if the connection is allowed.
     pub narrowing: Vec<RuleId>,
 }
@@ -62,6 +64,7 @@ impl Reachability {
         let passed = stages.iter().filter(|_| denied.is_empty());
         Some(Answer {
             doubt: self.doubt(shown, &ports),
+            depends_on_address: false,
             narrowing: passed.flat_map(Stage::narrowing_rules).collect(),
             explanation: Explanation { egress: egress?, ingress: ingress? },
             endpoints: (shown.source.clone(), shown.destination.clone()),

@@ -1,5 +1,6 @@
 //! External addresses: those that nothing in the cluster uses, in ranges that policies treat alike.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
@@ -16,7 +17,17 @@ impl Reachability {
     pub fn external_ranges(&self, index: &Index) -> Vec<AddressRange> {
         let has_v6 = self.names_ipv6 || index.has_ipv6();
         let of_family = self.world.iter().filter(|range| has_v6 || range.first.is_ipv4());
-        with_free_address(of_family.copied(), &index.current_addresses())
+        let is_free = |address| matches!(index.endpoint_at(address), Endpoint::Address(_));
+        // Listing all addresses of the cluster is slow, and rarely needed.
+        let held = LazyCell::new(|| index.current_addresses());
+        let ranges = of_family.copied();
+        ranges
+            .filter(|range| {
+                is_free(range.first)
+                    || is_free(range.last)
+                    || (range.first != range.last && free_address(*range, &held).is_some())
+            })
+            .collect()
     }
 
     /// The parts of a block that policies treat alike.

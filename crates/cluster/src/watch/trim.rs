@@ -17,7 +17,7 @@ use kube::Resource;
 use kube::core::PartialObjectMeta;
 use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_objects::Object;
-use netenf_objects::enforcer::{detection_fields, is_ztunnel_folder};
+use netenf_objects::enforcer::{detection_fields, is_ztunnel_folder, runs_nowhere};
 use netenf_objects::istio;
 use serde_json::json;
 
@@ -83,7 +83,9 @@ pub(super) fn stateful_set(object: StatefulSet) -> Object {
 /// policies.
 pub(super) fn daemon_set(object: DaemonSet) -> Object {
     let mut set = without_managed_fields(object);
-    set.status = None;
+    if !runs_nowhere(&set) {
+        set.status = None;
+    }
     if let Some(spec) = &mut set.spec {
         let volumes = spec.template.spec.as_ref().and_then(|pod| pod.volumes.clone());
         let detection: Vec<_> = spec

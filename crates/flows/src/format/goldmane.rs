@@ -17,7 +17,7 @@ use std::sync::Arc;
 use foldhash::quality::FixedState;
 use netenf_learn::{
     DropReason, Event, FlowEndpoint, Icmp, Network, Observation, PodName, Provider,
-    ReportedIdentity, ServiceRef, TcpFlags, Timestamp, Transport, Verdict,
+    ReportedIdentity, Reporter, ServiceRef, TcpFlags, Timestamp, Transport, Verdict,
 };
 use serde_json::value::RawValue;
 
@@ -25,7 +25,7 @@ use self::enums::{Action, EndpointType};
 use self::policy::Denials;
 use self::wire::{Flow, FlowResult, Key};
 use crate::cache::{Cache, Interner};
-use crate::proto_json::{EnumValue, Text};
+use crate::proto_json::{EnumValue, Integer, Text};
 use crate::{Decode, DecodeError, Format, Record, error};
 
 /// The JSON of the messages that Goldmane's API streams.
@@ -107,6 +107,7 @@ impl Decoder {
     ) -> Result<Observation, DecodeError> {
         let (from, to) = sides(key, labels);
         let action = key.action.map_or(Action::Unknown, |action| action.0);
+        let denial_kind = denials.kind.filter(|_| action == Action::Deny);
         let (verdict, denied_by) = denials.verdict(action);
         let reporter = key.reporter.and_then(|reporter| reporter.0.0);
         let start = flow.start_time.map(|start| start.0).filter(|start| *start != 0);
@@ -119,7 +120,12 @@ impl Decoder {
             drop_reason: (verdict == Verdict::Dropped).then_some(DropReason::Policy),
             direction: reporter.map(enums::direction),
             reporter,
+            answered: reporter
+                .filter(|_| action == Action::Allow)
+                .and_then(|reporter| has_answer(flow, reporter)),
             denied_by,
+            denial_kind,
+            idle_since: start.filter(|_| is_idle(flow)).map(Timestamp::from_seconds),
             service: self.service(key),
             connections: connections(flow),
             connection_key: Some(connection_key(from, to, key, start)),
@@ -267,6 +273,24 @@ fn pod(
     };
     let namespace = side.namespace.map(|namespace| names.intern(namespace));
     Ok(ReportedIdentity { namespace, pod: Some(pod), labels, ..ReportedIdentity::default() })
+}
+
+/// Whether the server sent a packet in the window; `None` if the flow has no counts of packets.
+fn has_answer(flow: &Flow<'_>, reporter: Reporter) -> Option<bool> {
+    (is_idle(flow) || has(flow.packets_in) || has(flow.packets_out)).then(|| match reporter {
+        Reporter::Source => has(flow.packets_in),
+        Reporter::Destination => has(flow.packets_out),
+    })
+}
+
+/// Whether the window has only older connections, without a packet. They may work, or be refused ones.
+fn is_idle(flow: &Flow<'_>) -> bool {
+    let activity = [flow.num_connections_started, flow.packets_in, flow.packets_out];
+    flow.start_time.is_some() && has(flow.num_connections_live) && !activity.into_iter().any(has)
+}
+
+fn has(count: Option<Integer<i64>>) -> bool {
+    count.is_some_and(|count| count.0 > 0)
 }
 
 /// How many connections started in the window or, if none did, how many were open. At least 1.

@@ -8,6 +8,7 @@ mod access;
 mod dry_run;
 mod policy;
 mod text_log;
+mod waiting;
 mod wire;
 
 use std::sync::Arc;
@@ -16,6 +17,7 @@ use netenf_learn::{FlowEndpoint, PodName, PolicyRef, ReportedIdentity, ServiceRe
 
 use self::dry_run::DryRuns;
 pub(crate) use self::text_log::to_json as text_to_json;
+use self::waiting::Waiting;
 use self::wire::{Head, Side};
 use crate::cache::{Cache, Interner};
 use crate::proto_json::Text;
@@ -47,6 +49,10 @@ struct Decoder {
     policies: Cache<Arc<PolicyRef>>,
     names: Interner,
     dry_runs: DryRuns,
+    /// The keys of the inbound connections whose start was logged.
+    opened: Waiting<Option<u64>>,
+    /// Whether the last entry was the configuration, which has many lines.
+    is_in_configuration: bool,
     /// The identity of an endpoint that the line does not describe.
     unknown_identity: Arc<ReportedIdentity>,
     /// The buffer in which cache keys are built.
@@ -67,12 +73,17 @@ impl Decode for Decoder {
         let Some((scope, message)) = head.scope.zip(head.message) else {
             return Err(DecodeError::wrong_format(&FORMAT, line));
         };
+        self.is_in_configuration = message.as_str().starts_with("running with config");
         let observation = match scope.as_str() {
             ACCESS_SCOPE => self.access(message.as_str(), text)?,
             POLICY_SCOPE => self.policy(message.as_str(), text)?,
             _ => None,
         };
         Ok(observation.map(Record::Flow))
+    }
+
+    fn expects_continuation(&self) -> bool {
+        self.is_in_configuration
     }
 }
 
@@ -122,7 +133,10 @@ impl Decoder {
 pub(crate) fn message_about_connection(line: &[u8]) -> Option<String> {
     let head: Head<'_> = serde_json::from_slice(line).ok()?;
     let (scope, message) = head.scope.zip(head.message)?;
-    [ACCESS_SCOPE, POLICY_SCOPE].contains(&scope.as_str()).then(|| message.0.into_owned())
+    // ztunnel logs this while a policy is created or deleted.
+    let is_routine = message.as_str().starts_with("skipping unknown policy");
+    (!is_routine && [ACCESS_SCOPE, POLICY_SCOPE].contains(&scope.as_str()))
+        .then(|| message.0.into_owned())
 }
 
 /// Splits `NAMESPACE/NAME`, as ztunnel writes pods and policies.

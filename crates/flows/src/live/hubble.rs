@@ -110,6 +110,14 @@ impl Reader<'_> {
                 flow.node.as_ref().and_then(|node| self.recovery.add_flow(node, time))
             }
             Record::NodeStatus(status) => self.recovery.add_status(status),
+            // Hubble reports the end of a full buffer as a loss. The node's first flow shows whether
+            // any time is missing.
+            Record::Lost(lost)
+                if (lost.count, &*lost.origin) == (1, "HUBBLE_RING_BUFFER")
+                    && !self.position.has_flow_of(lost.node.as_ref()) =>
+            {
+                return;
+            }
             Record::Lost(_) => None,
         };
         if self.seen.insert(message, self.output) {

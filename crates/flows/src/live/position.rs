@@ -106,6 +106,11 @@ impl Position {
         (since < until).then(|| Interruption { node: node.cloned(), since, until })
     }
 
+    /// Whether the current stream had a flow of the node.
+    pub(super) fn has_flow_of(&self, node: Option<&Arc<str>>) -> bool {
+        self.nodes.get(&node.cloned()).is_some_and(|last| last.is_of_current_stream)
+    }
+
     fn forget_silent_nodes(&mut self) {
         let Some(newest) = self.nodes.values().map(|last| last.arrival).max() else { return };
         self.nodes.retain(|_, last| last.arrival.distance(newest) <= SILENCE);

@@ -148,14 +148,14 @@ fn every_spelling_gives_the_same_record(
     #[case] format: &'static Format,
     #[case] change: fn(&str, Value) -> (String, Value),
 ) {
-    let mut decoder = format.decoder();
+    let (mut decoder, mut second) = (format.decoder(), format.decoder());
     let mut changed = 0;
     for line in lines(recording) {
         let original = decoder.decode(line.as_bytes()).unwrap();
         let document: Value = serde_json::from_str(&line).unwrap();
         let same = document.to_string();
         let other = rewrite(document, &change).to_string();
-        assert_eq!(decoder.decode(other.as_bytes()).unwrap(), original, "{other}");
+        assert_eq!(second.decode(other.as_bytes()).unwrap(), original, "{other}");
         changed += usize::from(other != same);
     }
     assert!(changed > 0);

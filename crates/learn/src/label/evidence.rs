@@ -39,6 +39,9 @@ const COUNTED_WORDS: [&str; 12] = [
     "session",
 ];
 
+/// From this many digits on, a number is a checksum or an ID.
+const LONG_NUMBER: usize = 7;
+
 /// The letters of the suffixes that Kubernetes generates.
 const SUFFIX_LETTERS: &[u8] = b"bcdfghjklmnpqrstvwxz2456789";
 
@@ -85,7 +88,7 @@ fn subject_word(key: &str) -> &str {
     last_word(key[..key.len() - word.len()].trim_end_matches(['/', '-', '.', '_']))
 }
 
-/// Whether the value contains a hash, a random suffix or a time.
+/// Whether the value contains a hash, a random suffix or a time, or is a long number.
 fn is_generated(value: &str) -> bool {
     if !value.bytes().any(|byte| byte.is_ascii_digit()) {
         return false;
@@ -95,6 +98,7 @@ fn is_generated(value: &str) -> bool {
     parts.any(|part| is_hash(part) || is_random(part) || is_time(part))
         || suffix.is_some_and(is_name_suffix)
         || has_date(value)
+        || (value.len() >= LONG_NUMBER && is_number(value))
 }
 
 fn is_hash(part: &str) -> bool {

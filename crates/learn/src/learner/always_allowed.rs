@@ -12,7 +12,7 @@ use super::endpoint::ResolvedEndpoints;
 use crate::classify::SkipReason;
 use crate::cluster_lookup::ClusterLookup;
 use crate::identity::Identity;
-use crate::observation::{Entities, FlowEndpoint, Observation, Transport};
+use crate::observation::{Entities, FlowEndpoint, Observation, Provider, Transport};
 use crate::resolve::is_ambient_probe;
 use crate::totals::ObservationTotals;
 
@@ -24,7 +24,9 @@ impl<D: ClusterLookup> Learner<D> {
         endpoints: ResolvedEndpoints,
     ) -> Result<(), SkipReason> {
         let (source, destination) = (&observation.source, &observation.destination);
-        if source.address.is_some() && source.address == destination.address {
+        // ztunnel sees a pod's calls to itself only if they pass a Service, and applies policies.
+        let is_same_pod = source.address.is_some() && source.address == destination.address;
+        if is_same_pod && observation.provider != Provider::Ztunnel {
             return Err(SkipReason::SamePod);
         }
         if self.identities[endpoints.destination as usize].identity.namespace().is_none() {

@@ -55,9 +55,12 @@ impl<D: ClusterLookup> Learner<D> {
             Transport::Tcp(flags) => flags,
             _ => TcpFlags::NONE,
         };
+        let counted =
+            if observation.is_listed_socket() { self.edges[edge as usize].connections } else { 0 };
         let opening = Opening {
             edge,
-            weight: u32::try_from(observation.connections).unwrap_or(u32::MAX),
+            weight: u32::try_from(observation.connections.saturating_sub(counted))
+                .unwrap_or(u32::MAX),
             is_syn: flags != TcpFlags::NONE,
             is_answered: is_answered(observation),
             via_service: service.is_some(),
@@ -73,6 +76,10 @@ impl<D: ClusterLookup> Learner<D> {
             let reports_answers = self.reporting_nodes[node as usize].answers.contains(protocol);
             totals.reporting_nodes.add(node, reports_answers);
         }
+        let is_active_window =
+            observation.provider == Provider::Goldmane && observation.idle_since.is_none();
+        totals.may_lack_answer |= observation.answered == Some(false)
+            && (is_active_window || observation.is_listed_socket());
         add_details(totals, observation, service);
         Ok(edge)
     }
@@ -192,6 +199,7 @@ impl<D: ClusterLookup> Learner<D> {
             observations: 0,
             connections: 0,
             reporting_nodes: ReportingNodes::NONE,
+            may_lack_answer: false,
             services: Box::default(),
             example: None,
         });
@@ -229,7 +237,8 @@ fn is_answered(observation: &Observation) -> bool {
         observation.provider == Provider::Ztunnel
             || observation.reporter == Some(Reporter::Destination)
     };
-    observation.event == Event::Connection && observation.answered.unwrap_or_else(is_implied)
+    (observation.event == Event::Connection || observation.is_listed_socket())
+        && observation.answered.unwrap_or_else(is_implied)
 }
 
 fn hash_address(address: IpAddr) -> u64 {

@@ -91,6 +91,7 @@ fn denial_key(
         edge: (endpoints.source, endpoints.destination, port, protocol),
         direction,
         by: observation.denied_by.clone(),
+        kind: observation.denial_kind,
     }
 }
 

@@ -16,8 +16,8 @@ use crate::identity::Identity;
 use crate::label::{Keys, StableLabels, differing_keys};
 use crate::observation::{Entities, FlowEndpoint, Observation, Provider, ReportedIdentity};
 use crate::resolve::{
-    ResolvedIdentity, WAYPOINT, depends_on_time, has_only_dns_name, is_remote, remote_identity,
-    resolve,
+    ResolvedIdentity, WAYPOINT, depends_on_time, has_only_dns_name, hidden_client, is_remote,
+    remote_identity, resolve,
 };
 use crate::totals::{IdentityRecord, MAX_SET_SIZE, ProtocolSet, keep_smallest};
 
@@ -69,14 +69,39 @@ impl<D: ClusterLookup> Learner<D> {
         if self.is_outside_pods(observation) {
             return Err(SkipReason::NotSubject);
         }
+        if [&observation.source, &observation.destination].into_iter().any(is_service_loopback) {
+            return Err(SkipReason::SamePod);
+        }
         let node = self.reporting_node(observation);
         let source = self.resolve_cached(observation, &observation.source, true, node)?;
         let destination =
             self.resolve_cached(observation, &observation.destination, false, node)?;
+        let source = match self.node_port_of(observation, (source, destination)) {
+            Some(node_port) => self.identity_id(node_port)?,
+            None => source,
+        };
         if !observation.destination.names.is_empty() {
             self.add_asked_names((source, destination), &observation.destination.names);
         }
         Ok(ResolvedEndpoints { source, destination, node, before_translation: false })
+    }
+
+    /// The node port that stands for the client, if a node has replaced its address.
+    fn node_port_of(
+        &self,
+        observation: &Observation,
+        (client, server): (u32, u32),
+    ) -> Option<Identity> {
+        if !(observation.source.identity.entities.contains(Entities::WORLD)
+            && self.identities[client as usize].hides_clients)
+        {
+            return None;
+        }
+        hidden_client::node_port(
+            &self.cluster,
+            observation,
+            self.identities[server as usize].identity.workload()?,
+        )
     }
 
     /// Whether a node reports traffic in which no pod takes part. On a public address that is mostly
@@ -153,7 +178,13 @@ impl<D: ClusterLookup> Learner<D> {
             Some(identity) => ResolvedIdentity::new(identity),
             None => resolve(&self.cluster, endpoint, observation.address_time())?,
         };
-        self.record_identity(resolved, endpoint, observation)
+        let id = self.record_identity(resolved, endpoint, observation)?;
+        if is_source
+            && hidden_client::is_masqueraded(&self.cluster, endpoint, observation.address_time())
+        {
+            self.identities[id as usize].hides_clients = true;
+        }
+        Ok(id)
     }
 
     /// The caller's mesh identity, which Istio's policies name instead of its workload.
@@ -278,6 +309,7 @@ impl IdentityRecord {
             notes: BTreeSet::new(),
             nodes: BTreeSet::new(),
             is_node_address: false,
+            hides_clients: false,
             is_reported_by_ztunnel: false,
         }
     }
@@ -293,6 +325,16 @@ impl IdentityRecord {
             *known = known.intersection(&pod.labels);
         }
     }
+}
+
+/// Whether it is a pod that a Service has sent to itself. Cilium gives it this address, and applies
+/// no policy (its options `ipv4-service-loopback-address` and `ipv6-service-loopback-address`).
+fn is_service_loopback(endpoint: &FlowEndpoint) -> bool {
+    let is_loopback = |address| match address {
+        IpAddr::V4(address) => address.octets() == [169, 254, 42, 1],
+        IpAddr::V6(address) => address.segments() == [0xfe80, 0, 0, 0, 0, 0, 0, 1],
+    };
+    endpoint.address.is_some_and(is_loopback) && endpoint.identity.namespace.is_some()
 }
 
 /// The reporting node, if it called an address of its own that it translated. In IPVS mode a node

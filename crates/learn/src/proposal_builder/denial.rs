@@ -6,14 +6,14 @@ use netenf_policy::Protocol;
 
 use crate::cluster_lookup::ClusterLookup;
 use crate::learner::Learner;
-use crate::observation::{Direction, PolicyRef};
+use crate::observation::{DenialKind, Direction, PolicyRef};
 use crate::proposal::{Denial, ObservedEndpoint};
 use crate::proposal_builder::identity_group::IdentityGroups;
 use crate::proposal_builder::{Sorted, peer, to_timestamp};
 use crate::totals::{DenialTotals, ObservationTotals};
 
-/// Identifies a denial after merging identities: source, destination, direction, protocol, port and
-/// policy.
+/// Identifies a denial after merging identities: source, destination, direction, protocol, port,
+/// policy and kind.
 type MergedKey = (
     ObservedEndpoint,
     ObservedEndpoint,
@@ -21,6 +21,7 @@ type MergedKey = (
     Option<Protocol>,
     Option<u16>,
     Option<Arc<PolicyRef>>,
+    Option<DenialKind>,
 );
 
 /// All denials, sorted.
@@ -37,7 +38,7 @@ pub(super) fn merge<D: ClusterLookup>(
         if let Some(names) = peer::names_for_client(learner, groups, ids) {
             destination.peer.names = names;
         }
-        let key = (source, destination, key.direction, protocol, port, key.by.clone());
+        let key = (source, destination, key.direction, protocol, port, key.by.clone(), key.kind);
         let (count, totals) = merged.entry(key).or_insert((0, ObservationTotals::EMPTY));
         *count += connections;
         totals.merge(observations);
@@ -46,7 +47,7 @@ pub(super) fn merge<D: ClusterLookup>(
 }
 
 fn build_denial(
-    (source, destination, direction, protocol, port, by): MergedKey,
+    (source, destination, direction, protocol, port, by, kind): MergedKey,
     count: u64,
     totals: ObservationTotals,
 ) -> Denial {
@@ -57,6 +58,7 @@ fn build_denial(
         protocol,
         port,
         by,
+        kind,
         count,
         observations: totals.observations,
         first: to_timestamp(totals.first),

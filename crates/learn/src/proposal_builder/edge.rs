@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::cluster_lookup::ClusterLookup;
+use crate::config::PeerKind;
 use crate::learner::Learner;
 use crate::observation::ServiceRef;
 use crate::proposal_builder::Sorted;
@@ -136,9 +137,12 @@ impl MergedEdges {
             members.any(|totals| {
                 let answers = |node: u32| learner.reporting_nodes[node as usize].answers;
                 totals.reporting_nodes.has_any(|node| answers(node).contains(totals.key.protocol))
+                    || (totals.may_lack_answer && is_undeclared(learner, &totals.key))
             })
         };
-        let lacks_answer = silent > 0 || waiting > 0;
+        // ztunnel logs that a connection is opened before it decides about it.
+        let awaits_verdict = learner.config.backend.peers == PeerKind::Identity;
+        let lacks_answer = silent > 0 || (waiting > 0 && !awaits_verdict);
         if answered > 0 || edge.inferred.is_some() || (lacks_answer && !would_report_answers()) {
             EdgeState::Working
         } else if silent > 0 || repeated > 0 || maybe_answered > 0 {
@@ -310,6 +314,13 @@ impl MergedEdge {
 fn is_declared<D: ClusterLookup>(learner: &Learner<D>, edge: &EdgeKey) -> bool {
     let server = learner.identities[edge.destination as usize].identity.workload();
     server.is_some_and(|server| learner.cluster.declares_port(server, edge.port, edge.protocol))
+}
+
+/// Whether the destination's objects are known and lack the port. Goldmane counts no answer for many
+/// short connections that work, so only there a missing answer counts.
+fn is_undeclared<D: ClusterLookup>(learner: &Learner<D>, edge: &EdgeKey) -> bool {
+    let server = learner.identities[edge.destination as usize].identity.workload();
+    server.is_some_and(|server| learner.cluster.has_workload(server)) && !is_declared(learner, edge)
 }
 
 fn service_name(service: &ServiceRef) -> Arc<str> {

@@ -6,9 +6,10 @@ use super::edge::EdgeState;
 use super::{Proposals, peer, to_timestamp};
 use crate::classify::SkipReason;
 use crate::cluster_lookup::ClusterLookup;
-use crate::observation::FlowEndpoint;
+use crate::identity::Identity;
+use crate::observation::{FlowEndpoint, Observation};
 use crate::proposal::{ObservedEndpoint, Peer, Reason};
-use crate::resolve::resolve;
+use crate::resolve::{hidden_client, resolve};
 use crate::time::Timestamp;
 
 /// Connections between two endpoints, or packets of a protocol without connections.
@@ -69,6 +70,23 @@ pub fn resolve_endpoint(
     let mut peer = peer::from_identity(&resolved.identity);
     peer.names.clone_from(&endpoint.names);
     Ok(ObservedEndpoint { peer, labels: declared.or(resolved.labels.map(|stable| stable.labels)) })
+}
+
+/// What rules name instead of the client of a flow to `server`: its mesh identity, or the node port
+/// that hides it.
+pub fn client_in_rules(
+    cluster: &dyn ClusterLookup,
+    flow: &Observation,
+    server: &Peer,
+) -> Option<ObservedEndpoint> {
+    let identity = match &flow.source.identity.mesh_identity {
+        Some(account) => Identity::Account(account.clone()),
+        None if hidden_client::is_masqueraded(cluster, &flow.source, flow.time) => {
+            hidden_client::node_port(cluster, flow, &server.workload()?)?
+        }
+        None => return None,
+    };
+    Some(ObservedEndpoint { peer: peer::from_identity(&identity), labels: None })
 }
 
 impl<D: ClusterLookup> Proposals<'_, D> {

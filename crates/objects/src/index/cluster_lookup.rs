@@ -7,7 +7,7 @@ use std::sync::Arc;
 use netenf_learn::cluster_lookup::{
     AddressMatching, AddressOwner, ApiServerTarget, DnsTarget, PodEntry, ServiceTarget,
 };
-use netenf_learn::label::{Keys, LabelRules};
+use netenf_learn::label::{Keys, LabelRules, PodOrigin};
 use netenf_learn::mesh::linkerd_namespace;
 use netenf_learn::{ClusterLookup, DeletedWorkload, PodName, Timestamp, Workload};
 use netenf_policy::{ExtendedSupport, Labels, Protocol, Selector};
@@ -72,6 +72,17 @@ impl ClusterLookup for Index {
         self.services_hiding_clients_at(pods, (protocol, port), is_named).into_iter().next()
     }
 
+    fn is_in_pod_network(&self, address: IpAddr) -> bool {
+        // By default Cilium gives each node a /24 of its own, and ignores the range in the Node.
+        let is_beside_pods = || {
+            let IpAddr::V4(address) = address else { return false };
+            let mut neighbors = ipnet::Ipv4Net::new_assert(address, 24).hosts();
+            address.is_private()
+                && neighbors.any(|other| self.by_address.contains_key(&other.into()))
+        };
+        self.is_in_pod_range(address) || is_beside_pods()
+    }
+
     fn linkerd_namespace(&self, workload: &Workload) -> Option<Arc<str>> {
         // Linkerd labels the pods when it adds the proxy, and not their template.
         let mut keys = Vec::new();
@@ -123,7 +134,18 @@ impl ClusterLookup for Index {
     }
 
     fn selector(&self, workload: &Workload) -> Option<Selector> {
-        self.workloads.get(workload).map(|entry| entry.selector.clone())
+        let entry = self.workloads.get(workload)?;
+        if self.ignored_label(&entry.selector).is_none() {
+            return Some(entry.selector.clone());
+        }
+        let seen = entry.labels.filtered(|key| !self.translation().ignores_label(key));
+        let labels = self.label_rules.split(&seen, PodOrigin::Unknown).labels;
+        let kept = Selector { labels, ..entry.selector.clone() };
+        // Otherwise the preflight names the ignored label.
+        let is_as_narrow = !kept.labels.is_empty()
+            && self.selected_by(&workload.namespace, &kept)
+                == self.selected_by(&workload.namespace, &entry.selector);
+        Some(if is_as_narrow { kept } else { entry.selector.clone() })
     }
 
     fn declares_port(&self, workload: &Workload, port: u16, protocol: Protocol) -> bool {

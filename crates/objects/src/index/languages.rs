@@ -9,7 +9,7 @@ use std::sync::{Arc, OnceLock};
 
 use netenf_learn::ClusterLookup as _;
 use netenf_policy::{
-    Condition, Endpoint, Labels, NameGlob, Policy, Port, PortMatch, PortRange, Property,
+    Condition, Endpoint, Labels, NameGlob, Policy, Port, PortMatch, PortRange, Property, Selector,
 };
 use serde_json::Value;
 
@@ -71,6 +71,20 @@ impl Index {
     /// Whether policies are evaluated as Cilium does.
     pub fn is_for_cilium(&self) -> bool {
         self.translation().is_for_cilium()
+    }
+
+    /// Why the cluster's Cilium would refuse a `CiliumNetworkPolicy` with this spec.
+    pub fn refusal_by_cilium(&self, namespace: &str, spec: &Value) -> Option<String> {
+        let document = serde_json::json!({"metadata": {"namespace": namespace}, "spec": spec});
+        self.translation().refusal_by_cilium(
+            &PolicyDocument { kind: PolicyKind::named(COMPANION_KIND)?, document },
+            self,
+        )
+    }
+
+    /// The first label of the selector that the network plugin does not see.
+    pub fn ignored_label<'s>(&self, selector: &'s Selector) -> Option<&'s str> {
+        selector.labels.iter().map(|(key, _)| key).find(|key| self.translation().ignores_label(key))
     }
 
     /// One of Kubernetes' policies, or of ours, as the network plugin evaluates it; `None` if the

@@ -146,6 +146,7 @@ impl Pod {
             account: account(&spec),
             mesh: super::pod_traits::enrolled_mode(&pod.metadata, &spec),
             start: status.start_time.as_ref().map(timestamp),
+            container_start: container_start(&status),
             // A finished pod has released its addresses. If the time is missing, it counts as
             // released from the start.
             end: (phase == Phase::Finished).then(|| end(&status).unwrap_or(Timestamp(i64::MIN))),
@@ -193,6 +194,12 @@ fn owner((namespace, name): &ObjectKey, metadata: &ObjectMeta) -> Workload {
         .filter(|owner| owner.kind != "Node")
         .map_or(("Pod", &**name), |owner| (&owner.kind, &owner.name));
     Workload::of_controller(namespace.clone(), controller, name)
+}
+
+fn container_start(status: &PodStatus) -> Option<Timestamp> {
+    let states =
+        status.container_statuses.iter().flatten().filter_map(|container| container.state.as_ref());
+    states.filter_map(|state| state.running.as_ref()?.started_at.as_ref().map(timestamp)).max()
 }
 
 fn end(status: &PodStatus) -> Option<Timestamp> {

@@ -21,7 +21,8 @@ impl Index {
         let translation = self.translation();
         if translation.output.policies.is_empty() && !translation.is_for_cilium() {
             // Network policies see the tunnels of a mesh.
-            pod.traits.mesh = self.mesh_mode(&pod).filter(|mode| *mode != MeshMode::Outside);
+            pod.traits.mesh =
+                self.mesh_mode(&pod).filter(|mode| *mode != MeshMode::Outside || self.has_mesh());
             return pod;
         }
         let in_identity = || Some(pod.identity.as_deref()?.rsplit_once("/sa/")?.1.into());

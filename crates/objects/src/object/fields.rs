@@ -91,8 +91,6 @@ static WORKLOAD: Fields = Only(&[
     ),
 ]);
 
-/// `DaemonSets` show the settings of network plugins and meshes. There are few, so they are read
-/// whole, and so are `CronJobs`.
 static WITHOUT_STATUS: Fields = Without(&["status"]);
 
 static NODE: Fields = Only(&[
@@ -125,9 +123,10 @@ pub(super) fn used_fields(kind: &str, text: &[u8]) -> &'static Fields {
         _ if memchr::memmem::find(text, ISTIO_SETTING).is_some() => &WHOLE,
         "Pod" => &POD,
         "ReplicaSet" | "Deployment" | "StatefulSet" | "Job" => &WORKLOAD,
-        "DaemonSet" | "CronJob" => &WITHOUT_STATUS,
+        "CronJob" => &WITHOUT_STATUS,
         "Node" => &NODE,
         "Event" | "Secret" => &METADATA_ONLY,
+        // A DaemonSet shows the settings of a network plugin, and whether it runs.
         _ => &WHOLE,
     }
 }

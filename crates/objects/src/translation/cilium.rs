@@ -99,6 +99,17 @@ pub(super) fn translate(
     if settings.is_enforcing() { context.dns } else { DnsRules::default() }
 }
 
+/// Why Cilium refuses a policy, if it does.
+pub(super) fn refusal(
+    document: &PolicyDocument,
+    settings: &Settings,
+    lookup: &dyn Lookup,
+) -> Option<String> {
+    let context = Context { settings, lookup, groups: Vec::new(), dns: DnsRules::default() };
+    let Problem { path, what } = read(document, &context, &mut Findings::default()).err()?;
+    Some(format!("{path} {what}"))
+}
+
 /// One of Kubernetes' policies as Cilium evaluates it; `None` if Cilium ignores it.
 pub(super) fn adapt(policy: &Policy, settings: &Settings) -> Option<Policy> {
     if !settings.enforces(&policy.object) {

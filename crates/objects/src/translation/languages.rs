@@ -111,6 +111,21 @@ impl Translation {
         matches!(self.dialect, Dialect::Cilium(_))
     }
 
+    /// Why Cilium refuses one of its policies, if it runs and does.
+    pub(crate) fn refusal_by_cilium(
+        &self,
+        document: &PolicyDocument,
+        lookup: &dyn Lookup,
+    ) -> Option<String> {
+        let Dialect::Cilium(settings) = &self.dialect else { return None };
+        cilium::refusal(document, settings, lookup)
+    }
+
+    /// Whether selectors do not see the label with this key.
+    pub(crate) fn ignores_label(&self, key: &str) -> bool {
+        matches!(&self.dialect, Dialect::Cilium(settings) if !settings.is_in_identity(key))
+    }
+
     /// Whether blocks of addresses match `pods`, or `nodes`.
     pub(crate) fn matches_by_address(&self, endpoints: &str) -> bool {
         match &self.dialect {

@@ -3,6 +3,7 @@
 use ipnet::IpNet;
 use netenf_analysis::connection::Via;
 use netenf_analysis::monitor::SideVerdict;
+use netenf_analysis::preflight::Host;
 use netenf_analysis::query::qualified_name;
 use netenf_api::Mode;
 use netenf_learn::proposal::Peer;
@@ -22,7 +23,10 @@ const MAX_PEERS: usize = 5;
 
 pub(super) fn describe(cluster: &Cluster<'_>, link: &Link<'_>) -> Connection {
     let (edge, verdict) = (&*link.edge, &link.verdict);
-    let (state, doubt) = state(cluster, link);
+    let refusal = link.refused_lookup(cluster).filter(|_| !verdict.is_denied());
+    let (state, doubt) =
+        if refusal.is_some() { (EdgeState::WouldDeny, None) } else { state(cluster, link) };
+    let refusal = refusal.map(|reason| Decision { allowed: false, policy: String::new(), reason });
     let side = |side: &Option<SideVerdict>, direction| {
         let side = side.as_ref().filter(|_| doubt.is_none())?;
         let mut decision = decision(&side.decision, direction);
@@ -50,7 +54,7 @@ pub(super) fn describe(cluster: &Cluster<'_>, link: &Link<'_>) -> Connection {
         last_seen: edge.last.and_then(time),
         peers: others.flat_map(|(peer, _)| addresses(peer)).take(MAX_PEERS).collect(),
         declared_by: link.declared_by.map(str::to_owned),
-        egress: side(&verdict.egress, Direction::Egress),
+        egress: refusal.or_else(|| side(&verdict.egress, Direction::Egress)),
         ingress: side(&verdict.ingress, Direction::Ingress),
         proposal: proposals.reduce(|egress, ingress| egress + &ingress),
         commands: if state.is_problem() { commands(cluster, link) } else { Vec::new() },
@@ -111,7 +115,7 @@ pub(super) fn merge(known: &mut Vec<Connection>, new: Connection) {
     }
 }
 
-/// Whether it is DNS or a probe, which nearly every workload has.
+/// Whether it is DNS, a probe or the call of a sidecar, which nearly every workload has.
 pub(super) fn is_routine(cluster: &Cluster<'_>, link: &Link<'_>) -> bool {
     let edge = &link.edge;
     let is_probe = edge.source.peer.kind.as_deref() == Some("Node")
@@ -119,7 +123,7 @@ pub(super) fn is_routine(cluster: &Cluster<'_>, link: &Link<'_>) -> bool {
         && link.members[1].is_some_and(|server| {
             cluster.index.is_probe_port(&cluster.members[server].id, edge.port) == Some(true)
         });
-    is_cluster_lookup(edge) || is_probe
+    is_cluster_lookup(edge) || is_probe || link.host == Some(&Host::ControlPlane)
 }
 
 fn state(cluster: &Cluster<'_>, link: &Link<'_>) -> (EdgeState, Option<String>) {
@@ -179,7 +183,12 @@ fn proposal(
 fn commands(cluster: &Cluster<'_>, link: &Link<'_>) -> Vec<String> {
     let (input, edge) = (cluster.input, &link.edge);
     let allow = link.violations.iter().filter_map(|(violation, namespace)| {
-        Some(command(&["allow", &violation.id, "-n", (*namespace)?], &[&input.store_flags]))
+        let [verb, object] = if violation.is_unexpected() {
+            ["demote", violation.decided_by.as_ref()?.name.as_deref()?]
+        } else {
+            ["allow", &violation.id]
+        };
+        Some(command(&[verb, object, "-n", (*namespace)?], &[&input.store_flags]))
     });
     let mut commands: Vec<String> = allow.collect();
     let end =

@@ -51,6 +51,7 @@ pub enum Severity {
 #[serde(rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "`Check::description` says what each finds")]
 pub enum Check {
+    UnexpectedDenial,
     NotEnforced,
     NoPod,
     EmptyPeer,
@@ -87,8 +88,8 @@ impl Severity {
 }
 
 impl Check {
-    /// All checks.
-    pub const ALL: [Self; 12] = [
+    /// All checks. New ones come last, so that the rules of SARIF keep their positions.
+    pub const ALL: [Self; 13] = [
         Self::NotEnforced,
         Self::NoPod,
         Self::EmptyPeer,
@@ -101,6 +102,7 @@ impl Check {
         Self::Shadowed,
         Self::WideRule,
         Self::UnusedRule,
+        Self::UnexpectedDenial,
     ];
 
     /// Its name in the output and in annotations.
@@ -115,6 +117,9 @@ impl Check {
 
     const fn texts(self) -> (&'static str, &'static str) {
         match self {
+            Self::UnexpectedDenial => {
+                ("unexpected-denial", "The enforcer denied what a rule allows")
+            }
             Self::NotEnforced => ("not-enforced", "Nothing enforces a policy"),
             Self::NoPod => ("no-pod", "A policy selects no pod"),
             Self::EmptyPeer => ("empty-peer", "A peer selects no pod"),

@@ -1,12 +1,14 @@
-//! Evaluates a declared connection between two workloads, for all their pods and hops.
+//! Evaluates the connection of an edge for all pods and hops.
 
-use netenf_analysis::connection::{Call, Route, Via};
+use netenf_analysis::connection::{Call, Route, Via, lookup};
 use netenf_analysis::hop::Ports;
 use netenf_analysis::monitor::EdgeVerdict;
 use netenf_analysis::preflight::Host;
+use netenf_learn::AMBIENT_TUNNEL_PORT;
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::proposal::{ObservedEdge, Peer};
-use netenf_policy::Endpoint;
+use netenf_policy::dns::DomainName;
+use netenf_policy::{Doubt, Endpoint, MeshMode};
 
 use crate::cluster::Cluster;
 
@@ -37,6 +39,58 @@ pub(crate) fn evaluate<'c>(
             Some((verdict, Way { via, ports, has_detour }))
         });
     EdgeVerdict::strictest(verdicts)
+}
+
+/// The verdict on a recorded connection in a tunnel or between sidecars, with the identity that the
+/// client's objects give it.
+pub(super) fn in_mesh<'c>(
+    cluster: &'c Cluster<'_>,
+    edge: &ObservedEdge,
+) -> Option<EdgeVerdict<'c>> {
+    let (clients, servers) =
+        (&endpoints(cluster, &edge.source.peer)?, &endpoints(cluster, &edge.destination.peer)?);
+    let has_sidecar =
+        |end: &Endpoint| end.as_pod().is_some_and(|pod| pod.traits.mesh == Some(MeshMode::Sidecar));
+    if edge.port != AMBIENT_TUNNEL_PORT && !clients.iter().chain(servers).all(has_sidecar) {
+        return None;
+    }
+    let call =
+        Call { clients, servers, transport: (edge.protocol, edge.port), via: &Via::Recording };
+    Some(
+        Route::new(cluster.index, cluster.input.context.trust_domain, call)
+            .verdict(cluster.reach())?
+            .0,
+    )
+}
+
+/// Why a declared call to a domain name may be denied, if that depends on its address.
+pub(super) fn doubt_about_name(cluster: &Cluster<'_>, edge: &ObservedEdge) -> Option<Doubt> {
+    let (servers, clients) = (&[domain_name(edge)?], &endpoints(cluster, &edge.source.peer)?);
+    let call = Call { clients, servers, transport: (edge.protocol, edge.port), via: &Via::Address };
+    Route::new(cluster.index, None, call).denial(cluster.reach())?.doubt
+}
+
+/// Says that the client of a declared call cannot look up the name of its server.
+pub(crate) fn refused_lookup(
+    cluster: &Cluster<'_>,
+    edge: &ObservedEdge,
+    host: &Host,
+) -> Option<String> {
+    let Host::Names(names) = host else { return None };
+    let client = cluster.member(&edge.source.peer).filter(|client| !client.is_host_network)?;
+    let server = domain_name(edge);
+    client.pods.iter().find_map(|pod| {
+        lookup::refusal(
+            cluster.index,
+            cluster.reach(),
+            [std::slice::from_ref(&pod.endpoint), server.as_slice()],
+            names,
+        )
+    })
+}
+
+fn domain_name(edge: &ObservedEdge) -> Option<Endpoint> {
+    DomainName::parse(edge.destination.peer.names.first()?).map(Endpoint::DomainName)
 }
 
 /// All pods of a workload, or their nodes on the host's network.

@@ -6,7 +6,7 @@ use netenf_learn::ClusterLookup as _;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_policy::{Action, Condition, Direction, Peer, Transport};
 
-use crate::cluster::{Cluster, workload_of};
+use crate::cluster::Cluster;
 
 /// Why a denial with [`candidates`] is not certain.
 pub(crate) const DOUBT: &str =
@@ -25,7 +25,7 @@ pub(crate) fn candidates<'c>(
         Some("Network") => false,
         _ => other.names.is_empty(),
     };
-    let position = workload_of(own).and_then(|workload| cluster.position(&workload));
+    let position = own.workload().and_then(|workload| cluster.position(&workload));
     let Some(position) = position.filter(|_| !has_address) else { return Vec::new() };
     let port = Transport::Port(edge.protocol, edge.port);
     let rules = cluster.members[position].pods.iter().flat_map(|pod| {

@@ -229,12 +229,9 @@ pub(super) fn remove_allowed(
 }
 
 fn is_allowed(body: &PolicyBody, item: &UncoveredPeer) -> bool {
-    // An item without a direction, or for several peers, cannot be allowed by a rule.
+    // An item without a port, or for several peers, cannot be allowed by a rule.
     let has_one_rule = is_declared(item)
-        || !matches!(
-            item.reason,
-            UncoveredReason::Ambiguous | UncoveredReason::Truncated | UncoveredReason::Protocol
-        );
+        || !matches!(item.reason, UncoveredReason::Truncated | UncoveredReason::Protocol);
     let (Some(protocol), Some(port), true) =
         (port_protocol(item.protocol), item.port, has_one_rule)
     else {

@@ -7,6 +7,7 @@ use std::net::IpAddr;
 
 use netenf_api::metadata::EXTENDED_RULES_ANNOTATION;
 use netenf_api::{ExtendedRule, WorkloadNetworkPolicySpec};
+use netenf_objects::Index;
 use netenf_objects::translation::extended_target;
 use netenf_policy::{ExtendedSupport, ExtendedTarget};
 use serde_json::json;
@@ -15,6 +16,7 @@ use super::{NativePolicy, NativePolicyKind};
 use crate::backend::network_policy::block_peer;
 use crate::backend::rule::{self, Rule};
 use crate::backend::{Body, cilium, extended};
+use crate::lifecycle::Resource;
 
 /// What enforces extended rules in a cluster.
 #[derive(Debug, Clone, Copy, Default)]
@@ -32,6 +34,18 @@ pub fn unenforceable_targets(
 ) -> Vec<ExtendedTarget> {
     let targets = extended::targets(rules).map(|(target, _)| target);
     targets.filter(|target| !support.enforces(target)).collect()
+}
+
+/// Why the cluster's Cilium would refuse the companion of `object`, with the next step.
+pub fn companion_refusal(index: &Index, object: &Resource) -> Option<String> {
+    let body = object.body()?;
+    let Body::NetworkPolicy(policy, rules @ [_, ..]) = body else { return None };
+    let namespace = object.key().namespace;
+    let spec = cilium::companion_spec(&namespace, policy, body.direction()?, rules);
+    let refusal = index.refusal_by_cilium(&namespace, &spec)?;
+    Some(format!(
+        "Cilium would refuse the CiliumNetworkPolicy of the extended rules ({refusal}); allow addresses or a CIDR instead"
+    ))
 }
 
 impl ExtendedEnforcer<'_> {

@@ -57,6 +57,7 @@ impl NextStep {
         if object.capabilities().peers == PeerKind::Identity {
             return match peer.identity {
                 Some(_) => allow("if it is needed, allow its mesh identity", ""),
+
                 None => {
                     allow("add the caller to the mesh, or open the port to every caller", " --any")
                 }
@@ -136,6 +137,9 @@ fn required_change(object: &Resource, item: &UncoveredPeer) -> Option<String> {
             "no NetworkPolicy can allow {}: if it is needed, allow it in a policy of the network plugin",
             item.protocol
         ));
+    }
+    if item.notes.iter().any(|note| note == netenf_learn::mesh::SERVER_OUTSIDE_NOTE) {
+        return Some("add the server to the mesh, and learn again".to_owned());
     }
     if item.port.is_none() {
         return Some(format!("its port is not known: add a rule with the port to {rules}"));

@@ -18,6 +18,8 @@ pub struct ExtendedState<'a> {
     pub enforcer: ExtendedEnforcer<'a>,
     /// The `CiliumNetworkPolicy` with the policy's namespace and name, whoever created it.
     pub companion: Option<&'a NativePolicy>,
+    /// Why Cilium would refuse the companion of the spec.
+    pub companion_refusal: Option<&'a str>,
     /// The nodes whose agents enforce policies, and do not know extended rules.
     pub outdated_nodes: &'a [Arc<str>],
 }
@@ -27,7 +29,8 @@ impl PolicyState<'_> {
     /// `NetworkPolicy` would deny too much.
     pub(super) fn obstacle(&self) -> Option<String> {
         let rules = Some(&self.policy.spec.extended_rules).filter(|rules| !rules.is_empty())?;
-        let ExtendedState { enforcer, companion, outdated_nodes } = self.extended;
+        let ExtendedState { enforcer, companion, companion_refusal, outdated_nodes } =
+            self.extended;
         let of_enforcer = match enforcer.support {
             None => Some(
                 "no enforcer of extended rules was found; they need Cilium, or kubectl netenf install --enforce".to_owned(),
@@ -43,7 +46,7 @@ impl PolicyState<'_> {
                     key.namespace, key.name
                 ))
             }
-            Some(_) => None,
+            Some(_) => companion_refusal.map(str::to_owned),
         };
         of_enforcer.or_else(|| enforcer.obstacle(rules))
     }

@@ -1,13 +1,14 @@
 //! The conditions of a policy: is it valid, is it enforced, and does its name conflict with a
 //! foreign object.
 
-use netenf_api::{Backend, ConditionReason, ConditionType, Mode};
+use netenf_api::{Backend, ConditionReason, ConditionType, Mode, Violation};
 
 use super::{DesiredObject, PolicyState, StoredObject, policy_key};
 use crate::condition::{ConditionStatus, ConditionUpdate};
 use netenf_objects::enforcer::{Enforcer, resource_version};
 use netenf_objects::istio::DryRunSupport;
 use netenf_proposals::native_policy::NativePolicy;
+use netenf_proposals::text::{UNEXPECTED_DENIAL_HINT, describe_unexpected_denials};
 
 /// All conditions of the policy. `is_written` says that the stored native policy needs no change.
 pub(super) fn conditions(
@@ -21,6 +22,16 @@ pub(super) fn conditions(
         enforced(state, desired, stored, is_written),
         conflict(state, desired, stored),
     ]
+}
+
+/// The condition of a policy with unexpected denials.
+pub(super) fn degraded(violations: &[Violation]) -> Option<ConditionUpdate> {
+    Some(ConditionUpdate {
+        type_: ConditionType::Degraded,
+        status: ConditionStatus::True,
+        reason: ConditionReason::UnexpectedDenials,
+        message: format!("{}; {UNEXPECTED_DENIAL_HINT}", describe_unexpected_denials(violations)?),
+    })
 }
 
 fn ready(
@@ -88,7 +99,7 @@ fn enforced(
             }
             None => match missing_nodes(state, is_written) {
                 Some(nodes) => (ConditionStatus::Unknown, ConditionReason::WaitingForNodes, nodes),
-                None => by_enforcer(state.enforcer, kind),
+                None => by_enforcer(state),
             },
         },
     };
@@ -132,8 +143,13 @@ fn monitoring(state: &PolicyState<'_>, desired: &DesiredObject) -> String {
     format!("violations are found in {source} and reported, not blocked; {native}")
 }
 
-fn by_enforcer(enforcer: Enforcer, kind: &str) -> (ConditionStatus, ConditionReason, String) {
-    match enforcer {
+fn by_enforcer(state: &PolicyState<'_>) -> (ConditionStatus, ConditionReason, String) {
+    let kind = state.kind();
+    let fix = match state.backend {
+        Backend::Kubernetes => "install a network plugin that does",
+        Backend::Istio => "add the pods to the mesh",
+    };
+    match state.enforcer {
         Enforcer::Present { name } => (
             ConditionStatus::True,
             ConditionReason::Protecting,
@@ -142,9 +158,7 @@ fn by_enforcer(enforcer: Enforcer, kind: &str) -> (ConditionStatus, ConditionRea
         Enforcer::Absent { why } => (
             ConditionStatus::False,
             ConditionReason::NoEnforcer,
-            format!(
-                "nothing in the cluster enforces the {kind} ({why}); install a network plugin that does"
-            ),
+            format!("nothing in the cluster enforces the {kind} ({why}); {fix}"),
         ),
         Enforcer::Unknown => (
             ConditionStatus::Unknown,

@@ -37,3 +37,26 @@ fn protect_mode_ends_at_its_deadline(
     let write = |text| Step::Replace(ManagedObject::CustomResource(policy(text).into()));
     assert_eq!((writes, events.len()), (Vec::from_iter(written.map(write)), event_count));
 }
+
+#[rstest]
+#[case::in_the_trial("protect revert-at=2026-09-02T11:00:00Z", "Unknown", "09:30", true)]
+#[case::in_an_earlier_trial("protect revert-at=2026-09-02T11:00:00Z", "Unknown", "08:30", false)]
+#[case::without_a_rule("protect revert-at=2026-09-02T11:00:00Z", "NoRule", "09:30", false)]
+#[case::without_a_trial("protect", "Unknown", "09:30", false)]
+fn only_an_unexpected_denial_ends_a_trial(
+    #[case] stored: &str,
+    #[case] reason: &str,
+    #[case] seen: &str,
+    #[case] is_reverted: bool,
+) {
+    let (mut policy, seen) = (policy(stored), format!("2026-09-02T{seen}:00Z"));
+    let status = serde_json::json!({
+        "conditions": [{"type": "Enforced", "status": "True", "reason": "Protecting", "message": "",
+            "observedGeneration": 2, "lastTransitionTime": "2026-09-02T09:00:00Z"}],
+        "violations": [{"id": "v1", "direction": "Ingress", "source": {}, "dest": {}, "protocol": "TCP",
+            "action": "protect", "reason": reason, "firstSeen": seen, "lastSeen": seen}],
+    });
+    policy.status = serde_json::from_value(status).unwrap();
+    let expected: &[&str] = if is_reverted { &["replace policy", "Warning Reverted"] } else { &[] };
+    assert_eq!(sample::described(&reconcile_revert(&policy, &now())), expected);
+}

@@ -12,7 +12,7 @@ pub(crate) const COLUMNS: Columns = Columns {
     required: 3,
 };
 
-/// The latest violation has the first rank.
+/// Unexpected denials have the first ranks, then the latest violations.
 pub(crate) fn row(policy: &ResourceKey, violation: &Violation) -> Row {
     let (source, destination) = (peer_name(&violation.source), peer_name(&violation.dest));
     let fields = Fields {
@@ -30,7 +30,11 @@ pub(crate) fn row(policy: &ResourceKey, violation: &Violation) -> Row {
         Cell::Count(violation.count),
         Cell::Age(Some(violation.last_seen.0)),
         Cell::text(fields.direction),
-        Cell::text(violation.reason.as_str()),
+        Cell::text(if violation.is_unexpected() {
+            "UnexpectedDenial"
+        } else {
+            violation.reason.as_str()
+        }),
         Cell::text(&violation.id),
     ];
     let tone = match violation.action {
@@ -41,6 +45,10 @@ pub(crate) fn row(policy: &ResourceKey, violation: &Violation) -> Row {
         Row::new(RowId::Violation(policy.clone(), violation.id.clone()), tone, cells, fields);
     row.rank = -violation.last_seen.0.as_second();
     row.details = vec![detail("FIRST", violation.first_seen.0), detail("VIOLATES", policy)];
+    if violation.is_unexpected() {
+        row.rank += i64::MIN / 2;
+        row.details.push(detail("CAUSE", "the enforcer denied it although a rule allows it"));
+    }
     let denied_by = violation.decided_by.as_ref().and_then(|policy| policy.name.as_ref());
     row.details.extend(denied_by.map(|name| detail("DENIED-BY", name)));
     row

@@ -21,6 +21,7 @@ fn denial(kind: &str, namespace: Option<&str>, name: &str) -> Denial {
     let by =
         PolicyRef { kind: kind.into(), namespace: namespace.map(Into::into), name: name.into() };
     Denial {
+        kind: None,
         source: endpoint("web"),
         destination: endpoint("db"),
         direction: Some(learn::Direction::Egress),
@@ -54,13 +55,17 @@ fn finds_denials_by_policies_of_others(
     #[case] name: &str,
     #[case] is_listed: bool,
 ) {
-    let found = denials_by_others(&[ours()], &[denial(kind, namespace, name)]);
+    let found = denials_by_others(&Index::default(), &[ours()], &[denial(kind, namespace, name)]);
     assert_eq!(found.len(), usize::from(is_listed), "{found:?}");
 }
 
 #[test]
 fn names_the_policy_and_the_connection() {
-    let found = denials_by_others(&[], &[denial("CiliumNetworkPolicy", Some("ops"), "lockdown")]);
+    let found = denials_by_others(
+        &Index::default(),
+        &[],
+        &[denial("CiliumNetworkPolicy", Some("ops"), "lockdown")],
+    );
     let workload = |name: &str| json!({"kind": "Deployment", "namespace": "shop", "name": name});
     let expected = json!([{
         "id": found[0].id, "direction": "Egress", "source": workload("web"), "dest": workload("db"),
@@ -76,6 +81,6 @@ fn names_the_policy_and_the_connection() {
 fn keeps_denials_with_missing_details() {
     let mut denial = denial("AdminNetworkPolicy", None, "lockdown");
     (denial.protocol, denial.port, denial.first, denial.last) = (None, None, None, None);
-    let found = denials_by_others(&[], &[denial]);
+    let found = denials_by_others(&Index::default(), &[], &[denial]);
     assert_eq!((found[0].protocol, found[0].dst_port), (Protocol::Other, None));
 }

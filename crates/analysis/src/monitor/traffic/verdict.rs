@@ -116,7 +116,7 @@ impl CompiledEdge<'_> {
     }
 
     /// The rules that match any of the endpoints that the peer may have been.
-    fn matching<'m>(&self, monitor: &'m Monitor) -> Vec<&'m Rule> {
+    pub(super) fn matching<'m>(&self, monitor: &'m Monitor) -> Vec<&'m Rule> {
         let mut found = Vec::new();
         for direction in Direction::BOTH {
             let (subject, peer) = direction.subject_and_peer(&self.source, &self.destination);

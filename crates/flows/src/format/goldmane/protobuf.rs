@@ -23,6 +23,8 @@ impl Decoder {
             dest_labels: None,
             num_connections_started: Some(Integer(flow.num_connections_started)),
             num_connections_live: Some(Integer(flow.num_connections_live)),
+            packets_in: Some(Integer(flow.packets_in)),
+            packets_out: Some(Integer(flow.packets_out)),
         };
         let labels = [Labels::List(&flow.source_labels), Labels::List(&flow.dest_labels)];
         let denials = key.policies.as_ref().map(|it| Denials::new(&trace(it), &mut self.names));
@@ -63,6 +65,7 @@ fn hit(rule: &PolicyHit) -> wire::Hit<'_> {
         kind: rule.kind.try_into().ok().map(OpenEnum::Number),
         namespace: text(&rule.namespace),
         name: text(&rule.name),
+        tier: text(&rule.tier),
         action: enum_value(rule.action),
         policy_index: Some(Integer(rule.policy_index)),
         trigger: rule.trigger.as_deref().map(|trigger| Box::new(hit(trigger))),

@@ -68,6 +68,7 @@ fn decodes_all_fields_of_a_flow() {
             namespace: Some("shop".into()),
             name: "wall".into(),
         })),
+        denial_kind: None,
         service: Some(Arc::new(ServiceRef {
             namespace: "data".into(),
             name: "db".into(),
@@ -322,7 +323,7 @@ fn a_flow_of_whisker_is_read_like_that_of_goldmane() {
         r#"{"flow":{"Key":{"source_name":"web-6d8f-*","source_namespace":"shop","source_type":1,
         "dest_name":"api-5c7b-*","dest_namespace":"shop","dest_type":1,"dest_port":8080,"proto":"tcp",
         "reporter":"Dst","action":"Allow","dest_service_name":"api","dest_service_namespace":"shop",
-        "dest_service_port":80},"start_time":1790841600,"source_labels":["app=web","tier=front"],"dest_labels":["app=api"]}}"#,
+        "dest_service_port":80},"packets_in":12,"start_time":1790841600,"source_labels":["app=web","tier=front"],"dest_labels":["app=api"]}}"#,
     );
     assert_eq!(flow, expected);
 }

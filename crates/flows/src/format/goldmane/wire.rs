@@ -37,6 +37,10 @@ pub(super) struct Flow<'a> {
     pub(super) num_connections_started: Option<Integer<i64>>,
     #[serde(alias = "numConnectionsLive")]
     pub(super) num_connections_live: Option<Integer<i64>>,
+    #[serde(alias = "packetsIn")]
+    pub(super) packets_in: Option<Integer<i64>>,
+    #[serde(alias = "packetsOut")]
+    pub(super) packets_out: Option<Integer<i64>>,
 }
 
 /// `goldmane.FlowKey`.
@@ -105,6 +109,8 @@ pub(super) struct Hit<'a> {
     pub(super) namespace: Option<Text<'a>>,
     #[serde(borrow)]
     pub(super) name: Option<Text<'a>>,
+    #[serde(borrow)]
+    pub(super) tier: Option<Text<'a>>,
     pub(super) action: Option<EnumValue<Action>>,
     #[serde(alias = "policyIndex")]
     pub(super) policy_index: Option<Integer<i64>>,

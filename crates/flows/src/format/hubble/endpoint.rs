@@ -15,7 +15,8 @@ const NAMESPACE_LABEL: &str = "io.kubernetes.pod.namespace";
 #[derive(Debug, Clone, Default)]
 pub(super) struct CachedEndpoint {
     pub(super) identity: Arc<ReportedIdentity>,
-    /// Domain names in its `fqdn:` labels, which Cilium adds for policies with `toFQDNs`.
+    /// The name in its `fqdn:` labels, if there is exactly one. They are the selectors of any policy
+    /// with `toFQDNs`, so a pattern or several names do not show what a pod asked for.
     pub(super) domains: Vec<Arc<str>>,
 }
 
@@ -35,6 +36,9 @@ pub(super) fn parse(endpoint: &wire::Endpoint<'_>, names: &mut Interner) -> Cach
         labels.add(label.as_str(), names);
     }
     labels.kubernetes.sort_unstable();
+    if labels.domains.len() > 1 {
+        labels.domains.clear();
+    }
     let number = endpoint.identity.map_or(0, |identity| identity.0);
     let namespace = Text::non_empty(endpoint.namespace.as_ref()).or(labels.namespace);
     let pod = Text::non_empty(endpoint.pod_name.as_ref());
@@ -66,7 +70,7 @@ impl<'a> Labels<'a> {
         let (key, value) = label.split_once('=').unwrap_or((label, ""));
         match source {
             "reserved" => self.entities = self.entities.with(entity_by_name(key)),
-            "fqdn" => self.domains.push(names.intern(key)),
+            "fqdn" if !key.contains('*') => self.domains.push(names.intern(key)),
             "k8s" | "any" | "unspec" if key == NAMESPACE_LABEL => self.namespace = Some(value),
             "k8s" | "any" | "unspec" if !key.starts_with("io.cilium.") => {
                 self.kubernetes.push((names.intern(key), names.intern(value)));

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use netenf_learn::{
-    DnsAnswer, DropReason, Event, FlowEndpoint, Icmp, Observation, PolicyRef, Provider, ServiceRef,
-    TcpFlags, Transport, Verdict,
+    DenialKind, DnsAnswer, DropReason, Event, FlowEndpoint, Icmp, Observation, PolicyRef, Provider,
+    ServiceRef, TcpFlags, Transport, Verdict,
 };
 use serde_json::value::RawValue;
 
@@ -65,6 +65,7 @@ impl Decoder {
             reply,
             direction: flow.traffic_direction.and_then(|direction| direction.0.0),
             denied_by: self.denied_by(flow, line)?,
+            denial_kind: is_denied_by_rule(flow).then_some(DenialKind::Rule),
             service: self.service(flow, reply, line)?,
             dns: self.dns(flow, event),
             connections: flow.aggregate.as_ref().map_or(1, |flows| flows.flow_count().max(1)),
@@ -72,7 +73,7 @@ impl Decoder {
         })
     }
 
-    /// An endpoint with the domain names of its identity, then those that DNS resolved.
+    /// An endpoint with the names that the pod has resolved, or else with that of its identity.
     fn endpoint(
         &mut self,
         raw: Option<&RawValue>,
@@ -81,7 +82,7 @@ impl Decoder {
         line: &str,
     ) -> Result<FlowEndpoint, DecodeError> {
         let Self { endpoints, names, unknown_identity, .. } = self;
-        let (identity, mut domains) = match raw {
+        let (identity, domains) = match raw {
             None => (Arc::clone(unknown_identity), Vec::new()),
             Some(raw) => {
                 let cached = endpoints.try_get_or_insert_with(raw.get().as_bytes(), || {
@@ -90,12 +91,16 @@ impl Decoder {
                 (cached.identity, cached.domains)
             }
         };
-        let resolved_names = resolved_names.into_iter().flatten();
-        add_names(&mut domains, resolved_names.map(|name| names.intern(name.as_str())));
+        let mut asked = Vec::new();
+        for name in resolved_names.into_iter().flatten().map(|name| names.intern(name.as_str())) {
+            if !asked.contains(&name) {
+                asked.push(name);
+            }
+        }
         Ok(FlowEndpoint {
             identity,
             address: address.and_then(|address| address.0),
-            names: domains,
+            names: if asked.is_empty() { domains } else { asked },
         })
     }
 
@@ -187,11 +192,14 @@ impl Decoder {
     }
 }
 
-/// Adds names that are not in the list.
-pub(super) fn add_names(names: &mut Vec<Arc<str>>, new: impl Iterator<Item = Arc<str>>) {
-    for name in new {
-        if !names.contains(&name) {
-            names.push(name);
+/// Cilium has a drop reason for deny rules, also where it does not name their policy.
+fn is_denied_by_rule(flow: &Flow<'_>) -> bool {
+    const POLICY_DENY: u64 = 181;
+    match &flow.drop_reason_desc {
+        Some(OpenEnum::Name(name)) => &**name == "POLICY_DENY",
+        Some(OpenEnum::Number(POLICY_DENY)) => true,
+        Some(OpenEnum::Number(_)) | None => {
+            flow.drop_reason.is_some_and(|reason| reason.0 == POLICY_DENY)
         }
     }
 }

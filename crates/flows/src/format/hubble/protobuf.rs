@@ -9,7 +9,7 @@ use netenf_proto::observer::get_flows_response::ResponseTypes;
 use prost::Message as _;
 use serde::de::IgnoredAny;
 
-use super::flow::{add_names, policy_ref, service_ref};
+use super::flow::{policy_ref, service_ref};
 use super::{Decoder, endpoint, wire};
 use crate::error::excerpt;
 use crate::format::protobuf::{enum_value, integer, text, texts};
@@ -100,8 +100,9 @@ impl Decoder {
             endpoint::parse(&identity(reported), names)
         });
         endpoint.identity = cached.identity;
-        let resolved_names = std::mem::replace(&mut endpoint.names, cached.domains);
-        add_names(&mut endpoint.names, resolved_names.into_iter());
+        if endpoint.names.is_empty() {
+            endpoint.names = cached.domains;
+        }
     }
 }
 

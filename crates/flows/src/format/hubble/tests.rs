@@ -89,6 +89,7 @@ fn decodes_all_fields_of_a_flow() {
             namespace: Some("shop".into()),
             name: "wall".into(),
         })),
+        denial_kind: None,
         service: None,
         service_address: None,
         idle_since: None,

@@ -4,8 +4,8 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use netenf_learn::{
-    Direction, DnsAnswer, DropReason, Event, Icmp, Observation, PolicyRef, Provider, Reporter,
-    ServiceRef, TcpFlags, Transport, Verdict,
+    DenialKind, Direction, DnsAnswer, DropReason, Event, Icmp, Observation, PolicyRef, Provider,
+    Reporter, ServiceRef, TcpFlags, Transport, Verdict,
 };
 use serde::{Deserialize, Serialize};
 
@@ -30,6 +30,8 @@ pub(super) struct Flow {
     direction: Option<Word<Direction>>,
     reporter: Option<Word<Reporter>>,
     denied_by: Option<Policy>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    denial_kind: Option<Word<DenialKind>>,
     service: Option<Service>,
     #[serde(skip_serializing_if = "Option::is_none")]
     service_address: Option<SocketAddr>,
@@ -94,6 +96,7 @@ impl From<Observation> for Flow {
             direction: flow.direction.map(Word),
             reporter: flow.reporter.map(Word),
             denied_by: flow.denied_by.map(Arc::unwrap_or_clone).map(policy),
+            denial_kind: flow.denial_kind.map(Word),
             service: flow.service.map(Arc::unwrap_or_clone).map(service),
             service_address: flow.service_address,
             dns: flow.dns.map(Arc::unwrap_or_clone).map(dns),
@@ -129,6 +132,7 @@ impl From<Flow> for Observation {
             direction: flow.direction.map(|word| word.0),
             reporter: flow.reporter.map(|word| word.0),
             denied_by: flow.denied_by.map(policy),
+            denial_kind: flow.denial_kind.map(|word| word.0),
             service: flow.service.map(service),
             service_address: flow.service_address,
             idle_since: None,

@@ -1,6 +1,6 @@
 //! The words for enums and flags. They are part of the format, and must not change.
 
-use netenf_learn::{Direction, Entities, Event, Provider, Reporter, TcpFlags, Verdict};
+use netenf_learn::{DenialKind, Direction, Entities, Event, Provider, Reporter, TcpFlags, Verdict};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -42,6 +42,10 @@ impl Named for Provider {
         (Self::Ztunnel, "Ztunnel"),
         (Self::Node, "Node"),
     ];
+}
+
+impl Named for DenialKind {
+    const NAMES: &[(Self, &str)] = &[(Self::Rule, "Rule"), (Self::Isolation, "Isolation")];
 }
 
 impl Named for Event {

@@ -10,6 +10,8 @@ use netenf_learn::{
     ServiceRef, TcpFlags, Transport, Verdict,
 };
 
+use super::dry_run::parse_duration;
+use super::waiting::TOLERANCE;
 use super::wire::{Line, Side};
 use super::{Decoder, namespaced};
 use crate::proto_json::{Text, parse_address};
@@ -50,7 +52,31 @@ impl Decoder {
         let line = error::parse(text)?;
         let mut connection = self.connection(stage, &line);
         self.dry_runs.join(&mut connection, line.duration);
+        if connection.direction == Some(Direction::Ingress) {
+            self.join_start(&mut connection, &line);
+        }
         Ok(Some(connection))
+    }
+
+    /// Gives the start and the end of a connection one key, so that it counts once, and so that a
+    /// rejection cancels its start.
+    fn join_start(&mut self, connection: &mut Observation, line: &Line<'_>) {
+        let Some(time) = connection.time else { return };
+        let Observation { source, source_port, destination, destination_port, .. } = &*connection;
+        let ends = (source.address, source_port, destination.address, destination_port);
+        let key = (FixedState::default().hash_one(ends), time);
+        if connection.event == Event::Opened {
+            connection.reply = Some(false);
+            return self.opened.insert(key, connection.connection_key);
+        }
+        let duration = line.duration.and_then(parse_duration).unwrap_or_default();
+        if let Some(of_start) = self.opened.take(key, duration, TOLERANCE) {
+            connection.connection_key = of_start;
+            // The learner pairs reports only for a minute.
+            if matches!(connection.verdict, Verdict::Forwarded | Verdict::Audit) {
+                connection.connections = 0;
+            }
+        }
     }
 
     fn connection(&mut self, stage: Stage, line: &Line<'_>) -> Observation {

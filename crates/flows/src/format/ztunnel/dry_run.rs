@@ -8,31 +8,25 @@
 //!
 //! Enforced denials need no join: their access line names the policy.
 
-use std::collections::BTreeMap;
 use std::hash::BuildHasher as _;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use foldhash::quality::FixedState;
-use netenf_learn::{Direction, Event, Observation, PolicyRef, Timestamp, Verdict};
+use netenf_learn::{Direction, Event, Observation, PolicyRef, Verdict};
 use serde_json::value::RawValue;
 
-/// The most decisions that wait for their access line. Beyond it the older half is forgotten; their
-/// connections are then reported as allowed, as they were.
-const MAX_WAITING: usize = 65_536;
+use super::waiting::{TOLERANCE, Waiting};
 
-/// How far a decision may be from the start of its connection.
-const TOLERANCE: Duration = Duration::from_secs(1);
-
-/// The same for a decision that only its time and pod identify.
+/// How far a decision that only its time and pod identify may be from the start of its connection.
 const TOLERANCE_WITHOUT_CLIENT: Duration = Duration::from_millis(10);
 
 /// The decisions of dry runs on connections that are still open.
 #[derive(Debug, Default)]
 pub(super) struct DryRuns {
     /// The policy, by the hash of pod and client and by time.
-    waiting: BTreeMap<(u64, Timestamp), Option<Arc<PolicyRef>>>,
+    waiting: Waiting<Option<Arc<PolicyRef>>>,
 }
 
 // === impl DryRuns ===
@@ -41,9 +35,6 @@ impl DryRuns {
     /// Keeps a policy line, if it is the denial of a dry run.
     pub(super) fn remember(&mut self, decision: &Observation) {
         let (Verdict::Audit, Some(time)) = (decision.verdict, decision.time) else { return };
-        if self.waiting.len() >= MAX_WAITING {
-            self.forget_older_half();
-        }
         self.waiting.insert((hash(decision, client(decision)), time), decision.denied_by.clone());
     }
 
@@ -51,35 +42,21 @@ impl DryRuns {
     pub(super) fn join(&mut self, connection: &mut Observation, duration: Option<&RawValue>) {
         let is_inbound_end = connection.event == Event::Connection
             && connection.direction == Some(Direction::Ingress);
-        if self.waiting.is_empty() || !is_inbound_end {
+        if self.waiting.len() == 0 || !is_inbound_end {
             return;
         }
-        let key = self.find(connection, duration.and_then(parse_duration).unwrap_or_default());
-        if let Some(policy) = key.and_then(|key| self.waiting.remove(&key))
-            && connection.verdict == Verdict::Forwarded
-        {
-            (connection.verdict, connection.denied_by) = (Verdict::Audit, policy);
-        }
-    }
-
-    fn find(&self, connection: &Observation, duration: Duration) -> Option<(u64, Timestamp)> {
         let (client, tolerance) = match connection.source.identity.mesh_identity {
             Some(_) => (client(connection), TOLERANCE),
             None => (None, TOLERANCE_WITHOUT_CLIENT),
         };
-        let (hash, end) = (hash(connection, client), connection.time?);
-        let start = end.minus(duration);
-        let before = self.waiting.range((hash, start.minus(tolerance))..(hash, start)).next_back();
-        let after = self.waiting.range((hash, start)..=(hash, end)).next();
-        let keys = before.into_iter().chain(after).map(|(key, _)| *key);
-        keys.min_by_key(|(_, time)| time.distance(start))
-            .filter(|(_, time)| time.distance(start) <= tolerance)
-    }
-
-    fn forget_older_half(&mut self) {
-        let mut times: Vec<Timestamp> = self.waiting.keys().map(|(_, time)| *time).collect();
-        let median = *times.select_nth_unstable(self.waiting.len() / 2).1;
-        self.waiting.retain(|(_, time), _| *time > median);
+        let duration = duration.and_then(parse_duration).unwrap_or_default();
+        if let Some(end) = connection.time
+            && let Some(policy) =
+                self.waiting.take((hash(connection, client), end), duration, tolerance)
+            && connection.verdict == Verdict::Forwarded
+        {
+            (connection.verdict, connection.denied_by) = (Verdict::Audit, policy);
+        }
     }
 }
 
@@ -93,7 +70,7 @@ fn hash(line: &Observation, client: Option<(IpAddr, u16)>) -> u64 {
 }
 
 /// Parses a duration as ztunnel writes it: `"14ms"`.
-fn parse_duration(json: &RawValue) -> Option<Duration> {
+pub(super) fn parse_duration(json: &RawValue) -> Option<Duration> {
     json.get().trim_matches('"').strip_suffix("ms")?.parse().ok().map(Duration::from_millis)
 }
 

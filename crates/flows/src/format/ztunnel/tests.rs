@@ -69,6 +69,7 @@ fn decodes_all_fields_of_a_connection() {
         direction: Some(Direction::Ingress),
         reporter: Some(Reporter::Destination),
         denied_by: None,
+        denial_kind: None,
         service: Some(Arc::new(ServiceRef {
             namespace: "shop".into(),
             name: "web".into(),
@@ -287,6 +288,7 @@ fn decodes_decisions_of_policies(#[case] message: &str, #[case] verdict: Verdict
         direction: Some(Direction::Ingress),
         reporter: Some(Reporter::Destination),
         denied_by: denies.then(|| Arc::new(wall)),
+        denial_kind: None,
         service: None,
         service_address: None,
         idle_since: None,

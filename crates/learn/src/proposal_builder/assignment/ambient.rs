@@ -66,7 +66,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
 
     /// Whether the pods of the identity are in ambient mode. If the namespace is unknown, pods that
     /// ztunnel reports are.
-    fn is_ambient(&self, id: u32) -> bool {
+    pub(super) fn is_ambient(&self, id: u32) -> bool {
         let record = &self.learner.identities[id as usize];
         let Some(namespace) = record.identity.namespace() else { return false };
         let labels: Option<Labels> = self.groups.labels(self.learner, id);

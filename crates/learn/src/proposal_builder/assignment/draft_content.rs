@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use ipnet::IpNet;
 use netenf_policy::Protocol;
 
 use super::ambient::probe_peer;
@@ -234,9 +235,28 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             }
         }
         details.addresses.extend(self.allowable_addresses(identity, details.reason));
-        details.notes.extend(self.note_possible_nodes(identity));
         let port = self.summary(entry).port.map(|(_, port)| port);
+        details.notes.extend(
+            self.note_api_server(side, port).or_else(|| self.note_possible_nodes(identity)),
+        );
         (UncoveredKey { peer, protocol: self.protocol(entry), port }, details)
+    }
+
+    /// Offers the API server's endpoints for a call to Goldmane's private network on their port.
+    fn note_api_server(&self, side: Side, port: Option<u16>) -> Option<Arc<str>> {
+        let server = self.api_server.as_ref().filter(|server| Some(server.port) == port)?;
+        let is_possible = side.direction == Direction::Egress
+            && self.learner.identities[side.peer as usize].identity
+                == Identity::Network(Network::Private)
+            && server.addresses.iter().copied().any(is_private_to_calico);
+        is_possible.then(|| {
+            let flags: Vec<_> = server
+                .addresses
+                .iter()
+                .map(|address| format!("--cidr {}", IpNet::from(*address)))
+                .collect();
+            format!("may be the API server, which {} allows", flags.join(" ")).into()
+        })
     }
 
     /// Lists the nodes that a network of Goldmane may stand for.

@@ -11,6 +11,7 @@ use crate::cluster_dns;
 use crate::cluster_lookup::{ApiServerTarget, ClusterLookup};
 use crate::config::{ExternalPeers, PeerKind, PeerScope};
 use crate::identity::Identity;
+use crate::mesh::SERVER_OUTSIDE_NOTE;
 use crate::observation::{Direction, Network};
 use crate::proposal::{Provenance, Reason, RulePeer};
 use crate::proposal_builder::draft::RulePort;
@@ -40,7 +41,11 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         let identity = &self.learner.identities[peer as usize].identity;
         let backend = self.learner.config.backend;
         if backend.peers == PeerKind::Identity && !matches!(identity, Identity::Account(_)) {
-            let note = "no mesh identity: the caller is outside the mesh";
+            let note = if self.is_ambient(peer) && !self.is_ambient(side.subject) {
+                SERVER_OUTSIDE_NOTE
+            } else {
+                "no mesh identity: the caller is outside the mesh"
+            };
             return PeerRules::Uncovered(Reason::Unmanaged, Some(note));
         }
         if port.is_some_and(|(protocol, _)| !backend.protocols.contains(&protocol)) {

@@ -128,7 +128,7 @@ impl Settings {
 
     /// Whether a label is part of a pod's identity. An entry that keeps it must match more of the
     /// key than one that leaves it out.
-    pub(super) fn is_in_identity(&self, key: &str) -> bool {
+    pub(in crate::translation) fn is_in_identity(&self, key: &str) -> bool {
         let lengths = |is_ignored| {
             let entries = self.filter.iter().filter(move |entry| entry.is_ignored == is_ignored);
             entries.filter_map(|entry| entry.matched_length(key))

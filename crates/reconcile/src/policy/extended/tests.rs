@@ -117,6 +117,15 @@ fn nothing_is_written_beside_an_old_node_agent_or_a_foreign_companion() {
     );
 }
 
+#[test]
+fn nothing_is_written_if_cilium_would_refuse_the_companion() {
+    let companion_refusal = Some("it needs a setting");
+    assert_refused(
+        ExtendedState { companion_refusal, ..enforced_by(ExtendedSupport::Cilium) },
+        "Nodes",
+    );
+}
+
 fn assert_refused(state: ExtendedState<'_>, entity: &str) {
     for (mode, condition) in [
         (Mode::Protect, "Enforced=False/Unenforceable"),

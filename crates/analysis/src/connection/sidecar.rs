@@ -1,5 +1,6 @@
 //! The servers that the injected proxy of a mesh must reach before its pod starts.
 
+use netenf_learn::ClusterLookup as _;
 use netenf_objects::Index;
 use netenf_policy::{Endpoint, Labels, PodEndpoint, Protocol};
 
@@ -32,15 +33,24 @@ impl<'a> ControlPlanes<'a> {
         let is_part = |labels: Labels| {
             labels.value("app") == Some("istiod") || labels.value(LINKERD_COMPONENT).is_some()
         };
-        let workloads = index.top_workloads().filter(|workload| {
-            netenf_learn::ClusterLookup::labels(index, workload).is_some_and(is_part)
-        });
+        let workloads =
+            index.top_workloads().filter(|workload| index.labels(workload).is_some_and(is_part));
         let endpoints = workloads.filter_map(|workload| index.endpoints_of(workload)).flatten();
         Self { index, pods: endpoints.filter_map(|endpoint| endpoint.as_pod().cloned()).collect() }
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.pods.is_empty()
+    }
+
+    /// What the first of the pods that has a proxy calls.
+    pub(crate) fn needed_by_any(&self, pods: &[Endpoint]) -> Vec<ControlPlane> {
+        let mut needed = pods.iter().filter_map(Endpoint::as_pod).map(|pod| self.needed_by(pod));
+        needed.find(|needed| !needed.is_empty()).unwrap_or_default()
+    }
+
     /// What the proxy of the pod calls; nothing if it has none.
-    pub(crate) fn needed_by(&self, pod: &PodEndpoint) -> Vec<ControlPlane> {
+    fn needed_by(&self, pod: &PodEndpoint) -> Vec<ControlPlane> {
         if has_istio_sidecar(pod) {
             let mut istiod = self.find("istiod", ("app", "istiod"), "istio-system", 15012);
             let wanted =

@@ -1,0 +1,217 @@
+//! Recordings of real Cilium, Calico and Istio (`tests/testdata/real`), each with the right result.
+
+use rstest::rstest;
+
+use crate::environment::Environment;
+use crate::learning_reports::assert_output;
+
+const PROTECT: &str = "promote --protect --accept window,quiet --cluster-state state.gz";
+const FORCE: &str = "--deny-all --accept-uncovered all --accept declared,traffic";
+const VIOLATIONS: &str = "violations -A --input-file denied.gz --cluster-state state.gz";
+
+fn learn(network: &str) -> Environment {
+    let environment = Environment::with_testdata(&format!("real/{network}"));
+    let learn = "learn --input-file flows.gz --cluster-state state.gz";
+    assert_output(&environment, learn, &["exit 0", " 0 errors"]);
+    environment
+}
+
+/// The IDs and flags of the `allow` commands that a text advises.
+fn advice(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().filter_map(|line| Some(line.split_once("kubectl netenf allow ")?.1))
+}
+
+#[rstest]
+#[case::masqueraded_client("cilium", "diff edge/deploy/np", "<- nodeport/edge/np 8080", "node/")]
+#[case::external_ip("cilium", "diff edge/deploy/extip", "<- nodeport/edge/extip 8080", "node/")]
+#[case::ignored_label(
+    "cilium",
+    "export edge/deploy/odd --assume-protect",
+    "team: x",
+    "kubernetes.io/name"
+)]
+#[case::service_loopback("cilium", "diff shop/deploy/api", "<- shop/deployment/web", "app=api")]
+#[case::selector_as_name("cilium", "diff -A", "external/a.img.example.test", "external/*")]
+#[case::api_server(
+    "calico",
+    "diff deployment-api-egress -n shop",
+    "--cidr 172.30.0.254/32",
+    "may be a node"
+)]
+#[case::refused_attempt(
+    "calico",
+    "diff shop/sts/db",
+    "uncovered <- other/deployment/stranger 9999",
+    "allow <- other/"
+)]
+#[case::idle_connection(
+    "calico",
+    "diff shop/deploy/cache",
+    "allow <- shop/deployment/consumer 5672",
+    "Unanswered"
+)]
+#[case::own_service(
+    "istio",
+    "diff shop/deploy/site",
+    "allow <- cluster.local/ns/shop/sa/site 8080",
+    "? uncovered"
+)]
+#[case::server_outside(
+    "istio",
+    "diff legacy/deploy/billing",
+    "server is outside the mesh",
+    "the caller"
+)]
+#[case::open_connection(
+    "istio",
+    "diff shop/sts/db",
+    "allow <- cluster.local/ns/ops/sa/reports 5432/TCP 1x",
+    "? uncovered"
+)]
+fn proposals_fit_the_network(
+    #[case] network: &str,
+    #[case] command: &str,
+    #[case] right: &str,
+    #[case] wrong: &str,
+) {
+    let text = assert_output(&learn(network), command, &[right]);
+    assert!(!text.contains(wrong), "{text}");
+}
+
+#[rstest]
+#[case::older_than_felix(
+    "calico",
+    "shop/deploy/cache",
+    "kubectl rollout restart deployment/cache -n shop"
+)]
+#[case::unseen_pool(
+    "calico",
+    "shop/deploy/cache",
+    "FAIL declared connections that would be denied: 2"
+)]
+#[case::replicas("cilium", "shop/sts/db", "warn declared connections")]
+#[case::outside_the_mesh(
+    "istio",
+    "legacy/deploy/billing",
+    "FAIL no enforcer: it selects pods outside the mesh"
+)]
+fn the_preflight_names_what_the_flows_hide(
+    #[case] network: &str,
+    #[case] workload: &str,
+    #[case] expected: &str,
+) {
+    assert_output(&learn(network), &format!("{PROTECT} {workload}"), &[expected]);
+}
+
+#[test]
+fn a_pod_that_is_younger_than_felix_needs_no_restart() {
+    let text =
+        assert_output(&learn("calico"), &format!("{PROTECT} shop/deploy/consumer"), &["exit 0"]);
+    assert!(!text.contains("restart"), "{text}");
+}
+
+#[rstest]
+#[case::service("10.96.0.1", &["exit 1", "is the address of a Service"])]
+#[case::endpoint("172.30.0.254", &["exit 0", "warn rules that are not verified"])]
+fn a_hidden_address_is_not_verified(#[case] address: &str, #[case] expected: &[&str]) {
+    let environment = learn("calico");
+    let id = environment.uncovered_id("deployment-api-egress", "NoAddress");
+    assert_output(&environment, &format!("allow {id} --cidr {address}/32 -A"), &["exit 0"]);
+    assert_output(&environment, &format!("{PROTECT} deployment-api-egress -n shop"), expected);
+}
+
+#[test]
+fn after_all_advice_only_the_unseen_pool_fails() {
+    let environment = learn("cilium");
+    let diff = environment.run("diff -A --dir policies").stdout;
+    for arguments in advice(&diff) {
+        // One rule may cover several items.
+        environment.run(&format!("allow {arguments} -A --dir policies"));
+    }
+    let failed = "2 checks failed (deployment-queue-ingress, deployment-worker-egress)";
+    assert_output(&environment, &format!("{PROTECT} --all -A"), &[failed, "queue 6379/TCP"]);
+}
+
+#[test]
+fn allow_names_the_id_at_the_other_end() {
+    let environment = learn("cilium");
+    let [client, server] = ["deployment-worker-egress", "deployment-stats-ingress"]
+        .map(|name| environment.uncovered_id(name, "Unanswered"));
+    let allow = |id| environment.run(&format!("allow {id} -A --dir policies")).stderr;
+    assert_eq!(advice(&allow(&client)).collect::<Vec<_>>(), [format!("{server} -n shop")]);
+    assert_eq!(advice(&allow(&server)).count(), 0);
+}
+
+#[test]
+fn a_drop_that_the_rules_allow_is_the_first_violation() {
+    let environment = learn("cilium");
+    assert_output(&environment, &format!("{PROTECT} --all -A {FORCE}"), &["exit 0"]);
+    let table = environment.run(&format!("{VIOLATIONS} --dir policies")).stdout;
+    let first: Vec<_> = table.lines().nth(1).unwrap().split_whitespace().collect();
+    let expected =
+        "edge/deployment/odd edge/deployment/plain 8080/TCP ingress protect unexpected-denial";
+    assert_eq!(first[4..].join(" "), expected);
+    assert_eq!(table.matches("unexpected-denial").count(), 1);
+
+    let text = assert_output(
+        &environment,
+        "learn --input-file denied.gz --cluster-state state.gz",
+        &["exit 0"],
+    );
+    assert!(!text.contains("no selected workload"), "{text}");
+    assert_output(&environment, &format!("allow {} -A", first[1]), &["exit 1", "would not help"]);
+    assert_output(
+        &environment,
+        "demote edge/deploy/plain --to proposal",
+        &["exit 0", "correct the rule"],
+    );
+}
+
+#[test]
+fn a_global_default_deny_hides_no_violation() {
+    let environment = learn("calico");
+    assert_output(&environment, &format!("{PROTECT} shop/sts/db {FORCE}"), &["exit 0"]);
+    assert_output(
+        &environment,
+        VIOLATIONS,
+        &["7001/TCP ingress protect no-rule", "7002/TCP ingress protect no-rule"],
+    );
+}
+
+#[test]
+fn a_policy_of_ours_blocks_nothing_outside_the_mesh() {
+    let check = "check --from shop/deploy/web --to legacy/deploy/billing:8080 --assume-protect --cluster-state state.gz";
+    assert_output(&learn("istio"), check, &["exit 0"]);
+}
+
+#[rstest]
+#[case::without_dns_proxy(
+    "{apiVersion: v1, kind: ConfigMap, metadata: {name: cilium-config, namespace: kube-system}, data: {enable-l7-proxy: 'false'}}",
+    "Cilium would refuse"
+)]
+#[case::on_no_node(
+    "{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: cilium, namespace: kube-system}, \
+     spec: {selector: {matchLabels: {k8s-app: cilium}}, template: {spec: {hostNetwork: true, containers: [{name: cilium-agent, image: cilium/cilium}]}}}, \
+     status: {observedGeneration: 1, desiredNumberScheduled: 0}}",
+    "runs on no node"
+)]
+fn a_cilium_that_would_not_enforce_the_policy_fails(#[case] object: &str, #[case] cause: &str) {
+    let environment = learn("cilium");
+    let id = environment.uncovered_id("deployment-web-egress", "External");
+    assert_output(&environment, &format!("allow {id} --name -A"), &["exit 0"]);
+    environment.write("changed.yaml", object);
+    let protect = format!("{PROTECT} --cluster-state changed.yaml deployment-web-egress -n shop");
+    assert_output(&environment, &protect, &["exit 1", cause]);
+}
+
+#[test]
+fn a_selector_without_the_ignored_label_gets_no_other_pods() {
+    let environment = Environment::with_testdata("real/cilium");
+    environment.write("other.yaml", "{apiVersion: v1, kind: Pod, metadata: {name: other, namespace: edge, labels: {team: x}}, spec: {containers: []}}");
+    environment.run_ok("learn --input-file flows.gz --cluster-state state.gz --cluster-state other.yaml --dir policies");
+    assert_output(
+        &environment,
+        &format!("{PROTECT} edge/deploy/odd"),
+        &["exit 1", "ignores the label kubernetes.io/name"],
+    );
+}

@@ -1,0 +1,133 @@
+//! Checks for what the source of flows cannot have seen.
+
+use ipnet::IpNet;
+use netenf_api::{Backend, PeerRef};
+use netenf_learn::{ClusterLookup as _, Workload};
+use netenf_objects::time::observation_time;
+use netenf_objects::{Index, OpenConnections};
+use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::lifecycle::peer::{address_blocks, is_added_for_network};
+use netenf_proposals::text::port_name;
+
+use super::cluster::warning;
+use super::selectors::target;
+use super::window::format_duration;
+use super::{Check, CheckName, CheckResult, failure};
+
+/// The agent's source of flows.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LiveSource {
+    /// The age of its newest flow in seconds; `None` if it has sent none.
+    pub silence: Option<i64>,
+    /// The nodes on which it misses connections that were open at its start; `None` for all.
+    pub unlisted_nodes: Option<Vec<String>>,
+}
+
+/// The checks of `object` that find something. `source` is `None` for recordings.
+pub fn find_blind_spots(
+    index: &Index,
+    object: &Resource,
+    source: Option<&LiveSource>,
+) -> Vec<Check> {
+    let misses_open =
+        source.and_then(|source| source.unlisted_nodes.as_ref()).is_none_or(|unlisted| {
+            let nodes =
+                target(object).map(|workload| index.nodes_of(&workload)).unwrap_or_default();
+            nodes.iter().any(|node| unlisted.iter().any(|name| **name == **node))
+        });
+    let checks = [
+        source.and_then(silence),
+        old_pods(index, object).filter(|_| misses_open),
+        hidden_addresses(index, object),
+    ];
+    checks.into_iter().flatten().collect()
+}
+
+fn silence(source: &LiveSource) -> Option<Check> {
+    let message = match source.silence {
+        Some(seconds)
+            if seconds <= netenf_api::flow_source::MAX_SILENCE.as_secs().cast_signed() =>
+        {
+            return None;
+        }
+        Some(seconds) => format!("the source has sent no flow for {}", format_duration(seconds)),
+        None => "the source has sent no flow".to_owned(),
+    };
+    let hint = "see why with kubectl describe flowsource -A, or accept with --accept source";
+    Some(failure(CheckName::Source, message, hint))
+}
+
+/// A connection is no older than the pods at its ends, so a restart of one end shows all of them.
+fn old_pods(index: &Index, object: &Resource) -> Option<Check> {
+    let workload = target(object)?;
+    let (reported, since) = match object.backend() {
+        Backend::Kubernetes => {
+            (index.network_plugin()?.open_connections?, object.learned_period().0?)
+        }
+        // ztunnel logs a connection at its end, so the first pods of a workload must have ended.
+        Backend::Istio => {
+            let first = object.evidence().iter().filter_map(|rule| rule.first_seen.as_ref()).min();
+            (OpenConnections::Unreported, first?)
+        }
+    };
+    let pods = index.pods_older_than(&workload, observation_time(since)?, reported);
+    let message = "pods that may have open connections which the source does not report";
+    let check =
+        warning(CheckName::Restart, message, pods.iter().map(ToString::to_string).collect())?;
+    let hint = format!(
+        "{} in monitor mode and look for violations, or accept with --accept restart",
+        restart_step(&workload)
+    );
+    Some(Check { hint: Some(hint), ..check })
+}
+
+fn restart_step(Workload { namespace, kind, name }: &Workload) -> String {
+    match &**kind {
+        "Deployment" | "StatefulSet" | "DaemonSet" => {
+            format!("run kubectl rollout restart {}/{name} -n {namespace}", kind.to_lowercase())
+        }
+        // No command is safe for the pods of each operator.
+        _ => "replace them one at a time".to_owned(),
+    }
+}
+
+/// The rules that a person wrote for Calico's `pub` and `pvt`. The monitor takes them to be right.
+fn hidden_addresses(index: &Index, object: &Resource) -> Option<Check> {
+    let networks = ["pub", "pvt"].map(|name| PeerRef {
+        kind: Some("Network".to_owned()),
+        name: Some(name.to_owned()),
+        ..PeerRef::default()
+    });
+    let rules = object
+        .evidence()
+        .iter()
+        .filter(|rule| networks.iter().any(|network| is_added_for_network(rule, network)));
+    let written: Vec<IpNet> =
+        rules.clone().next().and_then(|_| object.translate())?.0.blocks().collect();
+    let (mut details, mut result) = (Vec::new(), CheckResult::Warn);
+    for rule in rules {
+        let port = port_name(rule.port, None, rule.protocol);
+        for block in address_blocks(&rule.peer)
+            .into_iter()
+            .filter(|block| block.prefix_len() > 0 && written.contains(block))
+        {
+            if block == IpNet::from(block.addr()) && index.is_cluster_address(block.addr()) {
+                result = CheckResult::Fail;
+                details.push(format!("{block} {port} is the address of a Service, and policies see those of its endpoints"));
+            } else {
+                details.push(format!("{block} {port}"));
+            }
+        }
+    }
+    let check = warning(
+        CheckName::Unverified,
+        "rules that are not verified, because the source hides the address",
+        details,
+    )?;
+    let hint =
+        "check the addresses and promote with --revert-after, or accept with --accept unverified";
+    Some(Check { result, hint: Some(hint.to_owned()), ..check })
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,51 @@
+//! Finds the pods that are older than what a source of flows can see.
+
+use std::sync::Arc;
+
+use netenf_learn::{Timestamp, Workload};
+
+use super::Index;
+use crate::enforcer::DetectedPlugin;
+use crate::plugin::OpenConnections;
+
+impl Index {
+    /// The names of the workload's running pods that may have opened a connection before `time`, which
+    /// is not `reported` afterwards.
+    pub fn pods_older_than(
+        &self,
+        workload: &Workload,
+        time: Timestamp,
+        reported: OpenConnections,
+    ) -> Vec<Arc<str>> {
+        let mut keys = Vec::new();
+        self.add_pods_of(workload, 0, &mut keys);
+        keys.retain(|key| {
+            let Some(pod) = self.pods.get(key).filter(|pod| pod.end.is_none()) else {
+                return false;
+            };
+            let Some(start) = pod.start.filter(|start| *start < time) else { return false };
+            match reported {
+                OpenConnections::Unreported => true,
+                OpenConnections::SincePluginStart => {
+                    self.plugin_start(pod.node.as_ref()).is_none_or(|plugin| start < plugin)
+                }
+            }
+        });
+        keys.into_iter().map(|(_, name)| name).collect()
+    }
+
+    /// When the network plugin last started on a node.
+    fn plugin_start(&self, node: Option<&Arc<str>>) -> Option<Timestamp> {
+        let plugins = self
+            .detected_plugins
+            .iter()
+            .filter(|(_, plugin)| matches!(plugin, DetectedPlugin::Enforces(_)));
+        let keys = plugins.filter_map(|((kind, (namespace, name)), _)| {
+            self.pods_by_owner.get(&Workload::new(namespace.clone(), kind.name(), name.clone()))
+        });
+        let pods = keys.flatten().filter_map(|key| self.pods.get(key));
+        pods.filter(|pod| pod.node.as_ref() == node)
+            .filter_map(|pod| pod.container_start.or(pod.start))
+            .max()
+    }
+}

@@ -1,0 +1,29 @@
+//! Describes connections that the enforcer denied although a rule allows them.
+
+use netenf_api::Violation;
+use netenf_learn::wording::list_some;
+
+use super::{peer, port_name};
+
+/// What a person can do about unexpected denials.
+pub const UNEXPECTED_DENIAL_HINT: &str = "kubectl netenf demote POLICY ends the blocking; compare the rule with kubectl netenf flows --verdict denied, correct it, and then run kubectl netenf ack ID --reason TEXT";
+
+/// One sentence about the unexpected denials among `violations`; `None` if there are none.
+pub fn describe_unexpected_denials<'a>(
+    violations: impl IntoIterator<Item = &'a Violation>,
+) -> Option<String> {
+    let unexpected = violations.into_iter().filter(|violation| violation.is_unexpected());
+    let lines = unexpected.map(|Violation { id, source, dest, dst_port, protocol, .. }| {
+        format!(
+            "{} -> {} {} [{id}]",
+            peer(source),
+            peer(dest),
+            port_name(*dst_port, None, *protocol)
+        )
+    });
+    let mut lines: Vec<String> = lines.collect();
+    // The order of violations changes with their times.
+    lines.sort();
+    (!lines.is_empty())
+        .then(|| format!("the enforcer denied what a rule allows: {}", list_some(lines, 3)))
+}
