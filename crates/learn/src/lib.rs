@@ -72,5 +72,6 @@ pub use observation::{
 pub use proposal_builder::{
     Proposals, Traffic, TrafficState, client_in_rules, describe_endpoint, resolve_endpoint,
 };
+pub use resolve::hidden_client::is_node_or_router;
 pub use resolve::is_own_node_address;
 pub use time::Timestamp;

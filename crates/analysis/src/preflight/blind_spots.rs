@@ -37,7 +37,7 @@ pub fn find_blind_spots(
         });
     let checks = [
         source.and_then(silence),
-        old_pods(index, object).filter(|_| misses_open),
+        if misses_open { old_pods(index, object) } else { None },
         hidden_addresses(index, object),
     ];
     checks.into_iter().flatten().collect()

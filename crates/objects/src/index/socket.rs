@@ -7,7 +7,7 @@ use netenf_learn::cluster_lookup::AddressOwner;
 use netenf_learn::mesh::{AMBIENT_TUNNEL_PORT, Tunnel, linkerd_namespace};
 use netenf_learn::{
     ClusterLookup as _, Entities, Event, FlowEndpoint, Observation, PodName, Provider,
-    ReportedIdentity, Transport,
+    ReportedIdentity, Transport, is_node_or_router,
 };
 use netenf_policy::{MeshMode, PodEndpoint};
 
@@ -55,11 +55,7 @@ impl Index {
 
     /// Whether the client has the address of a node, at a port that a Service exposes.
     fn may_hide_client(&self, socket: &Observation) -> Option<bool> {
-        let client = socket.source.address?;
-        let is_node = match self.address_owner(client, socket.time) {
-            Some(owner) => matches!(owner, AddressOwner::Node { .. }),
-            None => self.is_in_pod_network(client),
-        };
+        let is_node = is_node_or_router(self, socket.source.address?, socket.time);
         let AddressOwner::Pod(server) =
             self.address_owner(socket.destination.address?, socket.time)?
         else {

@@ -23,7 +23,7 @@ const MAX_PEERS: usize = 5;
 
 pub(super) fn describe(cluster: &Cluster<'_>, link: &Link<'_>) -> Connection {
     let (edge, verdict) = (&*link.edge, &link.verdict);
-    let refusal = link.refused_lookup(cluster).filter(|_| !verdict.is_denied());
+    let refusal = if verdict.is_denied() { None } else { link.refused_lookup(cluster) };
     let (state, doubt) =
         if refusal.is_some() { (EdgeState::WouldDeny, None) } else { state(cluster, link) };
     let refusal = refusal.map(|reason| Decision { allowed: false, policy: String::new(), reason });

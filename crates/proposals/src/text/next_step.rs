@@ -57,7 +57,6 @@ impl NextStep {
         if object.capabilities().peers == PeerKind::Identity {
             return match peer.identity {
                 Some(_) => allow("if it is needed, allow its mesh identity", ""),
-
                 None => {
                     allow("add the caller to the mesh, or open the port to every caller", " --any")
                 }

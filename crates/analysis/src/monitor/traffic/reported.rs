@@ -64,7 +64,8 @@ impl TrafficEvaluator<'_> {
         let sides =
             Direction::BOTH.into_iter().filter(|side| reported.is_none_or(|known| known == *side));
         if let Some(policy) = named {
-            let unexplained = compiled.unexplained_denial(sides, edge).filter(|_| !is_expected);
+            let unexplained =
+                if is_expected { None } else { compiled.unexplained_denial(sides, edge) };
             let direction = reported.map_or(policy.direction(), render::direction);
             return unexplained.unwrap_or_else(|| vec![policy.denied_traffic(direction, edge)]);
         }
