@@ -26,7 +26,7 @@ DIST_URL ?= file://$(CURDIR)/target/dist
 # Where the agent's image will be published, without a tag. The plugin and the chart use it by default.
 DIST_IMAGE ?=
 
-.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance test-vm soak test-e2e test-kernel build static-agent image dist-tools dist chart version demo fmt lint test test-all test-rest test-extra test-unit test-cli test-fuzz test-interop test-cilium test-cluster test-image fuzz generate bench-tools bench bench-review bench-cluster bench-node score doc clean
+.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance test-vm soak test-e2e test-kernel build static-agent image dist-tools dist chart version demo fmt lint test test-all test-rest test-extra test-unit test-cli test-fuzz test-interop test-cilium test-on-cilium test-cluster test-image fuzz generate bench-tools bench bench-review bench-cluster bench-node score doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -89,7 +89,7 @@ demo: toolchain ## Run the tutorial on a recording in this repository: no cluste
 local-cluster: toolchain
 	@$(CARGO) build --locked -p netenf-testkit --bin local-cluster
 
-cluster: deps local-cluster ## Start a Kubernetes cluster on this machine, as root: CLUSTER=netenf NODES=2 IP_FAMILY=ipv4|dual ENFORCER=kube-router|netenf|none
+cluster: deps local-cluster ## Start a Kubernetes cluster on this machine, as root: CLUSTER=netenf NODES=2 IP_FAMILY=ipv4|dual ENFORCER=kube-router|netenf|cilium|none
 	@[ "$(ENFORCER)" != netenf ] || $(CARGO) build --locked -p netenf-agent
 	@$(LOCAL_CLUSTER) up
 
@@ -147,6 +147,11 @@ test-cluster: toolchain ## The agent, the plugin and the chart against a genuine
 
 test-e2e: deps ## On a local cluster with kubelets and pods, as root
 	@CI=1 tests/run.sh e2e
+
+test-on-cilium: export ENFORCER = cilium
+test-on-cilium: deps ## From install to protect mode on a local cluster with Cilium, as root; not part of `make test-all`
+	$(CARGO) build --locked $(ALL) --bins --test e2e
+	CI=1 $(CARGO) test --locked $(ALL) --bins --test e2e -- --ignored cilium::
 
 test-kernel: deps ## The node agent with real traffic in network namespaces, as root
 	@CI=1 tests/run.sh kernel

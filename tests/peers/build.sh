@@ -96,7 +96,7 @@ build_module() {
   while read -r module path; do
     [[ $(go list -deps -f '{{with .Module}}<{{.Path}}>{{end}}' "${packages[@]}") == *"<$module>"* ]] ||
       fail 2 "data.txt of $name names $module, which its programs do not import"
-    install -m 644 "$(go list -m -f '{{.Dir}}' "$module")/$path" "$part/data/"
+    cp --recursive --no-preserve=mode "$(go list -m -f '{{.Dir}}' "$module")/$path" "$part/data/"
   done <data.txt
 }
 
@@ -122,6 +122,7 @@ else
   [[ -f $peers/$name/go.mod ]] || fail 2 "there is no test peer $peers/$name"
   cd "$peers/$name"
   flags=(-trimpath -buildvcs=false -gcflags=all=-dwarf=false -ldflags="-s -w$(version_flags)")
+  [[ ! -f tags.txt ]] || flags+=("-tags=$(<tags.txt)")
   result=$cache/$(hash_sources)
 fi
 exit_if_cached

@@ -25,6 +25,7 @@ pub use node::Node;
 pub use options::{Enforcer, IpFamily, Name, Options};
 
 mod addon;
+pub mod cilium;
 mod control_plane;
 mod daemon;
 mod features;

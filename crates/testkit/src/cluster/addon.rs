@@ -3,7 +3,7 @@
 use netenf_image::agent;
 
 use super::options::{Enforcer, IpFamily};
-use super::{Cluster, image, network};
+use super::{Cluster, cilium, image, network};
 use crate::binary::workspace_program;
 
 /// Installs DNS and the enforcer, and returns when they and all nodes are ready.
@@ -12,18 +12,22 @@ pub(super) fn install(cluster: &Cluster) -> anyhow::Result<()> {
     cluster.load(&image::pause(cluster.folder())?)?;
     cluster.load(&image::agnhost()?)?;
     cluster.load(&image::of_program("coredns", &programs.join("coredns"))?)?;
+    if cluster.options().enforcer == Enforcer::Cilium {
+        cilium::install(cluster)?;
+    }
     cluster.admin().kubectl(&[
         "wait",
         "--for=condition=Ready",
         "nodes",
         "--all",
-        "--timeout=2m",
+        "--timeout=4m",
     ])?;
     cluster.apply(include_str!("files/addon-rbac.yaml"))?;
     cluster.apply(include_str!("files/coredns.yaml"))?;
     match cluster.options().enforcer {
         Enforcer::KubeRouter => {
-            cluster.load(&image::kube_router(&programs.join("kube-router"))?)?;
+            let image = image::of_program("kube-router", &programs.join("kube-router"))?;
+            cluster.load(&image::with_machine_programs(image))?;
             cluster.apply(&kube_router(cluster.options().ip_family))?;
         }
         Enforcer::Netenf => {
@@ -34,7 +38,7 @@ pub(super) fn install(cluster: &Cluster) -> anyhow::Result<()> {
             let manifest = include_str!("files/netenf.yaml").replace("$IMAGE", agent::NAME);
             cluster.apply(&(manifest + rules))?;
         }
-        Enforcer::None => {}
+        Enforcer::Cilium | Enforcer::None => {}
     }
     cluster.await_workloads("kube-system")
 }

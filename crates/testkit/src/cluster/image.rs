@@ -65,16 +65,15 @@ pub(super) fn pause(folder: &Path) -> anyhow::Result<Image> {
     of_program("pause", &program)
 }
 
-/// kube-router, for a pod that mounts the machine's `/usr`.
-pub(super) fn kube_router(program: &Path) -> anyhow::Result<Image> {
-    let mut image = of_program("kube-router", program)?;
+/// The image for a pod that mounts the machine's `/usr`.
+pub(super) fn with_machine_programs(mut image: Image) -> Image {
     for folder in ["lib", "lib64"] {
         image.files.insert(folder.into(), ImageFile::Link(Path::new("usr").join(folder)));
     }
     // iptables and ipset look up the names of protocols.
     let protocols = "icmp 1\ntcp 6\nudp 17\nipv6-icmp 58\nsctp 132\n";
     image.files.insert("etc/protocols".into(), ImageFile::Data(protocols.into()));
-    Ok(image)
+    image
 }
 
 fn add_libraries(image: &mut Image, program: &Path) -> anyhow::Result<()> {

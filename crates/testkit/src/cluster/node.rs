@@ -10,9 +10,9 @@ use anyhow::Context as _;
 use serde_json::{Value, json};
 
 use super::daemon::Daemon;
-use super::options::{IpFamily, Options};
+use super::options::{Enforcer, IpFamily, Options};
 use super::sandbox::Sandbox;
-use super::{control_plane, features, host, network};
+use super::{cilium, control_plane, features, host, network};
 use crate::command::run;
 use crate::control_plane::certificate::{Authority, Subject};
 use crate::control_plane::{Client, START_TIMEOUT};
@@ -104,13 +104,20 @@ impl<'a> Node<'a> {
         let kubelet = include_str!("files/kubelet.yaml").replace("$NODE", self.name());
         let proxy = include_str!("files/kube-proxy.yaml").replace("$PODS", &pods);
         fs::create_dir(self.file(""))?;
-        symlink(host::cni_plugins()?, self.file("cni-plugins"))?;
+        if options.enforcer == Enforcer::Cilium {
+            cilium::prepare_node(&self.file(""))?;
+        } else {
+            symlink(host::cni_plugins()?, self.file("cni-plugins"))?;
+            fs::write(
+                self.file("cni.conflist"),
+                self.cni_configuration(options.ip_family).to_string(),
+            )?;
+        }
         for (name, content) in [
             ("node.sh", include_str!("files/node.sh")),
             ("containerd.toml", include_str!("files/containerd.toml")),
             ("kubelet.yaml", &(kubelet + features::kubelet_settings())),
             ("kube-proxy.yaml", &(proxy + features::kube_proxy_settings())),
-            ("cni.conflist", &self.cni_configuration(options.ip_family).to_string()),
             ("network", &self.ip_commands(options)),
         ] {
             fs::write(self.file(name), content)?;
@@ -133,7 +140,10 @@ impl<'a> Node<'a> {
     fn ip_commands(&self, options: Options) -> String {
         let commands = network::each(options.ip_family, |ranges| {
             let address = format!("{}/{}", ranges.node(self.number), ranges.prefix_length);
-            let routes = ranges.routes((1..=options.nodes).filter(|node| *node != self.number));
+            // Cilium reaches the other nodes through its tunnel.
+            let is_routed =
+                |node: &u8| *node != self.number && options.enforcer != Enforcer::Cilium;
+            let routes = ranges.routes((1..=options.nodes).filter(is_routed));
             format!(
                 "address add {address} dev eth0\nroute add {} via {}\n{routes}",
                 ranges.all, ranges.gateway

@@ -44,6 +44,8 @@ pub enum Enforcer {
     KubeRouter,
     /// The debug build of `netenf-agent node --enforce`
     Netenf,
+    /// Cilium, which also replaces the bridge
+    Cilium,
     /// Nothing: all connections are allowed
     None,
 }

@@ -1,6 +1,6 @@
 //! Installs the Helm chart in a cluster, with Hubble as the source of flows.
 
-use super::{Cluster, features, image};
+use super::{Cluster, Enforcer, features, image};
 use crate::binary::peer_program;
 use crate::command::run;
 use crate::foreign_crds;
@@ -11,6 +11,10 @@ const COLLECTOR: &str = "network-enforcer-otel-collector";
 /// Installs what the chart needs besides the agent's image: Hubble, the collector's image, and
 /// cert-manager's definitions and Secrets. It can be repeated.
 pub fn prepare(cluster: &Cluster) -> anyhow::Result<()> {
+    anyhow::ensure!(
+        cluster.options().enforcer != Enforcer::Cilium,
+        "this cluster has its own Hubble; run kubectl netenf install"
+    );
     for kind in ["Certificate", "Issuer"] {
         cluster.apply(&foreign_crds::schemaless(kind).to_string())?;
     }

@@ -59,6 +59,7 @@ boot() {
   mount -t proc proc /proc
   echo "$name" >/proc/sys/kernel/hostname
   mount_cgroups
+  [ ! -e cilium ] || mount -t bpf bpf /sys/fs/bpf
   mount -t tmpfs tmpfs /run
   mkdir -p lib log /run/node
   mount --bind . /run/node

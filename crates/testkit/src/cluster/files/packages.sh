@@ -6,6 +6,7 @@ while read -r program package; do
   command -v "$program" >/dev/null || [[ " ${missing[*]} " == *" $package "* ]] || missing+=("$package")
 done <"$(dirname "$0")/packages.txt"
 PATH=/usr/lib/cni:/usr/libexec/cni:/opt/cni/bin command -v bridge >/dev/null || missing+=(containernetworking-plugins)
+[ "${ENFORCER:-}" != cilium ] || command -v clang-19 >/dev/null || missing+=(clang-19)
 [ ${#missing[@]} -gt 0 ] || exit 0
 
 if [ $EUID -ne 0 ] || ! command -v apt-get >/dev/null; then
