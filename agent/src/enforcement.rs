@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::time::Instant;
 
+use netenf_analysis::connection::bypass;
 use netenf_analysis::preflight::{enforcer_of, find_missed_pods, find_stale_rules};
 use netenf_analysis::root_policy::{Reach, find_reach};
 use netenf_api::{Backend, Mode, WorkloadNetworkPolicy};
@@ -88,6 +89,17 @@ impl Enforcement {
         let (object, enforcer) =
             (Resource::from(policy.clone()), index.enforcer(self.provider, self.backend));
         (enforcer_of(&index, &object, enforcer), companion_refusal(&index, &object))
+    }
+
+    /// Another policy that opens the pods of a policy in protect mode to everyone.
+    pub(crate) fn bypassed_by(
+        &self,
+        policy: &WorkloadNetworkPolicy,
+    ) -> Option<netenf_policy::PolicyObject> {
+        let (model, _) = (policy.spec.mode == Mode::Protect)
+            .then(|| Resource::from(policy.clone()))?
+            .translate()?;
+        bypass::find(&self.index.read().unwrap_or_else(PoisonError::into_inner), &model.into())
     }
 
     /// Which extended rules are enforced. The objects count before the provider: Hubble also runs

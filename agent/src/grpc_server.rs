@@ -22,8 +22,8 @@ use netenf_learn::{Config, Timestamp};
 use netenf_objects::Index;
 use netenf_proto::netenf::v1::controller_server::{Controller, ControllerServer};
 use netenf_proto::netenf::v1::{
-    ExplainRequest, ExplainResponse, StatusRequest, StatusResponse, WatchFlowsRequest,
-    WatchFlowsResponse,
+    ExplainRequest, ExplainResponse, ListCountsRequest, ListCountsResponse, ObjectCounts,
+    StatusRequest, StatusResponse, WatchFlowsRequest, WatchFlowsResponse,
 };
 use tokio::sync::{AcquireError, OwnedSemaphorePermit, Semaphore, watch as channel};
 use tokio_stream::wrappers::{ReceiverStream, TcpListenerStream};
@@ -144,6 +144,25 @@ impl Controller for LimitedService {
         _request: Request<StatusRequest>,
     ) -> Result<Response<StatusResponse>, Status> {
         Ok(Response::new(status::response(&self.service)))
+    }
+
+    async fn list_counts(
+        &self,
+        request: Request<ListCountsRequest>,
+    ) -> Result<Response<ListCountsResponse>, Status> {
+        let (namespace, cache) = (request.into_inner().namespace, self.service.cache.lock());
+        let selected = cache
+            .pending
+            .last_counts
+            .iter()
+            .filter(|object| namespace.is_empty() || object.namespace == namespace);
+        let objects = selected.map(|object| ObjectCounts {
+            namespace: object.namespace.clone(),
+            name: object.name.clone(),
+            learned_until: object.stored_until.unwrap_or_default() / 1000,
+            counts: object.counts.0.iter().copied().collect(),
+        });
+        Ok(Response::new(ListCountsResponse { objects: objects.collect() }))
     }
 
     async fn explain(

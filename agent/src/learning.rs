@@ -44,6 +44,7 @@ mod flush_task;
 mod metrics;
 mod missing_agents;
 mod overlap;
+mod restarts;
 mod silence;
 mod sockets;
 mod term;

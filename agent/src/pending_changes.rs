@@ -59,6 +59,8 @@ pub(crate) struct PendingChanges {
     /// Number of finished flushes.
     flushes: u64,
     dropped_violations: u64,
+    /// The counts that waited at the last flush.
+    pub(crate) last_counts: Vec<SavedObject>,
 }
 
 // === impl PendingChanges ===
@@ -80,7 +82,7 @@ impl PendingChanges {
     ) -> bool {
         let progress = self.progress();
         let change = self.changes.entry(key).or_default();
-        let (content_hash, total) = (change.content_hash(&proposal), proposal.connection_count());
+        let (content_hash, total) = (change.content_hash(&proposal), proposal.activity());
         let has_new_counts = total != change.written_total;
         let must_compare = change.compared_hash != Some(content_hash)
             || change.is_stale
@@ -130,7 +132,7 @@ impl PendingChanges {
     /// them.
     pub(crate) fn assume_written(&mut self, key: ObjectKey, proposal: &Proposal) {
         let change = self.changes.entry(key).or_default();
-        change.written_total = proposal.connection_count();
+        change.written_total = proposal.activity();
         change.written_counts = proposal.counts();
     }
 

@@ -65,8 +65,19 @@ fn install_asks_for_certificates_and_drops_them_with_their_provider() {
     start(&cluster, "install --image agent --yes --timeout 0s").ends(0, &["from calico"]);
     start(&cluster, "install --provider calico --timeout 1s").ends(3, &["is not ready yet"]);
     assert!(deployments().contains("calico-system/goldmane-key-pair"));
-    start(&cluster, "install --provider node --timeout 0s").ends(0, &["from node"]);
+    start(&cluster, "install --set controller.provider.name=node --timeout 0s")
+        .ends(0, &["from node"]);
     assert!(!deployments().contains("goldmane"));
+
+    let calico = "{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: calico-node}, spec: {selector: {matchLabels: {a: b}}, \
+                  template: {metadata: {labels: {a: b}}, spec: {hostNetwork: true, containers: [{name: a, image: a}]}}}}";
+    cluster
+        .plane
+        .admin()
+        .kubectl_with_input(&format!("---\n{calico}"), &["create", "-n=calico-system", "-f=-"])
+        .unwrap();
+    start(&cluster, "install --enforce --dry-run=server")
+        .ends(0, &["Calico enforces policies already"]);
 }
 
 fn changes_nothing(cluster: &Cluster) {

@@ -123,16 +123,10 @@ fn a_released_chart_is_upgraded_with_its_objects_and_certificates(
     let controller = cluster.get("deployment/network-enforcer-controller-manager");
     assert_eq!(controller["spec"]["replicas"], 2);
 
-    let requires_token = || {
-        cluster
-            .kubectl("get -n=netenf configmaps,deployments -o=json")
-            .contains("node-agent-account")
-    };
-    assert_eq!(requires_token(), has_tokens, "only if the running node agents have one");
-    cluster.install(values).unwrap();
-    assert!(requires_token());
+    let has = |flag| cluster.kubectl("get -n=netenf configmaps,deployments -o=json").contains(flag);
+    assert_eq!([has("node-agent-account"), has("token-optional-until")], [true, !has_tokens]);
     cluster.install(&format!("{values} nodeAgent.requireToken=false")).unwrap();
-    assert!(!requires_token());
+    assert!(!has("node-agent-account"));
 }
 
 #[rstest]

@@ -13,6 +13,7 @@ mod export;
 mod flow;
 mod hubble_protocol;
 mod istio;
+mod recordings;
 mod restarts;
 mod samples;
 mod scenario;

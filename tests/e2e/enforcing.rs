@@ -8,7 +8,7 @@ use netenf_testkit::binary::workspace_program;
 use netenf_testkit::cluster::{Cluster, Enforcer, Name, Options, host};
 use netenf_testkit::command::run;
 use netenf_testkit::foreign_crds;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::namespace::{POLICY, pod};
 use crate::release::agent_archive;
@@ -71,14 +71,18 @@ impl User {
         let idle = pod("node-1", "exec /agnhost pause");
         let server = pod("node-1", "httpd -p 8080; exec /agnhost pause");
         for (name, spec) in [("db", server), ("web", idle.clone()), ("guest", idle)] {
-            let labels = json!({"app": name});
-            let template = json!({"metadata": {"labels": labels}, "spec": spec});
-            let spec = json!({"selector": {"matchLabels": labels}, "template": template});
-            let deployment = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec});
-            self.0.apply(&deployment.to_string()).unwrap();
+            self.deploy(name, &spec);
         }
         self.kubectl("expose deployment/db --port=8080").unwrap();
         self.0.await_workloads("default").unwrap();
+    }
+
+    pub(crate) fn deploy(&self, name: &str, pod: &Value) {
+        let labels = json!({"app": name});
+        let template = json!({"metadata": {"labels": labels}, "spec": pod});
+        let spec = json!({"selector": {"matchLabels": labels}, "template": template});
+        let deployment = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec});
+        self.0.apply(&deployment.to_string()).unwrap();
     }
 
     fn learn_and_protect(&self) {

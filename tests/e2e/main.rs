@@ -6,6 +6,7 @@
 mod apply;
 mod benchmark;
 mod chart;
+mod cilium;
 mod command_line;
 mod enforcing;
 mod failure;

@@ -12,9 +12,9 @@ const POLICY: &str = "deployment-guest-egress";
 
 /// Addresses that the test gives to the gateway: of the API at first, after its move, and of another
 /// name.
-const ADDRESSES: [&str; 3] = ["198.51.100.1", "198.51.100.2", "198.51.100.3"];
-const API: &str = "api.example.test.:8099";
-const OTHER: &str = "other.example.test.:8099";
+pub(crate) const ADDRESSES: [&str; 3] = ["198.51.100.1", "198.51.100.2", "198.51.100.3"];
+pub(crate) const API: &str = "api.example.test.:8099";
+pub(crate) const OTHER: &str = "other.example.test.:8099";
 
 #[test]
 fn a_name_stays_allowed_when_it_moves_and_another_one_is_denied() {
@@ -23,15 +23,9 @@ fn a_name_stays_allowed_when_it_moves_and_another_one_is_denied() {
     }
     let options = Options { nodes: 1, enforcer: Enforcer::None, ..Options::default() };
     let user = User(Cluster::start(&Name::unique(), options).unwrap());
-    for address in ADDRESSES {
-        run(user.0.gateway_command("ip").args(["address", "add", address, "dev", "lo"])).unwrap();
-    }
-    let mut server = user.0.gateway_command("busybox");
-    server.args(["httpd", "-f", "-p", "8099", "-h", "/proc/self/fd"]);
-    let _server = Background::start(server);
+    let _server = start_outside_server(&user);
     user.install();
     user.start_workloads();
-    serve_names(&user, ADDRESSES[0]);
 
     let get = |object: &str| user.0.admin().get(&format!("-n=default {object}/{POLICY}")).unwrap();
     let mut id = None;
@@ -64,6 +58,40 @@ fn a_name_stays_allowed_when_it_moves_and_another_one_is_denied() {
     wait("the violation is shown", || !violations().is_empty());
     assert_eq!(violations(), [json!(["other.example.test"])]);
     assert!(run(&mut user.plugin("violations")).unwrap().contains("other.example.test"));
+    fail_a_trial(&user, "guest", ADDRESSES[1]);
+}
+
+/// A new pod of `client` uses the `address` of an allowed name without a lookup. Its workload knows
+/// the name, so the rules seem to allow what the enforcer drops.
+pub(crate) fn fail_a_trial(user: &User, client: &str, address: &str) {
+    let (policy, target) = (format!("deployment-{client}-egress"), format!("{address}:8099"));
+    run(&mut user.plugin(&format!("demote {policy}"))).unwrap();
+    user.kubectl(&format!("delete pod --selector=app={client}")).unwrap();
+    user.0.await_workloads("default").unwrap();
+    let violations = Background::start(user.plugin("violations --watch"));
+    let accepted = "--accept=window,quiet,traffic --accept-uncovered=all";
+    Background::start(
+        user.plugin(&format!("promote {policy} --protect {accepted} --revert-after=1h")),
+    )
+    .ends(0, &[]);
+    wait("the drop is shown", || {
+        let _ = user.connect(client, &target, "2s");
+        violations.text().contains("unexpected-denial")
+    });
+    wait("the trial ends", || user.connect(client, &target, "2s").is_ok());
+    Background::start(user.plugin(&format!("confirm {policy}")))
+        .ends(1, &["the enforcer denied what a rule allows"]);
+}
+
+/// Serves [`API`] and [`OTHER`] on the gateway.
+pub(crate) fn start_outside_server(user: &User) -> Background {
+    for address in ADDRESSES {
+        run(user.0.gateway_command("ip").args(["address", "add", address, "dev", "lo"])).unwrap();
+    }
+    serve_names(user, ADDRESSES[0]);
+    let mut server = user.0.gateway_command("busybox");
+    server.args(["httpd", "-f", "-p", "8099", "-h", "/proc/self/fd"]);
+    Background::start(server)
 }
 
 /// Restarts the cluster's DNS with `api` as the address of `api.example.test`.

@@ -71,9 +71,7 @@ impl FlushTask {
             let key = key_of(&proposal);
             // Locked for each proposal, so that other threads do not wait until all are built.
             let mut cache = learning.cache.lock();
-            if saves_counts {
-                waiting.extend(cache.waiting_counts(&key, &proposal));
-            }
+            waiting.extend(cache.waiting_counts(&key, &proposal));
             if cache.pending.add_proposal(key.clone(), proposal, (limits, until), flush) {
                 changed.push(key);
             }
@@ -95,6 +93,7 @@ impl FlushTask {
             }
         }
         cache.pending.finish_flush(until);
+        cache.pending.last_counts.clone_from(&waiting);
         drop(cache);
         learning.enqueue(changed);
         learning.status.set_learned(&funnel, edges, until, now());
@@ -114,7 +113,10 @@ fn has_new_unexpected_denial(policy: &WorkloadNetworkPolicy, found: &[Violation]
         return false;
     };
     let is_acknowledged = |new: &Violation| {
-        status.acknowledged_violations.iter().any(|entry| entry.violation.id == new.id)
+        status
+            .acknowledged_violations
+            .iter()
+            .any(|entry| entry.violation.id == new.id && entry.acknowledged_at >= since)
     };
     found.iter().any(|new| new.is_unexpected() && !is_acknowledged(new))
         && !status.violations.iter().any(|known| known.is_unexpected() && known.last_seen >= since)
@@ -127,7 +129,8 @@ pub(super) fn evaluate(
     result: LearningResult,
 ) -> (HashMap<ObjectKey, Vec<Violation>>, Funnel) {
     let policies = monitored_policies(&learning.cache.lock(), learning.backend);
-    violations.keeps_repeats = learning.sockets.is_some();
+    violations.keeps_repeats = learning.sockets.is_some()
+        || learning.source.provider() == netenf_proto::netenf::v1::Provider::Calico;
     let (mut found, funnel) = violations.evaluate(&learning.index, &policies, result);
     let cache = learning.cache.lock();
     for (key, violations) in &mut found {

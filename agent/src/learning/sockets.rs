@@ -27,6 +27,7 @@ pub(super) struct Sockets {
     newest: Option<Timestamp>,
     trust_domain: Option<String>,
     waiting: Vec<Observation>,
+    dropped: u64,
 }
 
 // === impl SocketServer ===
@@ -69,7 +70,8 @@ impl Sockets {
                 learning.status.update_listing_nodes(&status);
             }
             Delivery::Receipt(receipt) => receipt.confirm(),
-            Delivery::Record(Record::Flow(_) | Record::Lost(_)) | Delivery::Interruption(_) => {}
+            Delivery::Record(Record::Flow(_)) => self.dropped += 1,
+            Delivery::Record(Record::Lost(_)) | Delivery::Interruption(_) => {}
         }
     }
 
@@ -77,6 +79,12 @@ impl Sockets {
     pub(super) fn take_flows(&mut self, learning: &Learning) -> Vec<Observation> {
         if self.newest.is_none() {
             return Vec::new();
+        }
+        if let dropped @ 1.. = std::mem::take(&mut self.dropped) {
+            tracing::warn!(
+                dropped,
+                "too many sockets waited for the first flow; the next list has them again"
+            );
         }
         let sockets = std::mem::take(&mut self.waiting);
         sockets.into_iter().filter_map(|socket| self.flow_of(socket, learning)).collect()

@@ -15,6 +15,7 @@ use super::Learning;
 use super::flush_task::{ANSWER_DELAY, FinishedFlush, FlushTask, evaluate, key_of, lists};
 use super::missing_agents::{MissingAgents, nodes_without_report};
 use super::overlap::Overlap;
+use super::restarts::Restarts;
 use super::silence::Silence;
 use super::sockets::Sockets;
 use crate::clock::now;
@@ -53,6 +54,7 @@ pub(super) struct Term {
     missing_agents: MissingAgents,
     /// `None` for recordings, and for node agents, which also report without traffic.
     silence: Option<Silence>,
+    restarts: Restarts,
     sockets: Sockets,
     /// Number of unreadable lines that are counted.
     unreadable: u64,
@@ -91,6 +93,7 @@ impl Term {
                 Provider::Cilium | Provider::Calico | Provider::Istio
             )
             .then(|| Silence::new(now())),
+            restarts: Restarts::default(),
             sockets: Sockets::default(),
             unreadable: 0,
             counts_collected: Instant::now(),
@@ -219,6 +222,7 @@ impl Term {
         self.learner.keep_deleted_workloads();
         self.close_old_connections();
         self.mark_nodes_without_agent();
+        self.add_restarts();
         let mut has_news = mem::take(&mut self.has_news);
         if has_ended || (!has_news && self.overlap.is_none()) {
             while let Some(checkpoint) = self.resume.next_remaining() {
@@ -270,6 +274,19 @@ impl Term {
             self.missing_agents.check(now(), || nodes_without_report(index, status))
         {
             self.add_record(Record::NodeStatus(missing));
+        }
+    }
+
+    fn add_restarts(&mut self) {
+        if self.learning.source.provider() != Provider::Calico {
+            return;
+        }
+        let index = self.learning.index.read().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let interruptions = self.restarts.update(index.plugin_starts(), now());
+        drop(index);
+        for interruption in &interruptions {
+            self.learner.add_interruption(interruption);
+            self.has_news = true;
         }
     }
 

@@ -87,9 +87,13 @@ impl PendingChange {
             return proposal.since(&self.written_counts);
         };
         let mut proposal = proposal.clone();
-        proposal.remove_unseen_since(deleted);
+        proposal.remove_unseen_since(deleted, self.deleted_at);
         proposal.start_at(self.deleted_at);
-        proposal.since(&self.written_counts)
+        let mut unwritten = proposal.since(&self.written_counts);
+        if self.written_counts == *deleted {
+            unwritten.count_open_after(self.deleted_at);
+        }
+        unwritten
     }
 
     /// A hash that changes when `proposal` has new information for the stored object.

@@ -41,6 +41,7 @@ struct ClusterState {
     reach: Option<Reach>,
     /// Pods that the policy's selectors miss.
     missed_pods: Vec<String>,
+    bypassed_by: Option<netenf_policy::PolicyObject>,
     /// The nodes that must acknowledge the policy.
     nodes: Option<reconcile::NodeVersions>,
     api_server: Vec<IpAddr>,
@@ -179,6 +180,7 @@ impl Reconciler {
             },
             reach: cluster.reach.as_ref(),
             missed_pods: &cluster.missed_pods,
+            bypassed_by: cluster.bypassed_by.as_ref(),
             nodes: cluster.nodes.as_ref(),
             refusal,
             now: &now_in_seconds(),
@@ -193,6 +195,7 @@ impl Reconciler {
             || (self.enforcement.enforcer(), None),
             |policy| self.enforcement.of_policy(policy),
         );
+        let bypassed_by = policy.as_ref().and_then(|policy| self.enforcement.bypassed_by(policy));
         let waiting = policy.as_ref().filter(|_| self.enforcement.waits_for_nodes());
         let nodes = waiting.map(|policy| self.enforcement.node_versions(policy));
         let policy = policy.filter(|policy| has_root_namespace(policy.spec.backend));
@@ -205,6 +208,7 @@ impl Reconciler {
             extended_support: self.enforcement.extended_support(),
             outdated_nodes: self.enforcement.outdated_nodes(),
             nodes,
+            bypassed_by,
             reach: policy.and_then(|policy| self.enforcement.reach(&policy)),
         }
     }

@@ -8,6 +8,8 @@ use std::{fs, io};
 
 use include_dir::{Dir, include_dir};
 use netenf_client::{Agent, Connection};
+use netenf_objects::object::parse_objects;
+use netenf_objects::{Index, Plugin};
 use netenf_proto::netenf::v1::Provider;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -89,11 +91,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         name: CHART_NAME.to_owned(),
         namespace: global.selected_namespace().unwrap_or(DEFAULT_NAMESPACE).to_owned(),
     });
-    let folder = unpack(&defaults, DEFAULT_IMAGE).map_err(|error| {
-        CommandError::failed("cannot unpack the chart")
-            .with_cause(error)
-            .with_hint("set TMPDIR to a writable folder")
-    })?;
+    let folder = unpack(&defaults, DEFAULT_IMAGE).map_err(cannot_unpack)?;
+    if args.enforce {
+        warn_of_other_enforcer(&helm.cluster);
+    }
     let timeout = global.timeout_or(DEFAULT_TIMEOUT);
     let mut arguments = args.for_helm(&release, folder.path());
     // A script that does not wait may create its Secret afterwards.
@@ -136,8 +137,11 @@ impl Args {
 
     /// The chart's defaults for what was set for another provider.
     fn outdated_values(&self, helm: &Helm, release: &Release) -> Result<Value, CommandError> {
-        let wanted = self.provider.as_deref().or(self.enforce.then_some("node"));
-        let Some(wanted) = wanted.filter(|name| *name != "auto") else { return Ok(json!({})) };
+        let folder = unpack(&default_connection(), DEFAULT_IMAGE).map_err(cannot_unpack)?;
+        let planned = helm.try_query(
+            &[self.for_helm(release, folder.path()), vec!["--dry-run=server".to_owned()]].concat(),
+        );
+        let Some(wanted) = planned.as_ref().and_then(provider_of) else { return Ok(json!({})) };
         let status = ["status", &release.name, "--namespace", &release.namespace, "--output=json"];
         let running = helm.query("read the release", &status)?;
         if provider_of(&running).is_none_or(|provider| provider == wanted) {
@@ -232,6 +236,27 @@ fn unpack(defaults: &Value, image: Option<&str>) -> io::Result<TempDir> {
         fs::write(&path, fs::read_to_string(&path)?.replace(r#"repository: """#, &repository))?;
     }
     Ok(folder)
+}
+
+fn cannot_unpack(error: io::Error) -> CommandError {
+    CommandError::failed("cannot unpack the chart")
+        .with_cause(error)
+        .with_hint("set TMPDIR to a writable folder")
+}
+
+fn warn_of_other_enforcer(cluster: &Connection) {
+    let mut objects = Vec::new();
+    // The node agents check this again, so a failure changes nothing.
+    let _ = cluster.list_in(None, &[("daemonsets", &["apps/v1"])], |list| {
+        objects.extend(parse_objects("", list).0);
+    });
+    if let Some(Plugin { title, .. }) =
+        Index::of(objects).network_plugins().find(|plugin| *plugin != Plugin::NODE_AGENT)
+    {
+        report(&format!(
+            "warning: {title} enforces policies already, so the node agents refuse to; leave out --enforce"
+        ));
+    }
 }
 
 /// Missing parts are empty, so that they replace those of an earlier image.

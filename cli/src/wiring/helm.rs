@@ -90,6 +90,14 @@ impl Helm {
         })
     }
 
+    /// Like [`Self::query`], without any message; `None` if it fails.
+    pub(crate) fn try_query(&self, arguments: &[String]) -> Option<serde_json::Value> {
+        serde_json::from_slice(
+            &self.command().args(arguments).stdin(Stdio::null()).output().ok()?.stdout,
+        )
+        .ok()
+    }
+
     /// Runs a command, reports its messages, and returns its output.
     pub(crate) fn run(
         &self,

@@ -12,7 +12,7 @@ use crate::error::{CommandError, Exit};
 pub(crate) use netenf_client::FlowEvent;
 
 /// Reasons of observations that repeat a connection. `flows` hides them too.
-const REPEATS: [&str; 4] = ["Reply", "Socket", "PolicyLog", "Opened"];
+const REPEATS: [&str; 5] = ["Reply", "Socket", "PolicyLog", "Opened", "OtherSide"];
 
 /// Passes the latest flows of the selected namespace to `handle`, and then new ones, until it breaks.
 pub(crate) fn follow(

@@ -10,6 +10,7 @@
 )]
 
 mod ack;
+mod advice;
 mod agreement;
 mod all_commands;
 mod allow;

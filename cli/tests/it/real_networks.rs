@@ -50,6 +50,27 @@ fn advice(text: &str) -> impl Iterator<Item = &str> {
     "allow <- shop/deployment/consumer 5672",
     "Unanswered"
 )]
+#[case::router("cilium", "diff -A", "an address in the pod range of node-1", "node/169")]
+#[case::open_in_many_windows(
+    "calico",
+    "diff shop/deploy/cache",
+    "consumer 5672/TCP 1x",
+    "Unanswered"
+)]
+#[case::own_namespace("calico", "get -A", "shop", "calico-system")]
+#[case::matched_api_server("cilium", "allow uzj9c60 -A", "allows uzj9c60", "may have no effect")]
+#[case::operator(
+    "calico",
+    "audit --cluster-state state.gz",
+    "low empty-peer Calico",
+    "medium empty-peer Calico"
+)]
+#[case::pods_of_a_deployment(
+    "calico",
+    "derive -f state.gz",
+    "deployment-api-egress",
+    "no known workload reads"
+)]
 #[case::own_service(
     "istio",
     "diff shop/deploy/site",
@@ -214,4 +235,122 @@ fn a_selector_without_the_ignored_label_gets_no_other_pods() {
         &format!("{PROTECT} edge/deploy/odd"),
         &["exit 1", "ignores the label kubernetes.io/name"],
     );
+}
+
+/// The text of a file of the recording.
+pub(crate) fn unpack(environment: &Environment, name: &str) -> String {
+    std::io::read_to_string(flate2::read::GzDecoder::new(
+        std::fs::File::open(environment.path(name)).unwrap(),
+    ))
+    .unwrap()
+}
+
+#[test]
+fn a_dropped_ping_is_a_violation() {
+    let environment = learn("cilium");
+    assert_output(&environment, &format!("{PROTECT} shop/deploy/api {FORCE}"), &["exit 0"]);
+    let mut drop: serde_json::Value =
+        unpack(&environment, "denied.gz").lines().next().unwrap().parse().unwrap();
+    drop["flow"]["l4"] = serde_json::json!({"ICMPv4": {"type": 8}});
+    environment.write("denied.gz", drop.to_string());
+    assert_output(&environment, VIOLATIONS, &["shop/deployment/api ICMP ingress protect no-rule"]);
+}
+
+#[rstest]
+#[case::earlier("2026-12-27", false)]
+#[case::later("2026-12-29", true)]
+fn a_name_replaces_its_address_unless_that_is_still_used(
+    #[case] day: &str,
+    #[case] is_listed: bool,
+) {
+    let environment = Environment::with_testdata("real/cilium");
+    let flows = unpack(&environment, "flows.gz");
+    let calls =
+        flows.lines().filter(|line| line.contains(r#""destination_names":["a.img.example.test"]"#));
+    let first: serde_json::Value = calls.clone().next().unwrap().parse().unwrap();
+    let unnamed = calls.map(|line| {
+        line.replace("destination_names", "other")
+            .replace("fqdn:", "other:")
+            .replace("2026-12-28", day)
+    });
+    environment.write("unnamed", unnamed.collect::<Vec<_>>().join("\n"));
+    for file in ["unnamed", "flows.gz"] {
+        assert_output(
+            &environment,
+            &format!("learn --input-file {file} --cluster-state state.gz"),
+            &["exit 0"],
+        );
+    }
+    let diff =
+        assert_output(&environment, "diff edge/deploy/cdn", &["external/a.img.example.test"]);
+    assert_eq!(
+        diff.contains(&format!(
+            "external/{} ",
+            first["flow"]["IP"]["destination"].as_str().unwrap()
+        )),
+        is_listed,
+        "{diff}"
+    );
+}
+
+#[test]
+fn a_private_network_on_the_port_of_a_service_names_it() {
+    let environment = Environment::with_testdata("real/calico");
+    assert_output(
+        &environment,
+        "learn --input-file start.gz --cluster-state state.gz",
+        &["exit 0"],
+    );
+    assert_output(
+        &environment,
+        "diff shop/deploy/worker",
+        &["may be the Service cache before it had endpoints"],
+    );
+}
+
+#[rstest]
+#[case::dns_proxy_widens(
+    "calico",
+    "{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: closed, namespace: shop}, spec: {podSelector: {matchLabels: {app: api}}, policyTypes: [Egress]}}",
+    "export --dns-proxy -n shop",
+    "denied to them now: shop/deployment/api hint"
+)]
+#[case::custom_action(
+    "istio",
+    "{apiVersion: security.istio.io/v1, kind: AuthorizationPolicy, metadata: {name: ask, namespace: shop}, spec: {action: CUSTOM, provider: {name: a}, rules: [{}]}}",
+    "audit",
+    "not-enforced AuthorizationPolicy shop/ask its pods have no sidecar"
+)]
+fn the_effect_of_another_policy_is_named(
+    #[case] network: &str,
+    #[case] policy: &str,
+    #[case] command: &str,
+    #[case] expected: &str,
+) {
+    let environment = learn(network);
+    environment.write("policy.yaml", policy);
+    assert_output(
+        &environment,
+        &format!("{command} --cluster-state state.gz --cluster-state policy.yaml"),
+        &[expected],
+    );
+}
+
+#[test]
+fn the_rule_of_a_client_that_has_finished_is_no_empty_peer() {
+    let environment = Environment::with_testdata("real/istio");
+    environment
+        .write("flows.gz", unpack(&environment, "flows.gz").replace("/sa/reports", "/sa/job"));
+    assert_output(
+        &environment,
+        "learn --input-file flows.gz --cluster-state state.gz",
+        &["exit 0"],
+    );
+    assert_output(&environment, "diff shop/sts/db", &["/sa/job"]);
+    let audit = assert_output(
+        &environment,
+        "audit --assume-protect --cluster-state state.gz",
+        &["finding"],
+    );
+    assert!(!audit.contains("/sa/job"), "{audit}");
 }

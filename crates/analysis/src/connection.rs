@@ -19,10 +19,14 @@ use crate::hop::{Ports, Proxy};
 use crate::monitor::EdgeVerdict;
 use crate::reachability::{Answer, Reachability};
 
+pub mod bypass;
 pub mod lookup;
 mod route;
 pub(crate) mod sidecar;
 mod unknown_address;
+
+/// A port that no rule names.
+pub const UNUSUAL_PORT: (Protocol, u16) = (Protocol::Tcp, 4);
 
 /// Whether a connection is allowed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

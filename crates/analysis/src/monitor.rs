@@ -65,6 +65,8 @@ pub struct DeniedTraffic {
     pub allowed_by: Vec<PolicyObject>,
     /// Whether the enforcer denied it although a rule of the policy allows it.
     pub is_unexpected: bool,
+    /// The protocol, if it has no ports. That of the edge has no meaning then.
+    pub other_protocol: Option<netenf_api::Protocol>,
 }
 
 impl MonitoredPolicy {
@@ -161,6 +163,7 @@ impl MonitoredPolicy {
             rule: None,
             allowed_by: Vec::new(),
             is_unexpected: false,
+            other_protocol: None,
         }
     }
 }
@@ -234,10 +237,9 @@ impl Monitor {
             all.extend(found);
         }
         for denial in &outcome.denials {
-            let Some(edge) = attempted(index, denial) else { continue };
-            let found = evaluator.reported_denial(denial.direction, &denial.into(), &edge);
-            if !found.is_empty() {
-                move_to_violations(&mut outcome.funnel, &edge);
+            let found = evaluator.violations_of(index, denial);
+            if let Some(DeniedTraffic { edge, .. }) = found.first() {
+                move_to_violations(&mut outcome.funnel, edge);
             }
             all.extend(found);
         }

@@ -16,6 +16,7 @@ mod cluster;
 mod dns;
 mod expected;
 mod extended;
+mod missing_rule;
 mod open;
 mod outlook;
 mod recorded_time;

@@ -80,6 +80,8 @@ words! {
         DeniesObserved = "DeniesObserved",
         /// The enforcer denied connections that the policy's rules allow.
         UnexpectedDenials = "UnexpectedDenials",
+        /// Another policy opens the pods to everyone.
+        Bypassed = "Bypassed",
         /// The proposal was promoted to a policy.
         Promoted = "Promoted",
         /// Protect mode had a time limit, and nobody confirmed it or it had unexpected denials.

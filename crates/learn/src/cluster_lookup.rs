@@ -46,6 +46,16 @@ pub trait ClusterLookup {
         Keys::new()
     }
 
+    /// The node whose range of pod addresses has this one.
+    fn node_of_pod_range(&self, _address: IpAddr) -> Option<Arc<str>> {
+        None
+    }
+
+    /// The names of the Services of a namespace that have this port.
+    fn services_with_port(&self, _namespace: &str, _port: (Protocol, u16)) -> Vec<Arc<str>> {
+        Vec::new()
+    }
+
     /// A Service, as `namespace/name`, whose node ports lead to this port of the workload from any node.
     fn exposing_service(
         &self,
@@ -254,6 +264,8 @@ forward_queries! {
     has_objects_in(namespace: &str) -> bool;
     pod(namespace: &str, name: &PodName) -> Option<PodEntry>;
     has_workload(workload: &Workload) -> bool;
+    node_of_pod_range(address: IpAddr) -> Option<Arc<str>>;
+    services_with_port(namespace: &str, port: (Protocol, u16)) -> Vec<Arc<str>>;
     deleted_workload(workload: &Workload) -> Option<Arc<DeletedWorkload>>;
     topmost_owner(workload: &Workload) -> Workload;
     workloads_by_labels(namespace: &str, labels: &Labels) -> Vec<Workload>;

@@ -210,7 +210,8 @@ impl Scope {
 /// Whether a namespace gets proposals only if it is named explicitly: everybody needs its workloads,
 /// also those that were not seen, such as the cluster's DNS.
 fn is_system_namespace(namespace: &str) -> bool {
-    namespace == "kube-system" || namespace.starts_with("openshift-")
+    ["kube-system", "calico-system", "calico-apiserver"].contains(&namespace)
+        || namespace.starts_with("openshift-")
 }
 
 // === impl Subjects ===

@@ -76,6 +76,8 @@ pub struct Observation {
     /// The last known packet of connections that were counted later. Their addresses may have other
     /// owners by [`Self::time`].
     pub idle_since: Option<Timestamp>,
+    /// Whether its connections began before the period that it is about.
+    pub was_open: bool,
     /// The DNS answer that this flow carried; it maps addresses to names.
     pub dns: Option<Arc<DnsAnswer>>,
     /// How many connections this stands for: 1 for events of packets, more for aggregates.
@@ -292,6 +294,19 @@ pub struct DnsAnswer {
     pub addresses: Vec<IpAddr>,
 }
 
+// === impl Transport ===
+
+impl Transport {
+    /// The name of a protocol that has no ports, such as `ICMP`.
+    pub(crate) fn name_without_ports(&self) -> Option<Arc<str>> {
+        match self {
+            Self::Icmp(_) => Some("ICMP".into()),
+            Self::Other(name) => Some(name.clone()),
+            Self::Tcp(_) | Self::Udp | Self::Sctp | Self::Missing => None,
+        }
+    }
+}
+
 // === impl Observation ===
 
 impl Observation {
@@ -323,6 +338,7 @@ impl Observation {
             service: None,
             service_address: None,
             idle_since: None,
+            was_open: false,
             dns: None,
             connections: 1,
             connection_key: None,

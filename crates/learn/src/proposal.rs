@@ -292,6 +292,8 @@ pub struct Denial {
     pub direction: Option<Direction>,
     /// Protocol.
     pub protocol: Option<Protocol>,
+    /// The protocol, if it has no ports.
+    pub other_protocol: Option<Arc<str>>,
     /// Port.
     pub port: Option<u16>,
     /// The policy that denied it, if the source names one.

@@ -111,6 +111,7 @@ pub(crate) struct DenialKey {
     pub(crate) direction: Option<Direction>,
     pub(crate) by: Option<Arc<PolicyRef>>,
     pub(crate) kind: Option<DenialKind>,
+    pub(crate) other_protocol: Option<Arc<str>>,
 }
 
 /// What observations add up to for one denial.

@@ -4,7 +4,7 @@
 //! `detect_by_settings` in `enforcer.rs` reads them.
 
 use netenf_learn::Compat;
-use netenf_policy::ExtendedSupport;
+use netenf_policy::{ExtendedSupport, PolicyObject};
 
 /// A network plugin, and what it can do with its default settings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -28,6 +28,8 @@ pub struct Plugin {
     pub open_connections: Option<OpenConnections>,
     /// How it deviates from Kubernetes' rules.
     pub compat: Compat,
+    /// The tiers in which its operator keeps policies, whose names begin with them.
+    managed_tiers: &'static [&'static str],
     /// The names of its `DaemonSets`.
     pub(crate) daemon_sets: &'static [&'static str],
 }
@@ -105,6 +107,7 @@ impl Plugin {
 
     pub(crate) const CALICO: Self = Self {
         restricts_hairpin: Some(true),
+        managed_tiers: &["allow-tigera", "calico-system"],
         open_connections: Some(OpenConnections::SincePluginStart),
         ..Self::standard("calico", "Calico", &["calico-node"])
     };
@@ -144,6 +147,11 @@ impl Plugin {
         Self::ALL.into_iter().find(|plugin| plugin.name.eq_ignore_ascii_case(name))
     }
 
+    /// Whether its operator writes this policy.
+    pub fn manages(self, policy: &PolicyObject) -> bool {
+        policy.name.split_once('.').is_some_and(|(tier, _)| self.managed_tiers.contains(&tier))
+    }
+
     /// Which extended rules it enforces.
     pub fn extended_support(self) -> ExtendedSupport {
         match self.language {
@@ -174,6 +182,7 @@ impl Plugin {
             restricts_hairpin: None,
             open_connections: None,
             compat: NO_DEVIATION,
+            managed_tiers: &[],
             daemon_sets,
         }
     }

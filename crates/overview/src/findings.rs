@@ -90,6 +90,11 @@ impl<'a> Audit<'a> {
     ) -> &mut Finding {
         let source = self.cluster.input.sources.get(&object.whole());
         let reason = source.and_then(|source| source.accepted.get(check.name()));
+        // The plugin's operator reverts a change of its policies.
+        let is_managed =
+            self.cluster.index.network_plugin().is_some_and(|plugin| plugin.manages(object));
+        let severity =
+            if is_managed && severity == Severity::Medium { Severity::Low } else { severity };
         self.findings.push_mut(Finding {
             check,
             severity,

@@ -80,7 +80,9 @@ pub fn merge(
     rules.sort_by_cached_key(render::evidence_key);
     let identity = identity(fresh);
     new.extend(capacity.uncovered(&identity));
-    let (uncovered, unlisted) = status::merge_uncovered(items, new, &identity, limits.uncovered);
+    let (mut uncovered, unlisted) =
+        status::merge_uncovered(items, new, &identity, limits.uncovered);
+    status::remove_named_addresses(&rules, &mut uncovered);
     let mut suggestions =
         status::merge_suggestions(known.suggestions, render::suggestions(fresh), &rules, &after);
     let patterns = render::suggest_patterns(&identity, &rules, &uncovered).into_iter();
@@ -149,6 +151,7 @@ pub fn merge_uncovered(
     let (uncovered, unlisted) =
         status::merge_uncovered(items, new, &identity(fresh), limits.uncovered);
     status.uncovered = uncovered;
+    status::remove_named_addresses(&status.rules, &mut status.uncovered);
     let truncated: Vec<String> = fresh.truncated.iter().cloned().chain(unlisted).collect();
     let conditions = condition::of_selector(&known.conditions).into_iter();
     let conditions = conditions.chain(condition::truncated(&truncated, last)).collect();

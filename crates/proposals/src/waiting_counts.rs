@@ -17,7 +17,7 @@ use crate::render;
 /// Number of connections by rule and by uncovered item of one object.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct WaitingCounts(Vec<(u32, u64)>);
+pub struct WaitingCounts(pub Vec<(u32, u64)>);
 
 // === impl WaitingCounts ===
 

@@ -60,6 +60,7 @@ impl EventKind {
             | ConditionReason::StaleRules
             | ConditionReason::DeniesObserved
             | ConditionReason::UnexpectedDenials
+            | ConditionReason::Bypassed
             | ConditionReason::Unreadable
             | ConditionReason::AcknowledgementRejected => Self::Warning,
         }

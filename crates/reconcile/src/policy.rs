@@ -40,6 +40,8 @@ pub struct PolicyState<'a> {
     /// Sentences about the pods that the selectors miss. In protect mode they are about all rules
     /// that no longer fit the cluster.
     pub missed_pods: &'a [String],
+    /// Another policy that opens the pods to everyone.
+    pub bypassed_by: Option<&'a netenf_policy::PolicyObject>,
     /// The nodes that must acknowledge the native policy; `None` if the enforcer gives no
     /// acknowledgements.
     pub nodes: Option<&'a NodeVersions>,
@@ -213,7 +215,8 @@ impl PolicyState<'_> {
         let stale = stale::condition(self.missed_pods).filter(|_| protects);
         let mut kept = known.conditions.clone();
         kept.retain(|condition| stale.is_some() || !stale::is_stale(condition));
-        let degraded = status::degraded(&known.violations);
+        let degraded =
+            status::degraded(&known.violations).or(self.bypassed_by.map(status::bypassed));
         kept.retain(|condition| {
             degraded.is_some() || condition.type_ != ConditionType::Degraded.as_str()
         });

@@ -5,6 +5,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_analysis::recorded_traffic;
 use netenf_api::{Direction, PeerRef, Provenance};
 use netenf_learn::PeerKind;
+use netenf_policy::ExtendedSupport;
 use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::lifecycle::{
     self, AllowScope, Refusal, Resource, ServerBehindPort, Stored, Verb, is_id_match,
@@ -86,6 +87,9 @@ pub fn allow<S: StoreView>(
             return Err(RequestError::new(message, UNEXPECTED_DENIAL_HINT).into());
         }
         for warning in &allowed.warnings {
+            if *warning == lifecycle::Warning::Node && is_matched_by_address(store, object, id)? {
+                continue;
+            }
             plan.warnings.push(Level::Warning.message(format!("{}: {warning}", allowed.id)));
         }
         if !allowed.cleared.is_empty() {
@@ -109,7 +113,7 @@ pub fn allow<S: StoreView>(
         }
     }
     for (stored, object, ids) in changed {
-        require_enforceable(store, &stored.object, &object)?;
+        plan.warnings.extend(check_enforceable(store, &stored.object, &object)?);
         record_cleared_entries(store, &stored.object, &object, &mut plan)?;
         plan.replace(store, stored, object, Verb::Allow, format!("allowed {}", ids.join(", ")));
     }
@@ -117,21 +121,22 @@ pub fn allow<S: StoreView>(
 }
 
 /// Refuses new extended rules for a policy in protect mode that its enforcer would not enforce: no
-/// preflight follows, and the traffic would stay denied.
-fn require_enforceable<S: StoreView>(
+/// preflight follows, and the traffic would stay denied. For other objects it returns a warning.
+fn check_enforceable<S: StoreView>(
     store: &S,
     before: &Resource,
     after: &Resource,
-) -> Result<(), S::Error> {
-    let protects =
-        after.as_policy().is_some_and(|policy| policy.spec.mode == netenf_api::Mode::Protect);
-    if !protects || before.extended_rules() == after.extended_rules() {
-        return Ok(());
+) -> Result<Option<crate::UserMessage>, S::Error> {
+    if before.extended_rules() == after.extended_rules() {
+        return Ok(None);
     }
-    let Some(support) = store.extended_support()? else { return Ok(()) };
+    let Some(support) = store.extended_support()? else { return Ok(None) };
     let targets =
         netenf_proposals::native_policy::unenforceable_targets(after.extended_rules(), support);
-    let Some(target) = targets.first() else { return Ok(()) };
+    let Some(target) = targets.first() else { return Ok(None) };
+    if after.mode() != Some(netenf_api::Mode::Protect) {
+        return Ok(Some(Level::Warning.message(format!("the cluster's enforcer cannot enforce a rule for {target}; allow it with --addresses or --cidr instead"))));
+    }
     let message = format!(
         "{} protects, and the cluster's enforcer cannot enforce a rule for {target}",
         after.key()
@@ -215,6 +220,21 @@ fn scope<S: StoreView>(
             let selector = peer(object, id).map_or(Ok(None), |peer| peer_selector(store, peer))?;
             AllowScope::Peer { selector }
         }
+    })
+}
+
+/// Whether the enforcer is known to match the node or API server of this ID by its address.
+fn is_matched_by_address<S: StoreView>(
+    store: &S,
+    object: &Resource,
+    id: &str,
+) -> Result<bool, S::Error> {
+    let item = object.uncovered().iter().find(|item| is_id_match(&item.id, id));
+    Ok(match store.extended_support()? {
+        // Learning offers an entity wherever the address does not match.
+        Some(ExtendedSupport::Cilium) => item.is_some_and(|item| item.extended_peer.is_none()),
+        Some(ExtendedSupport::NodeAgent | ExtendedSupport::Unsupported) => store.matches_nodes()?,
+        None => false,
     })
 }
 

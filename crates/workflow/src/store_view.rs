@@ -60,6 +60,11 @@ pub trait StoreView {
         Ok(false)
     }
 
+    /// Whether the enforcer is known to match nodes by address.
+    fn matches_nodes(&self) -> Result<bool, Self::Error> {
+        Ok(false)
+    }
+
     /// The object with this key.
     fn find(&self, key: &ResourceKey) -> Option<&Stored> {
         Stored::find(self.objects(), key)

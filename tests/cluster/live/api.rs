@@ -68,6 +68,19 @@ impl Api {
         RUNTIME.block_on(self.0.request(request.body(object.to_string().into()).unwrap())).unwrap()
     }
 
+    /// Merges `status` into that of the object at `path`.
+    pub(super) fn set_status(&self, path: &str, status: &Value) {
+        let request = Request::patch(format!("{path}/status"))
+            .header("Content-Type", "application/merge-patch+json");
+        RUNTIME
+            .block_on(
+                self.0.request_text(
+                    request.body(json!({"status": status}).to_string().into()).unwrap(),
+                ),
+            )
+            .unwrap();
+    }
+
     /// Deletes all proposals, and the position and counts of the agent in `netenf`.
     pub(super) fn delete_learned(&self) {
         let namespaces = self.get("/api/v1/namespaces");

@@ -245,3 +245,33 @@ fn counts_a_flow_without_a_key_and_continues() {
     assert!(scenario.source()["unreadableSample"].is_string());
     assert_eq!(calico.streams(), 1);
 }
+
+#[test]
+fn an_open_connection_counts_once_and_stays_evidence() {
+    let calico = Calico::start();
+    let (scenario, _agent) = (&calico.scenario, calico.agent());
+    let open = |port| {
+        with(
+            scenario.flows.goldmane(port),
+            &json!({"flow": {"num_connections_started": 0, "num_connections_live": 1}}),
+        )
+    };
+    let start = std::cell::Cell::new(window_start(-2));
+    let send = |ports: &[u16]| {
+        let flows: Vec<_> = ports.iter().copied().map(open).collect();
+        calico.goldmane.roll_over(&Window::new(start.replace(start.get() + 15), &flows).unwrap());
+    };
+    send(&[80]);
+    send(&[80, 81]);
+    scenario.await_counts(&[(80, 1), (81, 1)]);
+
+    scenario.kubectl().run(&format!("delete wnpp/{DB_INGRESS}"));
+    // The agent sees this promotion after the deletion.
+    scenario.promote("deployment-web-egress", "monitor");
+    send(&[80]);
+    scenario.await_counts(&[(80, 1)]);
+
+    scenario.promote(DB_INGRESS, "monitor");
+    send(&[80, 81]);
+    await_eq(|| scenario.violations(DB_INGRESS, &["dstPort"]), &json!([[81]]));
+}

@@ -270,3 +270,25 @@ fn learns_and_lists_audit_verdicts() {
         &json!([[policy, 1]]),
     );
 }
+
+#[test]
+fn a_buffer_that_is_full_at_the_start_is_no_loss() {
+    let (scenario, hubble) =
+        (Scenario::create(), Hubble::start(&Options { ring: 7, ..Options::default() }).unwrap());
+    hubble.node(0).send(&(0..20).map(|_| scenario.flows.hubble(80)).collect::<Vec<_>>()).unwrap();
+    let agent = scenario.start("one", &provider("cilium", hubble.address()));
+    await_that("the buffer is learned", || scenario.rules(&["port"]) == json!([[80]]));
+    assert_eq!((agent.metric("flows_lost").unwrap_or_default(), scenario.has_gap("")), (0, false));
+}
+
+#[test]
+fn the_plugin_shows_exact_counts_before_they_are_written() {
+    let (scenario, hubble, agent) = start(&Options::default());
+    hubble.node(0).send(&[scenario.flows.hubble(80)]).unwrap();
+    scenario.await_counts(&[(80, 1)]);
+    hubble.node(0).send(&(0..14).map(|_| scenario.flows.hubble(80)).collect::<Vec<_>>()).unwrap();
+    await_that("diff has all", || {
+        scenario.plugin(&agent, &format!("diff {DB_INGRESS} --timeout=1m")).contains(" 15x ")
+    });
+    assert_eq!(scenario.rules(&["count"]), json!([[1]]));
+}

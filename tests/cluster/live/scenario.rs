@@ -71,6 +71,12 @@ impl Scenario {
         Kubectl::new(PLANE.admin(), &self.agent_namespace)
     }
 
+    /// The output of the plugin.
+    pub(super) fn plugin(&self, agent: &Agent, words: &str) -> String {
+        let words = format!("{words} -n {} --direct={}", self.namespace, agent.address("grpc"));
+        String::from_utf8(PLANE.admin().plugin(&words).output().unwrap().stdout).unwrap()
+    }
+
     /// Starts a replica that takes part in the election.
     pub(super) fn start(&self, name: &str, arguments: &[String]) -> Agent {
         let elected = ["--leader-elect".to_owned(), format!("--pod-name={name}")];

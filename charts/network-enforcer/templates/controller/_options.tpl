@@ -46,9 +46,10 @@ sockets-tls-cert-dir: /etc/network-enforcer/sockets
 {{- $name := include "netenf.name" (list . "node-agent") }}
 {{- /* Node agents that run without a token keep reporting until the DaemonSet has replaced them. */}}
 {{- $running := lookup "apps/v1" "DaemonSet" .Release.Namespace $name }}
-{{- if or (not $running) (contains "netenf-node-reports" (toJson $running.spec)) }}
-node-agent-account: {{ print .Release.Namespace "/" $name | quote }}
+{{- if and $running (not (contains "netenf-node-reports" (toJson $running.spec))) }}
+node-agent-token-optional-until: {{ dateInZone "2006-01-02T15:04:05Z" (now | dateModify "+1h") "UTC" | quote }}
 {{- end }}
+node-agent-account: {{ print .Release.Namespace "/" $name | quote }}
 {{- end }}
 {{- if $settings.receiver }}
 provider-endpoint: ":{{ $settings.receiver.port }}"

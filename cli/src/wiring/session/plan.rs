@@ -140,6 +140,10 @@ impl StoreView for Session {
         Ok(self.enforcement()?.extended_support())
     }
 
+    fn matches_nodes(&self) -> Result<bool, CommandError> {
+        Ok(self.enforcement()?.address_matching().is_some_and(|matching| matching.nodes))
+    }
+
     fn needs_entities(&self) -> Result<bool, CommandError> {
         let index = self.enforcement()?;
         Ok(match index.extended_support() {

@@ -1,7 +1,7 @@
-//! Brings counts and times up to the present with the agent's latest flows. The agent writes them to
-//! the objects only seldom.
+//! Brings counts and times up to the present by asking the agent, which writes them to the
+//! objects only seldom.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
@@ -9,6 +9,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{Direction, PeerRef, Protocol};
 use netenf_client::{ClientError, FlowEvent, FlowStream};
 use netenf_proposals::lifecycle::peer::address_blocks;
+use netenf_proposals::waiting_counts::WaitingCounts;
 use netenf_proto::netenf::v1;
 use netenf_store::Resource;
 use netenf_workflow::Level;
@@ -39,6 +40,7 @@ impl Session {
                 )));
             }
         };
+        self.add_waiting_counts(global);
         let mut by_workload: HashMap<_, Flows<'_>> = HashMap::new();
         for flow in flows.iter().filter(|flow| flow.verdict() != v1::Verdict::Deny) {
             let Some(v1::Edge { source: Some(client), destination: Some(server), .. }) = &flow.edge
@@ -68,7 +70,39 @@ impl Session {
                 target.name.clone(),
             );
             if let Some(flows) = by_workload.get(&key) {
-                update(object, flows);
+                update_times(object, flows);
+            }
+        }
+    }
+
+    fn add_waiting_counts(&mut self, global: &GlobalArgs) {
+        let waiting = match live_flows::agent(global)
+            .and_then(|agent| agent.counts(global.selected_namespace()))
+        {
+            Ok(waiting) => waiting,
+            Err(cause) => {
+                return report_message(
+                    Level::Note.message(format!("counts may be ten minutes behind: {cause}")),
+                );
+            }
+        };
+        let entries = waiting.into_iter().map(|entry| {
+            (
+                (entry.namespace, entry.name, entry.learned_until),
+                WaitingCounts(entry.counts.into_iter().collect()),
+            )
+        });
+        let waiting: HashMap<_, _> = entries.collect();
+        for object in self.listing.objects.iter_mut().map(|stored| &mut stored.object) {
+            let of_proposal = || object.as_proposal()?.status.as_ref()?.learned_until.as_ref();
+            let until = of_proposal()
+                .or_else(|| object.as_policy()?.status.as_ref()?.learned_until.as_ref());
+            let (key, until) = (object.key(), until.map_or(0, |time| time.0.as_microsecond()));
+            let Some(counts) = waiting.get(&(key.namespace, key.name, until)) else { continue };
+            counts.add_to(&mut [], object.uncovered_mut(), None);
+            // The counts of a policy's rules end with its promotion.
+            if object.as_proposal().is_some() {
+                counts.add_to(object.evidence_mut(), &mut [], None);
             }
         }
     }
@@ -96,49 +130,30 @@ fn read_flows(global: &GlobalArgs) -> Result<Vec<v1::Observation>, String> {
     Err(format!("the agent did not send its flows in {seconds}s; wait longer with --timeout"))
 }
 
-fn update(object: &mut Resource, flows: &Flows<'_>) {
-    // The counts of a policy's rules end with its promotion.
-    let counts_rules = object.as_proposal().is_some();
+fn update_times(object: &mut Resource, flows: &Flows<'_>) {
     for rule in object.evidence_mut() {
-        let count = advance(&mut rule.last_seen, (&rule.peer, rule.protocol, rule.port), flows);
-        if counts_rules {
-            rule.count = rule.count.saturating_add(count);
-        }
+        rule.last_seen =
+            rule.last_seen.take().max(newest((&rule.peer, rule.protocol, rule.port), flows));
     }
     for item in object.uncovered_mut() {
-        let count = advance(&mut item.last_seen, (&item.peer, item.protocol, item.port), flows);
-        item.count = item.count.saturating_add(count);
+        item.last_seen =
+            item.last_seen.take().max(newest((&item.peer, item.protocol, item.port), flows));
     }
 }
 
-/// Moves `last_seen` to the newest flow of an entry, and returns the number of connections since.
-fn advance(
-    last_seen: &mut Option<Time>,
+/// The time of the newest flow of an entry.
+fn newest(
     (peer, protocol, port): (&PeerRef, Protocol, Option<u16>),
     flows: &Flows<'_>,
-) -> i64 {
-    let known = last_seen.as_ref().map(|time| time.0.as_second());
-    // Both nodes may report a connection, and Hubble several of its packets.
-    let mut client_ports = HashSet::new();
-    let mut sums: HashMap<i32, u64> = HashMap::new();
-    for (seen, flow) in flows {
-        let (Some(edge), Some(time)) = (&flow.edge, flow.time) else { continue };
-        let is_own = port.map(u32::from) == Some(edge.port)
-            && live_flows::protocol(edge.protocol()) == protocol
-            && is_peer(peer, seen);
-        if !is_own || known >= Some(time.seconds) {
-            continue;
-        }
-        if flow.source_port == 0 {
-            *sums.entry(edge.direction).or_default() += flow.count.max(1);
-        } else {
-            client_ports.insert(flow.source_port);
-        }
-        let time = jiff::Timestamp::from_second(time.seconds).ok();
-        *last_seen = time.max(last_seen.take().map(|time| time.0)).map(Time);
-    }
-    let count = sums.into_values().max().unwrap_or_default() + client_ports.len() as u64;
-    i64::try_from(count).unwrap_or(i64::MAX)
+) -> Option<Time> {
+    let has_port = |edge: &v1::Edge| {
+        port.map(u32::from) == Some(edge.port) && live_flows::protocol(edge.protocol()) == protocol
+    };
+    let matching = flows
+        .iter()
+        .filter(|(seen, flow)| flow.edge.as_ref().is_some_and(has_port) && is_peer(peer, seen));
+    let seconds = matching.filter_map(|(_, flow)| Some(flow.time?.seconds)).max()?;
+    jiff::Timestamp::from_second(seconds).ok().map(Time)
 }
 
 fn is_peer(listed: &PeerRef, seen: &v1::Peer) -> bool {

@@ -8,7 +8,7 @@ use netenf_proposals::render;
 
 use super::traffic::TrafficEvaluator;
 use super::violation::{seen_at, without_details};
-use super::{Monitor, MonitoredPolicy, attempted};
+use super::{Monitor, MonitoredPolicy};
 
 /// The denials that the flow source attributes to a policy that is not one of
 /// `monitored_policies` and that violate none, in the form of violations.
@@ -26,9 +26,7 @@ pub fn denials_by_others(
     let by_others = denials.iter().filter_map(|denial| {
         let by = denial.by.as_deref()?;
         let is_ours = monitored_policies.iter().any(|policy| policy.is_enforced_by(by))
-            || attempted(index, denial).is_some_and(|edge| {
-                !evaluator.reported_denial(denial.direction, &denial.into(), &edge).is_empty()
-            });
+            || !evaluator.violations_of(index, denial).is_empty();
         if is_ours { None } else { to_violation(denial, by) }
     });
     by_others.collect()

@@ -249,6 +249,7 @@ fn istio_policies_match_the_identity_of_the_client() {
 fn denied_once(port: u16) -> DeniedTraffic {
     DeniedTraffic {
         is_unexpected: false,
+        other_protocol: None,
         policy: ("shop".to_owned(), "deployment-web-egress".to_owned()),
         direction: Direction::Egress,
         edge: edge(pod("web"), pod("db"), port),

@@ -23,13 +23,13 @@ pub fn to_violation(denied: &DeniedTraffic, mode: Mode) -> Option<Violation> {
     let key = format!(
         "{}/{} {} {:?} {:?} {}",
         denied.policy.0, denied.policy.1, denied.direction, peer, edge.protocol, edge.port
-    );
+    ) + denied.other_protocol.map_or("", netenf_api::Protocol::as_str);
     Some(Violation {
         id: format!("v{}", learn::name::short_hash(&key)),
         direction: denied.direction,
         source: render::peer(&edge.source.peer),
         dest: render::peer(&edge.destination.peer),
-        protocol: render::protocol(edge.protocol),
+        protocol: denied.other_protocol.unwrap_or(render::protocol(edge.protocol)),
         // The API does not accept port 0.
         dst_port: Some(edge.port).filter(|port| *port > 0),
         action: mode,

@@ -1,5 +1,7 @@
 //! Checks for what the source of flows cannot have seen.
 
+use std::sync::Arc;
+
 use ipnet::IpNet;
 use netenf_api::{Backend, PeerRef};
 use netenf_learn::{ClusterLookup as _, Workload};
@@ -37,7 +39,7 @@ pub fn find_blind_spots(
         });
     let checks = [
         source.and_then(silence),
-        if misses_open { old_pods(index, object) } else { None },
+        old_lookups(index, object).or_else(|| old_pods(index, object).filter(|_| misses_open)),
         hidden_addresses(index, object),
     ];
     checks.into_iter().flatten().collect()
@@ -72,11 +74,24 @@ fn old_pods(index: &Index, object: &Resource) -> Option<Check> {
     };
     let pods = index.pods_older_than(&workload, observation_time(since)?, reported);
     let message = "pods that may have open connections which the source does not report";
+    restart(&workload, message, &pods)
+}
+
+/// Cilium allows an address by its name only to the pods whose lookup it saw.
+fn old_lookups(index: &Index, object: &Resource) -> Option<Check> {
+    let has_names = object.extended_rules().iter().any(|rule| rule.peer.domain_name.is_some());
+    let workload = target(object).filter(|_| has_names)?;
+    let message =
+        "pods that may use addresses from before the DNS proxy, which no rule by name allows";
+    restart(&workload, message, &index.pods_older_than_dns_proxy(&workload))
+}
+
+fn restart(workload: &Workload, message: &str, pods: &[Arc<str>]) -> Option<Check> {
     let check =
         warning(CheckName::Restart, message, pods.iter().map(ToString::to_string).collect())?;
     let hint = format!(
         "{} in monitor mode and look for violations, or accept with --accept restart",
-        restart_step(&workload)
+        restart_step(workload)
     );
     Some(Check { hint: Some(hint), ..check })
 }

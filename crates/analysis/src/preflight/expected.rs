@@ -23,7 +23,7 @@ use crate::connection::sidecar::ControlPlanes;
 use crate::endpoint::{EndpointPattern, endpoint_name};
 use crate::query::qualified_name;
 
-const API_SERVER: &str = "apiserver";
+pub(super) const API_SERVER: &str = "apiserver";
 
 /// A connection that the objects of the cluster declare.
 #[derive(Debug, Clone, PartialEq)]

@@ -7,13 +7,10 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
 use netenf_api::Mode;
-use netenf_learn::ClusterLookup as _;
 use netenf_learn::proposal::ObservedEdge;
-use netenf_objects::{Index, NAMESPACE_NAME};
-use netenf_policy::{Direction, Doubt, Endpoint, Layer, Policy, Protocol, Selector};
+use netenf_objects::Index;
+use netenf_policy::{Direction, Doubt, Endpoint, Layer, Policy, Protocol};
 use netenf_proposals::lifecycle::{Resource, Stored};
-use netenf_proposals::render;
-use serde_json::{Value, json};
 
 use super::cluster::{MAX_DETAILS, warning};
 use super::expected::{
@@ -21,7 +18,7 @@ use super::expected::{
 };
 use super::open::OtherPolicies;
 use super::unseen::RecordedEnds;
-use super::{Check, CheckName, CheckResult, find_missed_pods, stale};
+use super::{Check, CheckName, CheckResult, find_missed_pods, missing_rule, stale};
 use crate::connection::sidecar::{ControlPlane, ControlPlanes};
 use crate::connection::{Call, Route};
 use crate::hop::Ports;
@@ -206,25 +203,24 @@ impl<'a> Outlook<'a> {
         };
         let details = findings.iter().map(|finding| finding.describe(policy.tier.layer));
         let check = warning(name, message, details.collect())?;
-        let rules = findings.iter().take(MAX_DETAILS).filter_map(|finding| self.rule(finding));
-        let rules: BTreeSet<String> = rules.map(|rule| rule.to_string()).collect();
-        let direction = findings.first()?.direction.map(Direction::name);
-        let next =
-            match direction.filter(|_| policy.tier.layer == Layer::Network && !rules.is_empty()) {
-                Some(direction) => format!(
-                    "add to spec.kubernetes.{} of the policy: {}",
-                    direction.to_lowercase(),
-                    Vec::from_iter(rules).join(", ")
-                ),
-                None if name == CheckName::Blocked => {
-                    "kubectl netenf check names these policies".to_owned()
-                }
-                None if name == CheckName::Declared => {
-                    "add rules for them to the policy, as kubectl netenf derive proposes them"
-                        .to_owned()
-                }
-                None => "add rules for them to the policy".to_owned(),
-            };
+        let mut rules: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
+        for Finding { connection, direction, ports, .. } in findings.iter().take(MAX_DETAILS) {
+            let side = direction.map(|direction| (policy.tier.layer, direction));
+            if let Some((field, rule)) =
+                side.and_then(|side| missing_rule::write(self.index, connection, side, ports))
+            {
+                rules.entry(field).or_default().insert(rule.to_string());
+            }
+        }
+        let steps = rules.into_iter().map(|(field, rules)| {
+            format!("add to spec.{field} of the policy: {}", Vec::from_iter(rules).join(", "))
+        });
+        let steps = steps.collect::<Vec<_>>().join("; ");
+        let next = match name {
+            CheckName::Blocked => "kubectl netenf check names these policies",
+            _ if steps.is_empty() => "add rules for them to the policy",
+            _ => &steps,
+        };
         let is_doubtful =
             name == CheckName::Declared && findings.iter().all(|finding| finding.is_doubtful());
         let result = if name == CheckName::Blocked || is_doubtful {
@@ -237,44 +233,6 @@ impl<'a> Outlook<'a> {
             hint: Some(format!("{next}; or accept with --accept {name}")),
             ..check
         })
-    }
-
-    /// The rule of a `NetworkPolicy` that allows the connection; `None` if its peer is not known
-    /// well enough.
-    fn rule(&self, finding: &Finding) -> Option<Value> {
-        let ExpectedConnection { client, server, transport: (protocol, _), .. } =
-            &finding.connection;
-        let port = finding.ports.for_rule(finding.direction?)?;
-        let (field, peer) = match finding.direction? {
-            Direction::Ingress => ("from", client),
-            Direction::Egress => ("to", server),
-        };
-        let peers = self.rule_peers(peer);
-        let ports = [json!({"port": port, "protocol": protocol.name()})];
-        (!peers.is_empty()).then(|| json!({field: peers, "ports": ports}))
-    }
-
-    fn rule_peers(&self, party: &Party) -> Vec<Value> {
-        let pods = || party.endpoints.iter().filter_map(Endpoint::as_pod);
-        let Some(pod) = pods().next() else {
-            let endpoints = party.endpoints.iter().filter(|_| !party.is_any);
-            let blocks = endpoints.flat_map(Endpoint::addresses).copied().map(ipnet::IpNet::from);
-            return blocks.map(|block| json!({"ipBlock": {"cidr": block.to_string()}})).collect();
-        };
-        let selector = party.workload.as_ref().and_then(|workload| self.index.selector(workload));
-        let selector = selector.unwrap_or_else(|| {
-            let labels =
-                pods().fold(pod.labels.clone(), |common, pod| common.intersection(&pod.labels));
-            let rules = self.index.label_rules();
-            Selector::of_labels(
-                rules.split(&labels, netenf_learn::label::PodOrigin::Unknown).labels,
-            )
-        });
-        if selector.is_empty() {
-            return Vec::new();
-        }
-        let namespace = json!({"matchLabels": {NAMESPACE_NAME: &*pod.namespace}});
-        vec![json!({"namespaceSelector": namespace, "podSelector": render::selector(&selector)})]
     }
 }
 

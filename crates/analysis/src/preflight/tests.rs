@@ -159,6 +159,7 @@ fn denied() -> Vec<DeniedTraffic> {
     };
     let edge = |destination, port, count| DeniedTraffic {
         is_unexpected: false,
+        other_protocol: None,
         policy: ("shop".to_owned(), "deployment-web-egress".to_owned()),
         direction: Direction::Egress,
         mode: netenf_api::Mode::Protect,

@@ -7,7 +7,9 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::api::Portforwarder;
 use netenf_proto::netenf::v1::controller_client::ControllerClient;
-use netenf_proto::netenf::v1::{Role, StatusRequest, StatusResponse};
+use netenf_proto::netenf::v1::{
+    ListCountsRequest, ObjectCounts, Role, StatusRequest, StatusResponse,
+};
 use tonic::transport::{Channel, Endpoint};
 
 use super::leader::Leader;
@@ -64,6 +66,19 @@ impl Agent {
     /// The state of the leader and of its source.
     pub fn status(&self) -> Result<StatusResponse, ClientError> {
         self.runtime.block_on(async { self.connect().await?.leader_status().await })
+    }
+
+    /// The connections that the leader has counted and not written, in one namespace or all.
+    pub fn counts(&self, namespace: Option<&str>) -> Result<Vec<ObjectCounts>, ClientError> {
+        let request = ListCountsRequest { namespace: namespace.unwrap_or_default().to_owned() };
+        self.runtime.block_on(async {
+            let replica = self.connect().await?;
+            Ok(replica
+                .call(replica.client.clone().list_counts(request))
+                .await?
+                .into_inner()
+                .objects)
+        })
     }
 
     pub(super) async fn connect(&self) -> Result<Replica, ClientError> {

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::{dynamic, hint, route};
 use crate::address::{self, Address};
 use crate::compiler::{Compiler, Host};
-use crate::document::Document;
+use crate::document::{Document, repeats_template};
 use crate::edge::{Confidence, Evidence, Rule};
 use crate::finding::{Finding, FindingKind};
 use crate::json::Fields as _;
@@ -120,7 +120,10 @@ pub(super) fn report_unread(compiler: &mut Compiler<'_, '_>) {
     for document in inventory.manifests().filter(|it| !read.contains(&std::ptr::from_ref(*it))) {
         let settings = if document.is("", "ConfigMap") {
             setting::values(document)
-        } else if super::is_used(inventory, document) || NAMING_KINDS.contains(&document.kind()) {
+        } else if super::is_used(inventory, document)
+            || NAMING_KINDS.contains(&document.kind())
+            || repeats_template(&document.value)
+        {
             continue;
         } else {
             all_texts(document, "spec", &document.value["spec"])

@@ -126,6 +126,7 @@ impl Decoder {
             denied_by,
             denial_kind,
             idle_since: start.filter(|_| is_idle(flow)).map(Timestamp::from_seconds),
+            was_open: !has(flow.num_connections_started) && has(flow.num_connections_live),
             service: self.service(key),
             connections: connections(flow),
             connection_key: Some(connection_key(from, to, key, start)),

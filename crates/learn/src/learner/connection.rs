@@ -55,8 +55,11 @@ impl<D: ClusterLookup> Learner<D> {
             Transport::Tcp(flags) => flags,
             _ => TcpFlags::NONE,
         };
-        let counted =
-            if observation.is_listed_socket() { self.edges[edge as usize].connections } else { 0 };
+        let counted = if observation.was_open || observation.is_listed_socket() {
+            self.edges[edge as usize].connections
+        } else {
+            0
+        };
         let opening = Opening {
             edge,
             weight: u32::try_from(observation.connections.saturating_sub(counted))

@@ -92,6 +92,7 @@ fn denial_key(
         direction,
         by: observation.denied_by.clone(),
         kind: observation.denial_kind,
+        other_protocol: observation.transport.name_without_ports(),
     }
 }
 

@@ -1,7 +1,5 @@
 //! Adds one classified observation: which handler it goes to, and which observations are skipped.
 
-use std::sync::Arc;
-
 use netenf_policy::Protocol;
 
 use super::Learner;
@@ -11,7 +9,7 @@ use super::denial::has_unassigned_identity;
 use crate::classify::{Class, SkipReason};
 use crate::cluster_lookup::ClusterLookup;
 use crate::connection_table::ReportKind;
-use crate::observation::{DnsAnswer, Event, Observation, Provider, Reporter, Transport};
+use crate::observation::{DnsAnswer, Event, Observation, Provider, Reporter};
 use crate::totals::{MAX_SET_SIZE, ObservationTotals, keep_smallest};
 
 /// How many addresses can have DNS names.
@@ -103,13 +101,7 @@ impl<D: ClusterLookup> Learner<D> {
     fn add_unsupported_protocol(&mut self, observation: &Observation) -> Result<(), SkipReason> {
         let endpoints = self.resolve_endpoints(observation)?;
         self.skip_always_allowed(observation, endpoints)?;
-        let protocol: Arc<str> = match &observation.transport {
-            Transport::Icmp(_) => "ICMP".into(),
-            Transport::Other(name) => name.clone(),
-            Transport::Tcp(_) | Transport::Udp | Transport::Sctp | Transport::Missing => {
-                return Err(SkipReason::Incomplete);
-            }
-        };
+        let protocol = observation.transport.name_without_ports().ok_or(SkipReason::Incomplete)?;
         let key = (endpoints.source, endpoints.destination, protocol);
         if self.unsupported_protocols.len() >= self.config.limits.edges
             && !self.unsupported_protocols.contains_key(&key)

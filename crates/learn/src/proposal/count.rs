@@ -60,6 +60,29 @@ impl Proposal {
         rules.chain(uncovered).fold(0, u64::saturating_add)
     }
 
+    /// A number that changes when a connection is counted, or an open one is seen again.
+    pub fn activity(&self) -> u64 {
+        let times = self
+            .evidence
+            .iter()
+            .map(|evidence| evidence.last)
+            .chain(self.uncovered.iter().map(|entry| entry.last));
+        times
+            .flatten()
+            .map(|time| time.0.cast_unsigned())
+            .fold(self.connection_count(), u64::wrapping_add)
+    }
+
+    /// Counts one connection for each rule and entry that has none, and was still open after `time`.
+    pub fn count_open_after(&mut self, time: Option<Timestamp>) {
+        let rules = self.evidence.iter_mut().map(|evidence| (&mut evidence.count, evidence.last));
+        for (count, last) in
+            rules.chain(self.uncovered.iter_mut().map(|entry| (&mut entry.count, entry.last)))
+        {
+            *count = (*count).max((time.is_some() && last > time).into());
+        }
+    }
+
     /// The same proposal with only the connections that were counted since `before`. Rules and
     /// entries without new connections stay, with a count of 0.
     #[must_use]
@@ -87,14 +110,16 @@ impl Proposal {
         Some(self)
     }
 
-    /// Removes the rules and uncovered entries of `before` that have no connection since then.
-    /// Rules that the cluster needs stay.
-    pub fn remove_unseen_since(&mut self, before: &ConnectionCounts) {
-        let is_seen = |key, count| before.0.get(&key).is_none_or(|old| count > *old);
-        self.uncovered.retain(|entry| is_seen(uncovered_key(entry), entry.count));
+    /// Removes the rules and uncovered entries of `before` that have no new connection, and no open
+    /// one after `time`. Rules that the cluster needs stay.
+    pub fn remove_unseen_since(&mut self, before: &ConnectionCounts, time: Option<Timestamp>) {
+        let is_seen = |key, count, last| {
+            before.0.get(&key).is_none_or(|old| count > *old) || (time.is_some() && last > time)
+        };
+        self.uncovered.retain(|entry| is_seen(uncovered_key(entry), entry.count, entry.last));
         self.evidence.retain(|evidence| {
             evidence.provenance == Provenance::Infrastructure
-                || is_seen(rule_key(evidence), evidence.count)
+                || is_seen(rule_key(evidence), evidence.count, evidence.last)
         });
         self.remove_rules_without_evidence();
     }

@@ -62,7 +62,15 @@ impl Denial {
     /// A stable hash of the denied edge, the side and the policy.
     pub fn key(&self) -> u64 {
         let endpoints = [&self.source.peer, &self.destination.peer].map(peer_key);
-        hash(&(endpoints, self.protocol, self.port, self.direction, &self.by, self.kind))
+        hash(&(
+            endpoints,
+            self.protocol,
+            self.port,
+            self.direction,
+            &self.by,
+            self.kind,
+            &self.other_protocol,
+        ))
     }
 }
 

@@ -220,10 +220,6 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
         if let Err(assignment) = self.check_subject(side) {
             return assignment;
         }
-        // A deleted workload stays a peer, but must not use up the limit of proposals.
-        if self.groups.is_deleted(side.subject) {
-            return Assignment::Unassigned(Reason::UnknownOwner, None);
-        }
         if let Err(reason) = self.groups.selector(side.subject) {
             return Assignment::Unassigned(reason, None);
         }

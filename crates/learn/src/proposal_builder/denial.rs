@@ -13,7 +13,7 @@ use crate::proposal_builder::{Sorted, peer, to_timestamp};
 use crate::totals::{DenialTotals, ObservationTotals};
 
 /// Identifies a denial after merging identities: source, destination, direction, protocol, port,
-/// policy and kind.
+/// policy, kind and other protocol.
 type MergedKey = (
     ObservedEndpoint,
     ObservedEndpoint,
@@ -22,6 +22,7 @@ type MergedKey = (
     Option<u16>,
     Option<Arc<PolicyRef>>,
     Option<DenialKind>,
+    Option<Arc<str>>,
 );
 
 /// All denials, sorted.
@@ -38,7 +39,16 @@ pub(super) fn merge<D: ClusterLookup>(
         if let Some(names) = peer::names_for_client(learner, groups, ids) {
             destination.peer.names = names;
         }
-        let key = (source, destination, key.direction, protocol, port, key.by.clone(), key.kind);
+        let key = (
+            source,
+            destination,
+            key.direction,
+            protocol,
+            port,
+            key.by.clone(),
+            key.kind,
+            key.other_protocol.clone(),
+        );
         let (count, totals) = merged.entry(key).or_insert((0, ObservationTotals::EMPTY));
         *count += connections;
         totals.merge(observations);
@@ -47,7 +57,7 @@ pub(super) fn merge<D: ClusterLookup>(
 }
 
 fn build_denial(
-    (source, destination, direction, protocol, port, by, kind): MergedKey,
+    (source, destination, direction, protocol, port, by, kind, other_protocol): MergedKey,
     count: u64,
     totals: ObservationTotals,
 ) -> Denial {
@@ -59,6 +69,7 @@ fn build_denial(
         port,
         by,
         kind,
+        other_protocol,
         count,
         observations: totals.observations,
         first: to_timestamp(totals.first),

@@ -61,6 +61,25 @@ impl ClusterLookup for Index {
         self.workloads.get(workload).map(|entry| entry.left_out.clone()).unwrap_or_default()
     }
 
+    fn node_of_pod_range(&self, address: IpAddr) -> Option<Arc<str>> {
+        let (name, _) = self
+            .nodes
+            .iter()
+            .find(|(_, node)| node.pod_ranges.iter().any(|range| range.contains(&address)))?;
+        Some(name.clone())
+    }
+
+    fn services_with_port(&self, namespace: &str, wanted: (Protocol, u16)) -> Vec<Arc<str>> {
+        let services = self
+            .services
+            .range((namespace.into(), "".into())..)
+            .take_while(|(key, _)| *key.0 == *namespace);
+        let found = services.filter(|(_, service)| {
+            service.ports.iter().any(|port| (port.protocol, port.port) == wanted)
+        });
+        found.map(|((_, name), _)| name.clone()).collect()
+    }
+
     fn exposing_service(
         &self,
         workload: &Workload,

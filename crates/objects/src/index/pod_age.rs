@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use netenf_learn::{Timestamp, Workload};
 
-use super::Index;
+use super::{Index, Pod};
 use crate::enforcer::DetectedPlugin;
 use crate::plugin::OpenConnections;
 
@@ -34,8 +34,27 @@ impl Index {
         keys.into_iter().map(|(_, name)| name).collect()
     }
 
-    /// When the network plugin last started on a node.
+    /// The names of the workload's running pods that may have looked a name up before Cilium's DNS proxy saw that.
+    pub fn pods_older_than_dns_proxy(&self, workload: &Workload) -> Vec<Arc<str>> {
+        let pods = self.endpoints_of(workload).unwrap_or_default();
+        let since = pods.first().and_then(|pod| self.translation().dns_rules.proxied_since(pod));
+        since
+            .map(|time| self.pods_older_than(workload, time, OpenConnections::Unreported))
+            .unwrap_or_default()
+    }
+
+    /// The nodes on which the network plugin runs, each with the time of its last start.
+    pub fn plugin_starts(&self) -> impl Iterator<Item = (&Arc<str>, Timestamp)> {
+        self.plugin_pods().filter_map(|pod| pod.node.as_ref().zip(pod.container_start))
+    }
+
     fn plugin_start(&self, node: Option<&Arc<str>>) -> Option<Timestamp> {
+        let pods = self.plugin_pods().filter(|pod| pod.node.as_ref() == node);
+        pods.filter_map(|pod| pod.container_start.or(pod.start)).max()
+    }
+
+    /// The pods of the network plugins that enforce policies.
+    pub(super) fn plugin_pods(&self) -> impl Iterator<Item = &Pod> {
         let plugins = self
             .detected_plugins
             .iter()
@@ -43,9 +62,6 @@ impl Index {
         let keys = plugins.filter_map(|((kind, (namespace, name)), _)| {
             self.pods_by_owner.get(&Workload::new(namespace.clone(), kind.name(), name.clone()))
         });
-        let pods = keys.flatten().filter_map(|key| self.pods.get(key));
-        pods.filter(|pod| pod.node.as_ref() == node)
-            .filter_map(|pod| pod.container_start.or(pod.start))
-            .max()
+        keys.flatten().filter_map(|key| self.pods.get(key))
     }
 }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use netenf_learn::wording::pluralize;
 use netenf_policy::{Condition, DEFAULT_TRUST_DOMAIN, Layer, Peer, Principal, Property, ValueTest};
+use netenf_proposals::lifecycle::Resource;
 
 use super::Audit;
 use super::selectors::{Outcome, mistyped};
@@ -26,6 +27,12 @@ enum Client<'a> {
 
 pub(super) fn check(audit: &mut Audit<'_>) {
     let mut unchecked = BTreeSet::new();
+    // A client that was seen may come back, such as a Job.
+    let evidence = audit.cluster.input.context.resources.iter().flat_map(Resource::evidence);
+    let seen: BTreeSet<_> = evidence
+        .filter(|rule| rule.count > 0)
+        .filter_map(|rule| rule.peer.identity.as_deref().map(Client::Principal))
+        .collect();
     for rule in audit.rules().filter(|rule| rule.policy.tier.layer == Layer::Mesh) {
         let mut clients = BTreeSet::new();
         for peer in rule.peers() {
@@ -42,7 +49,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
                 | Peer::Unknown => {}
             }
         }
-        for client in clients {
+        for &client in clients.difference(&seen) {
             let (outcome, subject) = match client {
                 Client::Principal(text) => {
                     (judge_principal(audit.cluster, text), format!("has the principal {text}"))

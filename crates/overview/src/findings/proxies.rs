@@ -1,6 +1,6 @@
 //! Finds policies and rules of Istio that need a proxy which their pods do not have.
 
-use netenf_policy::{Action, Condition, Layer, Policy, Rule, Truth};
+use netenf_policy::{Action, Condition, Endpoint, Layer, MeshMode, Policy, Rule, Truth};
 
 use super::Audit;
 use super::enforcement::NOT_ENFORCED;
@@ -11,6 +11,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     let is_in_force = |policy: &Policy| policy.tier.layer == Layer::Mesh && !policy.is_staged;
     for policy in audit.policies().filter(|policy| is_in_force(policy)) {
         check_waypoints(audit, policy);
+        check_sidecars(audit, policy);
     }
     for rule in audit.rules().filter(|rule| is_in_force(rule.policy)) {
         check_http_fields(audit, rule);
@@ -33,6 +34,27 @@ fn check_waypoints(audit: &mut Audit<'_>, policy: &Policy) {
         let fix =
             "label the Service or its namespace with istio.io/use-waypoint, or select the pods";
         audit.add(NOT_ENFORCED, &policy.object, (message.to_owned(), fix.to_owned()));
+    }
+}
+
+fn check_sidecars(audit: &mut Audit<'_>, policy: &Policy) {
+    let cluster = audit.cluster;
+    let is_ambient =
+        |pod: &Endpoint| pod.as_pod().is_some_and(|pod| pod.traits.mesh == Some(MeshMode::Ambient));
+    let needs_sidecar = policy.conditions().any(|leaf| *leaf == Condition::Mesh(MeshMode::Sidecar));
+    if !needs_sidecar || cluster.subjects(policy).next().is_some() {
+        return;
+    }
+    let mut parts = audit.policies().filter(|part| part.object.whole() == policy.object.whole());
+    if cluster.pods(&policy.subject).any(|(_, pod)| is_ambient(&pod.endpoint))
+        && parts.all(|part| cluster.subjects(part).next().is_none())
+    {
+        let message = "its pods have no sidecar, and ztunnel does not enforce it";
+        audit.add(
+            NOT_ENFORCED,
+            &policy.object,
+            (message.to_owned(), "attach it to a waypoint with targetRefs".to_owned()),
+        );
     }
 }
 

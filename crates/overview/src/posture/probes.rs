@@ -8,16 +8,14 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::sync::Arc;
 
+use netenf_analysis::connection::UNUSUAL_PORT;
 use netenf_policy::{
     DEFAULT_TRUST_DOMAIN, Decision, DecisionReason, Direction, Endpoint, Labels, Layer, MeshMode,
-    PodEndpoint, PodTraits, Protocol, SubjectRules, Transport,
+    PodEndpoint, PodTraits, SubjectRules, Transport,
 };
 
 use crate::cluster::{Cluster, Compiled, Verdict};
 use crate::report::Posture;
-
-/// A port that no rule names.
-const UNUSUAL_PORT: (Protocol, u16) = (Protocol::Tcp, 4);
 
 /// A public address that no rule names.
 pub(crate) const PUBLIC_IPV4: IpAddr = IpAddr::V4(Ipv4Addr::new(192, 88, 99, 77));

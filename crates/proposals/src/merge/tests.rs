@@ -312,6 +312,7 @@ fn replaces_its_own_conditions_and_keeps_the_others() {
 fn denial(count: u64) -> Denial {
     let endpoint = || ObservedEndpoint { peer: Peer::default(), labels: None };
     Denial {
+        other_protocol: None,
         kind: None,
         source: endpoint(),
         destination: endpoint(),

@@ -811,6 +811,36 @@ pub struct Explanation {
     #[prost(string, tag = "4")]
     pub text: ::prost::alloc::string::String,
 }
+/// Selects objects.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListCountsRequest {
+    /// Their namespace; empty for all.
+    #[prost(string, tag = "1")]
+    pub namespace: ::prost::alloc::string::String,
+}
+/// The counts of the last flush.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListCountsResponse {
+    /// The objects that lack some.
+    #[prost(message, repeated, tag = "1")]
+    pub objects: ::prost::alloc::vec::Vec<ObjectCounts>,
+}
+/// The connections that the status of a proposal or policy lacks.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ObjectCounts {
+    /// The namespace of the object.
+    #[prost(string, tag = "1")]
+    pub namespace: ::prost::alloc::string::String,
+    /// Its name.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    /// Its status.learnedUntil in Unix microseconds, or 0. An object with another one has these counts.
+    #[prost(int64, tag = "3")]
+    pub learned_until: i64,
+    /// The numbers of connections, by a hash of the rule or uncovered item.
+    #[prost(btree_map = "uint32, uint64", tag = "4")]
+    pub counts: ::prost::alloc::collections::BTreeMap<u32, u64>,
+}
 /// Whether a controller works.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -1067,6 +1097,31 @@ pub mod controller_client {
                 .insert(GrpcMethod::new("netenf.v1.Controller", "Explain"));
             self.inner.unary(req, path, codec).await
         }
+        /// Lists the connections that are counted and not yet written to the objects.
+        pub async fn list_counts(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListCountsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListCountsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/netenf.v1.Controller/ListCounts",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("netenf.v1.Controller", "ListCounts"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -1103,6 +1158,14 @@ pub mod controller_server {
             &self,
             request: tonic::Request<super::ExplainRequest>,
         ) -> std::result::Result<tonic::Response<super::ExplainResponse>, tonic::Status>;
+        /// Lists the connections that are counted and not yet written to the objects.
+        async fn list_counts(
+            &self,
+            request: tonic::Request<super::ListCountsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListCountsResponse>,
+            tonic::Status,
+        >;
     }
     /// The controller's view of the traffic and the policies.
     #[derive(Debug)]
@@ -1300,6 +1363,51 @@ pub mod controller_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ExplainSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/netenf.v1.Controller/ListCounts" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListCountsSvc<T: Controller>(pub Arc<T>);
+                    impl<
+                        T: Controller,
+                    > tonic::server::UnaryService<super::ListCountsRequest>
+                    for ListCountsSvc<T> {
+                        type Response = super::ListCountsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListCountsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Controller>::list_counts(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListCountsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -63,6 +63,7 @@ fn plan(own: &WorkloadNetworkPolicy) -> Vec<Step> {
         reach: None,
         extended: crate::ExtendedState::default(),
         missed_pods: &[],
+        bypassed_by: None,
         nodes: None,
         refusal: None,
         now: &fixture::time(SINCE),

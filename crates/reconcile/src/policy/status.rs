@@ -34,6 +34,16 @@ pub(super) fn degraded(violations: &[Violation]) -> Option<ConditionUpdate> {
     })
 }
 
+/// The condition of a policy that blocks nothing because of another one.
+pub(super) fn bypassed(other: &netenf_policy::PolicyObject) -> ConditionUpdate {
+    ConditionUpdate {
+        type_: ConditionType::Degraded,
+        status: ConditionStatus::True,
+        reason: ConditionReason::Bypassed,
+        message: format!("{other} lets every pod pass this policy; narrow or delete it"),
+    }
+}
+
 fn ready(
     state: &PolicyState<'_>,
     desired: &DesiredObject,

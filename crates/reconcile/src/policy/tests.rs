@@ -41,6 +41,7 @@ fn state<'a>(policy: &'a WorkloadNetworkPolicy, now: &'a Time) -> PolicyState<'a
         reach: None,
         extended: crate::ExtendedState::default(),
         missed_pods: &[],
+        bypassed_by: None,
         nodes: None,
         refusal: None,
         now,

@@ -7,6 +7,9 @@ use netenf_proto::goldmane::{
 use serde_json::Value;
 
 pub(super) fn flow(flow: &Value) -> anyhow::Result<Flow> {
+    if flow.get("startTime").is_some() {
+        return self::flow(&with_field_names(flow));
+    }
     Ok(Flow {
         key: flow.get("Key").map(key).transpose()?,
         start_time: number(&flow["start_time"])?,
@@ -21,6 +24,27 @@ pub(super) fn flow(flow: &Value) -> anyhow::Result<Flow> {
         num_connections_completed: number(&flow["num_connections_completed"])?,
         num_connections_live: number(&flow["num_connections_live"])?,
     })
+}
+
+/// Protobuf JSON also has the names of fields in lowerCamelCase.
+fn with_field_names(value: &Value) -> Value {
+    let field = |name: &str| -> String {
+        let letter = |(position, letter): (usize, char)| {
+            if position > 0 && letter.is_ascii_uppercase() {
+                format!("_{}", letter.to_ascii_lowercase())
+            } else {
+                letter.to_string()
+            }
+        };
+        name.char_indices().map(letter).collect()
+    };
+    match value {
+        Value::Object(fields) => {
+            fields.iter().map(|(name, value)| (field(name), with_field_names(value))).collect()
+        }
+        Value::Array(items) => items.iter().map(with_field_names).collect(),
+        _ => value.clone(),
+    }
 }
 
 fn key(key: &Value) -> anyhow::Result<FlowKey> {

@@ -21,6 +21,7 @@ fn denial(kind: &str, namespace: Option<&str>, name: &str) -> Denial {
     let by =
         PolicyRef { kind: kind.into(), namespace: namespace.map(Into::into), name: name.into() };
     Denial {
+        other_protocol: None,
         kind: None,
         source: endpoint("web"),
         destination: endpoint("db"),

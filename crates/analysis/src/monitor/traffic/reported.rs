@@ -8,13 +8,14 @@ use std::sync::Arc;
 use netenf_api::Mode;
 use netenf_learn::proposal::{Denial, ObservedEdge};
 use netenf_learn::{DenialKind, PolicyRef};
-use netenf_policy::{Decision, Direction, Layer, Policy};
+use netenf_objects::Index;
+use netenf_policy::{Decision, Direction, Layer, Policy, Protocol, Transport};
 use netenf_proposals::native_policy::NativePolicyKind;
 use netenf_proposals::render;
 
 use super::{CompiledEdge, TrafficEvaluator};
 use crate::monitor::in_force::InForce;
-use crate::monitor::{DeniedTraffic, MonitoredPolicy};
+use crate::monitor::{DeniedTraffic, MonitoredPolicy, attempted};
 
 /// What a flow source reports about the cause of a denial.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -41,6 +42,43 @@ impl DenialCause {
 }
 
 impl TrafficEvaluator<'_> {
+    /// The violations for a denial of any protocol.
+    pub(in crate::monitor) fn violations_of(
+        &mut self,
+        index: &Index,
+        denial: &Denial,
+    ) -> Vec<DeniedTraffic> {
+        match attempted(index, denial) {
+            Some(edge) => self.reported_denial(denial.direction, &denial.into(), &edge),
+            None => self.denial_without_ports(index, denial).unwrap_or_default(),
+        }
+    }
+
+    /// Kubernetes leaves protocols such as ICMP to the enforcer, so their denial is never unexpected.
+    fn denial_without_ports(
+        &mut self,
+        index: &Index,
+        denial: &Denial,
+    ) -> Option<Vec<DeniedTraffic>> {
+        let name =
+            denial.other_protocol.as_ref().filter(|_| denial.kind != Some(DenialKind::Rule))?;
+        let other_protocol = Some(name.parse().unwrap_or(netenf_api::Protocol::Other));
+        let edge = attempted(
+            index,
+            &Denial { protocol: Some(Protocol::Udp), port: Some(0), ..denial.clone() },
+        )?;
+        let compiled = CompiledEdge { transport: Transport::Other, ..self.compile(&edge) };
+        let sides = Direction::BOTH
+            .into_iter()
+            .filter(|side| denial.direction.is_none_or(|known| known == *side));
+        let found = compiled.unexplained_denial(sides, &edge)?.into_iter();
+        Some(
+            found
+                .map(|denied| DeniedTraffic { other_protocol, is_unexpected: false, ..denied })
+                .collect(),
+        )
+    }
+
     /// Converts a denial on the `reported` side to violations.
     ///
     /// If the source names no policy, those in monitor mode count too, because they would have

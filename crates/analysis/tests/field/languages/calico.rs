@@ -246,3 +246,23 @@ fn an_unknown_field_of_service_accounts_leaves_the_other_rules() {
     let policy = object("projectcalico.org/v3", "GlobalNetworkPolicy", "g", spec);
     assert_claims(&[policy], "web api:80/UDP deny, web api:80 unknown");
 }
+
+#[rstest::rstest]
+#[case::pass("order: 10, ingress: [{action: Pass}]", true)]
+#[case::allow("order: 2000, ingress: [{action: Allow}]", true)]
+#[case::one_port(
+    "order: 10, ingress: [{action: Allow, protocol: TCP, destination: {ports: [80]}}]",
+    false
+)]
+#[case::some_clients("order: 10, ingress: [{action: Pass, source: {selector: has(admin)}}]", false)]
+#[case::after_a_denial("order: 10, ingress: [{action: Deny}, {action: Pass}]", false)]
+fn a_policy_that_opens_a_protected_pod_is_found(#[case] spec: &str, #[case] is_found: bool) {
+    let objects = format!(
+        "{{apiVersion: projectcalico.org/v3, kind: GlobalNetworkPolicy, metadata: {{name: other}}, spec: {{{spec}}}}}\n---\n\
+         {{apiVersion: v1, kind: Pod, metadata: {{name: db, namespace: shop, labels: {{app: db}}}}, spec: {{containers: []}}}}\n---\n\
+         {{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {{name: db, namespace: shop}}, spec: {{podSelector: {{matchLabels: {{app: db}}}}}}}}"
+    );
+    let index = netenf_objects::Index::of(netenf_objects::object::parse_objects("", &objects).0);
+    let found = netenf_analysis::connection::bypass::find(&index, index.policies().next().unwrap());
+    assert_eq!(found.map(|object| object.name), is_found.then(|| "other".into()));
+}

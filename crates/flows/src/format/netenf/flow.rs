@@ -35,6 +35,8 @@ pub(super) struct Flow {
     service: Option<Service>,
     #[serde(skip_serializing_if = "Option::is_none")]
     service_address: Option<SocketAddr>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    was_open: bool,
     dns: Option<Dns>,
     connections: u64,
     connection_key: Option<u64>,
@@ -99,6 +101,7 @@ impl From<Observation> for Flow {
             denial_kind: flow.denial_kind.map(Word),
             service: flow.service.map(Arc::unwrap_or_clone).map(service),
             service_address: flow.service_address,
+            was_open: flow.was_open,
             dns: flow.dns.map(Arc::unwrap_or_clone).map(dns),
             connections: flow.connections,
             connection_key: flow.connection_key,
@@ -136,6 +139,7 @@ impl From<Flow> for Observation {
             service: flow.service.map(service),
             service_address: flow.service_address,
             idle_since: None,
+            was_open: flow.was_open,
             dns: flow.dns.map(|Dns { query, addresses }| DnsAnswer { query, addresses }.into()),
             connections: flow.connections,
             connection_key: flow.connection_key,

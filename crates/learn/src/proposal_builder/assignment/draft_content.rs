@@ -19,9 +19,7 @@ use crate::label::looks_generated;
 use crate::learner::Learner;
 use crate::mesh::Tunnel;
 use crate::observation::{Direction, Network};
-use crate::proposal::{
-    FIRST_EPHEMERAL_PORT, Peer, Provenance, Reason, RulePeer, summarize_workloads,
-};
+use crate::proposal::{FIRST_EPHEMERAL_PORT, Peer, Provenance, RulePeer, summarize_workloads};
 use crate::proposal_builder::draft::{Draft, RulePort, TrafficDetails, UncoveredKey};
 use crate::proposal_builder::identity_group::IdentityGroups;
 use crate::proposal_builder::{Sorted, peer};
@@ -234,11 +232,13 @@ impl<D: ClusterLookup> Assigner<'_, D> {
                 peer.names = vec![first];
             }
         }
-        details.addresses.extend(self.allowable_addresses(identity, details.reason));
+        details.addresses.extend(self.allowable_addresses(identity));
         let port = self.summary(entry).port.map(|(_, port)| port);
         details.notes.extend(
             self.note_api_server(side, port).or_else(|| self.note_possible_nodes(identity)),
         );
+        details.notes.extend(self.note_empty_service(side, self.summary(entry).port));
+        details.notes.extend(self.note_node_of_address(identity));
         (UncoveredKey { peer, protocol: self.protocol(entry), port }, details)
     }
 
@@ -257,6 +257,33 @@ impl<D: ClusterLookup> Assigner<'_, D> {
                 .collect();
             format!("may be the API server, which {} allows", flags.join(" ")).into()
         })
+    }
+
+    /// Goldmane reports the address of a Service without endpoints as its private network.
+    fn note_empty_service(&self, side: Side, port: Option<RulePort>) -> Option<Arc<str>> {
+        let identity = |id: u32| &self.learner.identities[id as usize].identity;
+        if side.direction == Direction::Ingress
+            || *identity(side.peer) != Identity::Network(Network::Private)
+        {
+            return None;
+        }
+        let services =
+            self.learner.cluster.services_with_port(identity(side.subject).namespace()?, port?);
+        let names = list_some(&services, MAX_NODES_IN_NOTE);
+        (!services.is_empty()).then(|| {
+            format!("may be the Service {names} before it had endpoints, which needs no rule")
+                .into()
+        })
+    }
+
+    /// Names the node of a router that the source reports only by its address.
+    fn note_node_of_address(&self, identity: u32) -> Option<Arc<str>> {
+        let Identity::Node { name, .. } = &self.learner.identities[identity as usize].identity
+        else {
+            return None;
+        };
+        let node = self.learner.cluster.node_of_pod_range(name.parse().ok()?)?;
+        Some(format!("an address in the pod range of {node}").into())
     }
 
     /// Lists the nodes that a network of Goldmane may stand for.
@@ -279,15 +306,14 @@ impl<D: ClusterLookup> Assigner<'_, D> {
     }
 
     /// The addresses with which a user can allow an endpoint that no selector matches.
-    fn allowable_addresses(&self, identity: u32, reason: Option<Reason>) -> Vec<IpAddr> {
+    fn allowable_addresses(&self, identity: u32) -> Vec<IpAddr> {
         let cluster = &self.learner.cluster;
         match &self.learner.identities[identity as usize].identity {
             Identity::Node { name, workload } => {
                 peer::node_addresses(cluster, name, workload.as_ref())
             }
             Identity::Router { node } => cluster.node_addresses(Some(node)),
-            // Other ports on the API server's addresses belong to its node.
-            Identity::ApiServer if reason == Some(Reason::ApiServer) => {
+            Identity::ApiServer => {
                 self.api_server.iter().flat_map(|target| target.addresses.clone()).collect()
             }
             Identity::Workload(_)
@@ -295,7 +321,6 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             | Identity::Pod { .. }
             | Identity::Account(_)
             | Identity::NodePort { .. }
-            | Identity::ApiServer
             | Identity::External(_)
             | Identity::DnsName(_)
             | Identity::Network(_)

@@ -84,6 +84,8 @@ impl<D: ClusterLookup> Assigner<'_, D> {
                     (_, Assignment::Unassigned(reason, note)) => {
                         self.add_unassigned(entry, &traffic, direction, (reason, note), unassigned);
                     }
+                    // A deleted workload must not use up the limit of proposals. Its flows keep their outcome.
+                    (_, Assignment::Draft(_)) if self.groups.is_deleted(side.subject) => {}
                     (SideOutcome::Rule | SideOutcome::Uncovered, Assignment::Draft(_)) => {
                         subjects.insert(subject);
                         entries.push((subject, entry));

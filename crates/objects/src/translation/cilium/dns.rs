@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use netenf_learn::Timestamp;
 use netenf_learn::wording::list_some;
 use netenf_policy::dns::DomainName;
 use netenf_policy::{Condition, Endpoint, NameGlob, Peer, Truth};
@@ -15,7 +16,11 @@ use crate::translation::{PolicyDocument, condition};
 
 /// The pods that have DNS rules: by the namespace of the policy, and by the sorted names that they allow.
 #[derive(Debug, Default)]
-pub(crate) struct DnsRules(BTreeMap<Option<Arc<str>>, PodsByNames>);
+pub(crate) struct DnsRules {
+    pods: BTreeMap<Option<Arc<str>>, PodsByNames>,
+    /// When each policy was created, with its pods.
+    created: Vec<(Timestamp, Condition)>,
+}
 
 type PodsByNames = BTreeMap<Vec<NameGlob>, Vec<Condition>>;
 
@@ -33,7 +38,14 @@ impl DnsRules {
             if let Some(pods) = spec.member("endpointSelector").filter(|_| !globs.is_empty())
                 && let Ok(subject) = selector::subject(&pods, namespace.as_deref(), settings)
             {
-                self.0
+                let created = document.document["metadata"]["creationTimestamp"]
+                    .as_str()
+                    .and_then(|text| text.parse::<jiff::Timestamp>().ok());
+                self.created.extend(
+                    created
+                        .map(|time| (Timestamp::from_seconds(time.as_second()), subject.clone())),
+                );
+                self.pods
                     .entry(namespace.clone())
                     .or_default()
                     .entry(globs)
@@ -48,6 +60,15 @@ impl DnsRules {
         let rules = self.reaching(pod.as_pod().map(|pod| &*pod.namespace));
         let selects = |subject: &Condition| subject.evaluate(pod) == Truth::Yes;
         rules.filter(|(_, pods)| pods.iter().any(selects)).flat_map(|(names, _)| names).collect()
+    }
+
+    /// Since when the proxy sees the lookups of a pod.
+    pub(crate) fn proxied_since(&self, pod: &Endpoint) -> Option<Timestamp> {
+        self.created
+            .iter()
+            .filter(|(_, subject)| subject.evaluate(pod) == Truth::Yes)
+            .map(|(time, _)| *time)
+            .min()
     }
 
     /// Whether `glob` is one name, and no pod of a policy of this namespace has a rule for it.
@@ -68,7 +89,10 @@ impl DnsRules {
     ) -> impl Iterator<Item = (&Vec<NameGlob>, &Vec<Condition>)> {
         let reaches =
             move |own: Option<&str>| own.is_none() || namespace.is_none() || own == namespace;
-        self.0.iter().filter(move |(own, _)| reaches(own.as_deref())).flat_map(|(_, rules)| rules)
+        self.pods
+            .iter()
+            .filter(move |(own, _)| reaches(own.as_deref()))
+            .flat_map(|(_, rules)| rules)
     }
 }
 

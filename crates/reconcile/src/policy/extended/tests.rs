@@ -40,6 +40,7 @@ fn plan(
         dry_run: DryRunSupport::Unknown,
         reach: None,
         missed_pods: &[],
+        bypassed_by: None,
         nodes: None,
         refusal: None,
         now: &now(),

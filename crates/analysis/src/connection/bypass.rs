@@ -1,0 +1,50 @@
+//! Finds another policy that opens a protected pod to everyone.
+
+use std::sync::Arc;
+
+use netenf_objects::Index;
+use netenf_policy::{Action, Direction, Endpoint, Policy, PolicyObject, Protocol, Transport};
+
+use super::UNUSUAL_PORT;
+use crate::reachability::Reachability;
+
+/// A policy of the network plugin, or a cluster-wide one, with which any pod passes `policy` on any port.
+pub fn find(index: &Index, policy: &Arc<Policy>) -> Option<PolicyObject> {
+    let direction =
+        Direction::BOTH.into_iter().find(|direction| policy.rules(*direction).is_some())?;
+    let cluster_wide = index.policies().filter(|other| other.object.namespace.is_none());
+    let mut others: Vec<_> = cluster_wide
+        .filter_map(|other| index.as_evaluated(other))
+        .chain(index.plugin_policies().iter().cloned())
+        .collect();
+    others.retain(|other| other.tier.layer == policy.tier.layer && !other.is_staged);
+    let pods = index.endpoints_with_labels(
+        others.first().and(policy.object.namespace.as_ref())?,
+        policy.subject.pods.labels.clone(),
+    );
+    let subject = [pods.into_iter().find(|pod| policy.selects(pod))?];
+    others.retain(|other| other.selects(&subject[0]));
+    let (policy, stranger) =
+        (index.as_evaluated(policy)?, [Endpoint::Pod(index.any_pod_in(&"-".into()))]);
+    let is_open_with = |others: &[Arc<Policy>]| {
+        let reach = Reachability::of_direction(
+            &[others, std::slice::from_ref(&policy)].concat(),
+            direction,
+        );
+        reach.allows(
+            direction.subject_and_peer(&subject[..], &stranger[..]).into(),
+            &UNUSUAL_PORT.into(),
+        )
+    };
+    let mut wide = others.iter().filter(|other| has_wide_rule(other, direction, UNUSUAL_PORT));
+    let cause = wide.find(|other| is_open_with(std::slice::from_ref(other)))?;
+    (is_open_with(&others) && !is_open_with(&[])).then(|| cause.object.whole())
+}
+
+fn has_wide_rule(policy: &Policy, direction: Direction, (protocol, port): (Protocol, u16)) -> bool {
+    let mut rules = policy.rules(direction).into_iter().flatten();
+    rules.any(|rule| {
+        rule.action != Action::Deny
+            && rule.transports(&[]).contains(Transport::Port(protocol, port))
+    })
+}

@@ -1,0 +1,84 @@
+//! Writes the rule that would allow an expected connection, for a hint.
+
+use netenf_learn::ClusterLookup as _;
+use netenf_objects::{Index, NAMESPACE_NAME};
+use netenf_policy::{Direction, Endpoint, ExtendedSupport, Layer, MeshMode, Selector};
+use netenf_proposals::render;
+use serde_json::{Value, json};
+
+use super::expected::{API_SERVER, ExpectedConnection, Party};
+use crate::hop::Ports;
+
+/// The field of the spec, and the rule for it; `None` if the peer is not known well enough.
+pub(super) fn write(
+    index: &Index,
+    connection: &ExpectedConnection,
+    (layer, direction): (Layer, Direction),
+    ports: &Ports,
+) -> Option<(&'static str, Value)> {
+    if layer == Layer::Mesh {
+        return Some(("istio.rules", mesh_rule(connection)?));
+    }
+    let ports = [json!({"port": ports.for_rule(direction)?, "protocol": ports.protocol.name()})];
+    let (field, key, party) = match direction {
+        Direction::Ingress => ("kubernetes.ingress", "from", &connection.client),
+        Direction::Egress => ("kubernetes.egress", "to", &connection.server),
+    };
+    if let Some(peer) = extended_peer(index, party) {
+        return Some(("extendedRules", json!({"peer": peer, "ports": ports})));
+    }
+    let peers = peers(index, party);
+    (!peers.is_empty()).then(|| (field, json!({key: peers, "ports": ports})))
+}
+
+/// Only a rule without sources allows a client outside the mesh.
+fn mesh_rule(connection: &ExpectedConnection) -> Option<Value> {
+    let mut rule = json!({"to": [{"operation": {"ports": [connection.transport.1.to_string()]}}]});
+    let client = connection.client.endpoints.first()?.as_pod();
+    if let Some(pod) = client.filter(|pod| pod.traits.mesh != Some(MeshMode::Outside)) {
+        rule["from"] = json!([{"source": {"principals": [pod.identity.as_deref()?]}}]);
+    }
+    Some(rule)
+}
+
+/// The peer of an extended rule, if no address matches the party and the enforcer has such rules.
+fn extended_peer(index: &Index, party: &Party) -> Option<Value> {
+    index.extended_support().filter(|support| *support != ExtendedSupport::Unsupported)?;
+    match party.endpoints.first()? {
+        Endpoint::DomainName(name) => Some(json!({"domainName": name.as_str()})),
+        Endpoint::Node { addresses, .. } if addresses.is_empty() => {
+            Some(json!({"entity": if party.name == API_SERVER { "ApiServer" } else { "Nodes" }}))
+        }
+        Endpoint::Pod(_)
+        | Endpoint::Node { .. }
+        | Endpoint::Address(_)
+        | Endpoint::Foreign(_)
+        | Endpoint::Unknown => None,
+    }
+}
+
+/// The peers of a NetworkPolicy. The user fills in addresses that the objects do not show.
+fn peers(index: &Index, party: &Party) -> Vec<Value> {
+    let pods = || party.endpoints.iter().filter_map(Endpoint::as_pod);
+    let Some(pod) = pods().next() else {
+        let endpoints = party.endpoints.iter().filter(|_| !party.is_any);
+        let blocks = endpoints.flat_map(Endpoint::addresses).copied().map(ipnet::IpNet::from);
+        let mut blocks: Vec<String> = blocks.map(|block| block.to_string()).collect();
+        if blocks.is_empty() {
+            blocks.push("NETWORK".to_owned());
+        }
+        return blocks.into_iter().map(|block| json!({"ipBlock": {"cidr": block}})).collect();
+    };
+    let selector = party.workload.as_ref().and_then(|workload| index.selector(workload));
+    let selector = selector.unwrap_or_else(|| {
+        let labels =
+            pods().fold(pod.labels.clone(), |common, pod| common.intersection(&pod.labels));
+        let rules = index.label_rules();
+        Selector::of_labels(rules.split(&labels, netenf_learn::label::PodOrigin::Unknown).labels)
+    });
+    if selector.is_empty() {
+        return Vec::new();
+    }
+    let namespace = json!({"matchLabels": {NAMESPACE_NAME: &*pod.namespace}});
+    vec![json!({"namespaceSelector": namespace, "podSelector": render::selector(&selector)})]
+}
