@@ -93,13 +93,33 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "man" 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "__complete" -d 'Print completion candidates for the last word'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l chart-version -d 'Version of the chart; by default the latest' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l values -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l set -d 'Value of the chart, as for helm (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
+aws-vpc-cni\t''
+azure-npm\t''
+calico\t''
+cilium\t''
+gke-dataplane-v2\t''
+k3s\t''
+kindnet\t''
+kube-network-policies\t''
+kube-router\t''
+node\t''
+ovn-kubernetes\t''
+weave\t''
+other\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l input-file -d 'File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l provider -d 'Provider that wrote the recording; found from its content by default' -r -f -a "cilium\t'Cilium: Hubble'
+calico\t'Calico: Goldmane'
+istio\t'Istio ambient: ztunnel'
+netenf\t'The agent: flows -o json on a cluster, or node --output'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l fail-on -d 'Exit with 1 if there is a finding of this severity or a higher one that is not accepted' -r -f -a "low\t''
 medium\t''
 high\t''"
@@ -141,16 +161,37 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l chart-version -d 'Version of the chart; by default the latest' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l values -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l set -d 'Value of the chart, as for helm (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
+aws-vpc-cni\t''
+azure-npm\t''
+calico\t''
+cilium\t''
+gke-dataplane-v2\t''
+k3s\t''
+kindnet\t''
+kube-network-policies\t''
+kube-router\t''
+node\t''
+ovn-kubernetes\t''
+weave\t''
+other\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l input-file -d 'File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l provider -d 'Provider that wrote the recording; found from its content by default' -r -f -a "cilium\t'Cilium: Hubble'
+calico\t'Calico: Goldmane'
+istio\t'Istio ambient: ztunnel'
+netenf\t'The agent: flows -o json on a cluster, or node --output'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -s o -l output -d 'Output: html, svg, mermaid, dot or json' -r -f -a "html\t''
 svg\t''
 mermaid\t''
@@ -191,6 +232,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l ca
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l input-file -d 'File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)' -r -F
@@ -199,9 +241,29 @@ calico\t'Calico: Goldmane'
 istio\t'Istio ambient: ztunnel'
 netenf\t'The agent: flows -o json on a cluster, or node --output'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l chart-version -d 'Version of the chart; by default the latest' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l values -d 'File with values of the chart (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
+aws-vpc-cni\t''
+azure-npm\t''
+calico\t''
+cilium\t''
+gke-dataplane-v2\t''
+k3s\t''
+kindnet\t''
+kube-network-policies\t''
+kube-router\t''
+node\t''
+ovn-kubernetes\t''
+weave\t''
+other\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l backend -d 'Backend that enforces the policies; chosen from the recording\'s provider by default' -r -f -a "kubernetes\t'Kubernetes NetworkPolicy'
 istio\t'Istio AuthorizationPolicy'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l cluster-domain -d 'DNS domain of the cluster' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l compat -d 'Network plugin to adapt the rules to; found in --cluster-state by default' -r -f -a "none\t'Rules as Kubernetes defines them'
 aws-vpc-cni\t'Also checks the port of the service, before address translation'
 kube-router\t'Denies connections from the pod\'s own node'
@@ -509,7 +571,33 @@ egress\t'Out of the workload'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s f -l filename -d 'Older folder to compare with the one of --dir' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l draft -d 'File or folder with policies of any kind to try; each replaces the one of its name, and - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l delete -d 'Policy to try deleting, such as networkpolicy/db or shop/cnp/web (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l cluster-state -d 'File or folder with the cluster\'s objects, whose policies also apply; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l input-file -d 'File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l provider -d 'Provider that wrote the recording; found from its content by default' -r -f -a "cilium\t'Cilium: Hubble'
+calico\t'Calico: Goldmane'
+istio\t'Istio ambient: ztunnel'
+netenf\t'The agent: flows -o json on a cluster, or node --output'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l chart-version -d 'Version of the chart; by default the latest' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l values -d 'File with values of the chart (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
+aws-vpc-cni\t''
+azure-npm\t''
+calico\t''
+cilium\t''
+gke-dataplane-v2\t''
+k3s\t''
+kindnet\t''
+kube-network-policies\t''
+kube-router\t''
+node\t''
+ovn-kubernetes\t''
+weave\t''
+other\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s o -l output -d 'Output: text, markdown, json, dot (a graph, with --connectivity) or yaml (a plain diff of the objects, by kubectl\'s external diff program if one is set)' -r -f -a "text\t''
 markdown\t''
 json\t''
@@ -550,6 +638,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l d
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l against-traffic -d 'List recorded connections that the selected objects would deny if they protected'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l connectivity -d 'Compare which workloads may connect by all policies together: now and once everything protects, or with -f in the two folders'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l assume-protect -d 'Evaluate monitoring policies and proposals of both folders as if they protected; needs --connectivity and -f'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -723,7 +812,28 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l cluster-state -d 'The cluster\'s objects, whose policies count in the preflight: a file, a folder or - (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l chart-version -d 'Version of the chart; by default the latest' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l values -d 'File with values of the chart (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
+aws-vpc-cni\t''
+azure-npm\t''
+calico\t''
+cilium\t''
+gke-dataplane-v2\t''
+k3s\t''
+kindnet\t''
+kube-network-policies\t''
+kube-router\t''
+node\t''
+ovn-kubernetes\t''
+weave\t''
+other\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l min-window -d 'Minimum recorded time for --protect' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l quiet-period -d 'Time without new rules that --protect requires' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept -d 'Preflight checks to accept if they fail or warn: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed, source, restart, unverified' -r -f -a "window\t''
@@ -886,9 +996,29 @@ calico\t'Calico: Goldmane'
 istio\t'Istio ambient: ztunnel'
 netenf\t'The agent: flows -o json on a cluster, or node --output'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l chart-version -d 'Version of the chart; by default the latest' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l values -d 'File with values of the chart (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
+aws-vpc-cni\t''
+azure-npm\t''
+calico\t''
+cilium\t''
+gke-dataplane-v2\t''
+k3s\t''
+kindnet\t''
+kube-network-policies\t''
+kube-router\t''
+node\t''
+ovn-kubernetes\t''
+weave\t''
+other\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l backend -d 'Backend that enforces the policies; chosen from the recording\'s provider by default' -r -f -a "kubernetes\t'Kubernetes NetworkPolicy'
 istio\t'Istio AuthorizationPolicy'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l cluster-domain -d 'DNS domain of the cluster' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l compat -d 'Network plugin to adapt the rules to; found in --cluster-state by default' -r -f -a "none\t'Rules as Kubernetes defines them'
 aws-vpc-cni\t'Also checks the port of the service, before address translation'
 kube-router\t'Denies connections from the pod\'s own node'
@@ -997,7 +1127,28 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l
 egress\t'Out of the workload'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l form -d 'Kind of objects to export' -r -f -a "native\t'NetworkPolicy and AuthorizationPolicy, which the cluster enforces'
 wnp\t'WorkloadNetworkPolicy, which the agent enforces'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l cluster-state -d 'The cluster\'s objects, which show its enforcer and what Istio supports: a file, a folder or - (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l chart-version -d 'Version of the chart; by default the latest' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l values -d 'File with values of the chart (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
+aws-vpc-cni\t''
+azure-npm\t''
+calico\t''
+cilium\t''
+gke-dataplane-v2\t''
+k3s\t''
+kindnet\t''
+kube-network-policies\t''
+kube-router\t''
+node\t''
+ovn-kubernetes\t''
+weave\t''
+other\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l output-dir -d 'Folder for one file per object and a kustomization.yaml; by default the objects are printed' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l into -d 'Add the rules to the NetworkPolicy or Cilium policy for the same pods in this file, and keep the rest of it' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
@@ -1120,13 +1271,28 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l from -d 'Source of the connection' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l to -d 'Destination, with the port of the pod or Service: ENDPOINT:PORT[/PROTOCOL], IPv6 addresses in brackets' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l chart-version -d 'Version of the chart; by default the latest' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l values -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l set -d 'Value of the chart, as for helm (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
+aws-vpc-cni\t''
+azure-npm\t''
+calico\t''
+cilium\t''
+gke-dataplane-v2\t''
+k3s\t''
+kindnet\t''
+kube-network-policies\t''
+kube-router\t''
+node\t''
+ovn-kubernetes\t''
+weave\t''
+other\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s o -l output -d 'Output: json' -r -f -a "json\t'JSON'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
@@ -1167,13 +1333,28 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l chart-version -d 'Version of the chart; by default the latest' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l values -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l set -d 'Value of the chart, as for helm (repeatable)' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
+aws-vpc-cni\t''
+azure-npm\t''
+calico\t''
+cilium\t''
+gke-dataplane-v2\t''
+k3s\t''
+kindnet\t''
+kube-network-policies\t''
+kube-router\t''
+node\t''
+ovn-kubernetes\t''
+weave\t''
+other\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s o -l output -d 'Output: json' -r -f -a "json\t'JSON'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
@@ -1216,7 +1397,28 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l 
 calico\t'Calico: Goldmane'
 istio\t'Istio ambient: ztunnel'
 netenf\t'The agent: flows -o json on a cluster, or node --output'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l cluster-state -d 'The cluster\'s objects, to identify workloads and denying policies: a file, a folder or -' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l chart-version -d 'Version of the chart; by default the latest' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l values -d 'File with values of the chart (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
+aws-vpc-cni\t''
+azure-npm\t''
+calico\t''
+cilium\t''
+gke-dataplane-v2\t''
+k3s\t''
+kindnet\t''
+kube-network-policies\t''
+kube-router\t''
+node\t''
+ovn-kubernetes\t''
+weave\t''
+other\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l first -d 'Show only the first N matches' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l last -d 'Show only the last N matches' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s o -l output -d 'Output: compact, wide, json (records that learn accepts) or a template' -r -f -a "compact\t''

@@ -66,6 +66,7 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
 '*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
@@ -73,7 +74,13 @@ _arguments "${_arguments_options[@]}" : \
 '--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
 '*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
-'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
+'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
+'--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
+'*--input-file=[File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)]:FILE:_files' \
+'--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
+calico\:"Calico\: Goldmane"
+istio\:"Istio ambient\: ztunnel"
+netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
 '--fail-on=[Exit with 1 if there is a finding of this severity or a higher one that is not accepted]:SEVERITY:(low medium high)' \
 '-o+[Output\: text, json, markdown (for a pull request) or sarif (for code scanning)]:FORMAT:(text json markdown sarif)' \
 '--output=[Output\: text, json, markdown (for a pull request) or sarif (for code scanning)]:FORMAT:(text json markdown sarif)' \
@@ -111,6 +118,7 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
+'--strict[Fail on the first line that cannot be decoded]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -121,6 +129,7 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
 '*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
@@ -128,7 +137,13 @@ _arguments "${_arguments_options[@]}" : \
 '--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
 '*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
-'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
+'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
+'--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
+'*--input-file=[File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)]:FILE:_files' \
+'--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
+calico\:"Calico\: Goldmane"
+istio\:"Istio ambient\: ztunnel"
+netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
 '-o+[Output\: html, svg, mermaid, dot or json]:FORMAT:(html svg mermaid dot json)' \
 '--output=[Output\: html, svg, mermaid, dot or json]:FORMAT:(html svg mermaid dot json)' \
 '--output-file=[File to write; - is standard output]:FILE:_files' \
@@ -166,6 +181,7 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
+'--strict[Fail on the first line that cannot be decoded]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -180,9 +196,17 @@ calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
 netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
+'*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
+'--release=[Name of the chart'\''s release, which names and labels depend on]:NAME:_default' \
+'--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
+'*--values=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
+'--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '--backend=[Backend that enforces the policies; chosen from the recording'\''s provider by default]:BACKEND:((kubernetes\:"Kubernetes NetworkPolicy"
 istio\:"Istio AuthorizationPolicy"))' \
-'--cluster-domain=[DNS domain of the cluster]:DOMAIN:_default' \
 '--compat=[Network plugin to adapt the rules to; found in --cluster-state by default]:PLUGIN:((none\:"Rules as Kubernetes defines them"
 aws-vpc-cni\:"Also checks the port of the service, before address translation"
 kube-router\:"Denies connections from the pod'\''s own node"
@@ -488,7 +512,21 @@ egress\:"Out of the workload"))' \
 '--filename=[Older folder to compare with the one of --dir]:DIR:_files' \
 '*--draft=[File or folder with policies of any kind to try; each replaces the one of its name, and - is standard input (repeatable)]:PLACE:_files' \
 '*--delete=[Policy to try deleting, such as networkpolicy/db or shop/cnp/web (repeatable)]:[NAMESPACE/]KIND/NAME:_default' \
-'*--cluster-state=[File or folder with the cluster'\''s objects, whose policies also apply; - is standard input (repeatable)]:PLACE:_files' \
+'*--input-file=[File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)]:FILE:_files' \
+'--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
+calico\:"Calico\: Goldmane"
+istio\:"Istio ambient\: ztunnel"
+netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
+'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
+'*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
+'--release=[Name of the chart'\''s release, which names and labels depend on]:NAME:_default' \
+'--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
+'*--values=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
+'--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '-o+[Output\: text, markdown, json, dot (a graph, with --connectivity) or yaml (a plain diff of the objects, by kubectl'\''s external diff program if one is set)]:FORMAT:(text markdown json dot yaml)' \
 '--output=[Output\: text, markdown, json, dot (a graph, with --connectivity) or yaml (a plain diff of the objects, by kubectl'\''s external diff program if one is set)]:FORMAT:(text markdown json dot yaml)' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
@@ -526,6 +564,7 @@ never\:"Never"))' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--against-traffic[List recorded connections that the selected objects would deny if they protected]' \
 '(-l --selector)--connectivity[Compare which workloads may connect by all policies together\: now and once everything protects, or with -f in the two folders]' \
+'--strict[Fail on the first line that cannot be decoded]' \
 '--assume-protect[Evaluate monitoring policies and proposals of both folders as if they protected; needs --connectivity and -f]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -737,7 +776,16 @@ _arguments "${_arguments_options[@]}" : \
 '()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
-'*--cluster-state=[The cluster'\''s objects, whose policies count in the preflight\: a file, a folder or - (repeatable)]:PLACE:_files' \
+'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
+'*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
+'--release=[Name of the chart'\''s release, which names and labels depend on]:NAME:_default' \
+'--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
+'*--values=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
+'--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '--min-window=[Minimum recorded time for --protect]:TIME:_default' \
 '--quiet-period=[Time without new rules that --protect requires]:TIME:_default' \
 '*--accept=[Preflight checks to accept if they fail or warn\: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed, source, restart, unverified]:ITEM:(window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified)' \
@@ -908,9 +956,17 @@ calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
 netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
+'*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
+'--release=[Name of the chart'\''s release, which names and labels depend on]:NAME:_default' \
+'--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
+'*--values=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
+'--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '--backend=[Backend that enforces the policies; chosen from the recording'\''s provider by default]:BACKEND:((kubernetes\:"Kubernetes NetworkPolicy"
 istio\:"Istio AuthorizationPolicy"))' \
-'--cluster-domain=[DNS domain of the cluster]:DOMAIN:_default' \
 '--compat=[Network plugin to adapt the rules to; found in --cluster-state by default]:PLUGIN:((none\:"Rules as Kubernetes defines them"
 aws-vpc-cni\:"Also checks the port of the service, before address translation"
 kube-router\:"Denies connections from the pod'\''s own node"
@@ -1032,7 +1088,16 @@ _arguments "${_arguments_options[@]}" : \
 egress\:"Out of the workload"))' \
 '--form=[Kind of objects to export]:FORM:((native\:"NetworkPolicy and AuthorizationPolicy, which the cluster enforces"
 wnp\:"WorkloadNetworkPolicy, which the agent enforces"))' \
-'*--cluster-state=[The cluster'\''s objects, which show its enforcer and what Istio supports\: a file, a folder or - (repeatable)]:PLACE:_files' \
+'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
+'*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
+'--release=[Name of the chart'\''s release, which names and labels depend on]:NAME:_default' \
+'--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
+'*--values=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
+'--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '--output-dir=[Folder for one file per object and a kustomization.yaml; by default the objects are printed]:DIR:_files' \
 '(--form --output-dir)--into=[Add the rules to the NetworkPolicy or Cilium policy for the same pods in this file, and keep the rest of it]:FILE:_files' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
@@ -1180,6 +1245,7 @@ _arguments "${_arguments_options[@]}" : \
 '--to=[Destination, with the port of the pod or Service\: ENDPOINT\:PORT\[/PROTOCOL\], IPv6 addresses in brackets]:ENDPOINT:PORT:_default' \
 '*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
 '*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
@@ -1187,7 +1253,8 @@ _arguments "${_arguments_options[@]}" : \
 '--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
 '*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
-'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
+'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
+'--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '-o+[Output\: json]:FORMAT:((json\:"JSON"))' \
 '--output=[Output\: json]:FORMAT:((json\:"JSON"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
@@ -1236,6 +1303,7 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
 '*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
@@ -1243,7 +1311,8 @@ _arguments "${_arguments_options[@]}" : \
 '--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
 '*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
-'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
+'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
+'--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '-o+[Output\: json]:FORMAT:((json\:"JSON"))' \
 '--output=[Output\: json]:FORMAT:((json\:"JSON"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
@@ -1294,7 +1363,16 @@ _arguments "${_arguments_options[@]}" : \
 calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
 netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
-'*--cluster-state=[The cluster'\''s objects, to identify workloads and denying policies\: a file, a folder or -]:PLACE:_files' \
+'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
+'*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
+'--release=[Name of the chart'\''s release, which names and labels depend on]:NAME:_default' \
+'--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
+'*--values=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
+'--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '(--last)--first=[Show only the first N matches]:N:_default' \
 '--last=[Show only the last N matches]:N:_default' \
 '-o+[Output\: compact, wide, json (records that learn accepts) or a template]:FORMAT:(compact wide json jsonpath= go-template= custom-columns=)' \

@@ -141,12 +141,17 @@ impl Enforcement {
         index.api_server().map(|target| target.addresses).unwrap_or_default()
     }
 
+    /// The same, with those that pods see of it.
+    pub(crate) fn api_server_with_tunnels(&self) -> Vec<IpAddr> {
+        self.index.read().unwrap_or_else(PoisonError::into_inner).api_server_with_tunnels()
+    }
+
     /// Whether the enforcer, what it supports, or the API server changed since the last call.
     pub(crate) fn has_changed(&self) -> bool {
         let new = Facts {
             enforcer: self.enforcer(),
             dry_run: self.dry_run_support(),
-            api_server: self.api_server_addresses(),
+            api_server: self.api_server_with_tunnels(),
             extended_support: self.extended_support(),
             outdated_nodes: self.outdated_nodes(),
         };

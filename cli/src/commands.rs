@@ -52,6 +52,7 @@ macro_rules! verbs {
 
         /// A verb and its arguments.
         #[derive(Debug, clap::Subcommand)]
+        #[expect(clippy::large_enum_variant, reason = "there is one for each run")]
         pub(crate) enum Command {
             $($($(#[$attribute])* $variant($module::Args),)*)*
         }

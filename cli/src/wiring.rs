@@ -2,7 +2,6 @@
 
 pub(crate) mod agent_status;
 pub(crate) mod cluster_state;
-pub(crate) mod declared;
 pub(crate) mod derivation;
 pub(crate) mod endpoint_filter;
 mod flow_input;
@@ -20,7 +19,9 @@ pub(crate) mod recording_report;
 pub(crate) mod renderer;
 pub(crate) mod selection;
 pub(crate) mod session;
+mod state_args;
 pub(crate) mod watch;
 
-pub(crate) use cluster_state::{GET_STATE, read_cluster_state};
+pub(crate) use cluster_state::{GET_STATE, read_index};
 pub(crate) use flow_input::FlowInput;
+pub(crate) use state_args::StateArgs;

@@ -46,7 +46,14 @@ pub const ALLOWED: [(&str, &[&str]); 29] = [
     ),
     (
         "netenf-derive",
-        &["netenf-api", "netenf-learn", "netenf-objects", "netenf-policy", "netenf-proposals"],
+        &[
+            "netenf-analysis",
+            "netenf-api",
+            "netenf-learn",
+            "netenf-objects",
+            "netenf-policy",
+            "netenf-proposals",
+        ],
     ),
     (
         "netenf-overview",

@@ -10,7 +10,8 @@ use netenf_api::Mode;
 use netenf_flows::protobuf_timestamp;
 use netenf_learn::proposal::Peer;
 use netenf_learn::{
-    Direction, FlowEndpoint, Icmp, LostEvents, NodeState, Observation, PodName, Transport, Verdict,
+    Direction, FlowEndpoint, Icmp, LostEvents, NodeState, Observation, PeerType, PodName,
+    Transport, Verdict,
 };
 use netenf_objects::translation::api_tier;
 use netenf_policy::{DecisionReason, ExplainedDecision, PolicyObject, RuleId, Tier};
@@ -179,17 +180,19 @@ fn peer(peer: &Peer, endpoint: &FlowEndpoint) -> v1::Peer {
 
 fn kind_and_workload(peer: &Peer) -> (v1::PeerKind, Option<v1::Workload>) {
     let kind = peer.kind.as_deref().unwrap_or_default();
-    match kind {
-        "ServiceAccount" => (v1::PeerKind::ServiceAccount, None),
-        "Node" => (v1::PeerKind::Node, workload_of_node(peer)),
-        "NodePort" => (v1::PeerKind::Node, None),
-        "ApiServer" => (v1::PeerKind::KubeApiserver, None),
-        "External" | "Remote" => (v1::PeerKind::External, None),
-        "Network" if peer.name.as_deref() == Some("pub") => (v1::PeerKind::External, None),
-        "Entity" | "Network" | "NetworkSet" | "Unmanaged" | "Unknown" | "" => {
-            (v1::PeerKind::Unknown, None)
-        }
-        kind => {
+    match PeerType::from(&peer.kind) {
+        PeerType::ServiceAccount => (v1::PeerKind::ServiceAccount, None),
+        PeerType::Node => (v1::PeerKind::Node, workload_of_node(peer)),
+        PeerType::NodePort => (v1::PeerKind::Node, None),
+        PeerType::ApiServer => (v1::PeerKind::KubeApiserver, None),
+        PeerType::External | PeerType::Remote => (v1::PeerKind::External, None),
+        PeerType::Network if peer.name.as_deref() == Some("pub") => (v1::PeerKind::External, None),
+        PeerType::Entity
+        | PeerType::Network
+        | PeerType::NetworkSet
+        | PeerType::Unmanaged
+        | PeerType::Unknown => (v1::PeerKind::Unknown, None),
+        _ => {
             let (namespace, name) = (text(peer.namespace.as_ref()), text(peer.name.as_ref()));
             let workload = v1::Workload { namespace, kind: kind.to_owned(), name };
             (v1::PeerKind::Workload, Some(workload))
@@ -199,7 +202,8 @@ fn kind_and_workload(peer: &Peer) -> (v1::PeerKind, Option<v1::Workload>) {
 
 /// The workload on the network of a node, which a peer of the kind Node holds as its service.
 fn workload_of_node(peer: &Peer) -> Option<v1::Workload> {
-    let service = peer.service.as_deref().filter(|_| peer.kind.as_deref() == Some("Node"))?;
+    let service =
+        peer.service.as_deref().filter(|_| PeerType::from(&peer.kind) == PeerType::Node)?;
     let (kind, name) = service.split_once('/')?;
     let namespace = peer.namespace.as_deref()?.to_owned();
     Some(v1::Workload { namespace, kind: kind.to_owned(), name: name.to_owned() })

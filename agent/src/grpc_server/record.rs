@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use netenf_analysis::flow::EvaluatedFlow;
 use netenf_learn::proposal::Peer;
-use netenf_learn::{Entities, FlowEndpoint, Network, Observation, Subjects, WorkloadName};
+use netenf_learn::{Entities, FlowEndpoint, Network, Observation, PeerType, WorkloadName};
 
 pub(super) fn json(observation: &Observation, flow: &EvaluatedFlow) -> String {
     let mut record = observation.clone();
@@ -27,13 +27,18 @@ fn identify(endpoint: &mut FlowEndpoint, peer: &Peer) {
     if !is_pod && peer.service.is_some() {
         return;
     }
-    match (peer.kind.as_deref().unwrap_or_default(), peer.name.clone()) {
-        ("ApiServer", _) => identity.entities = identity.entities.with(Entities::KUBE_APISERVER),
-        ("External", _) if identity.entities.is_empty() => identity.entities = Entities::WORLD,
-        ("Node", Some(name)) if !is_pod && name.parse::<IpAddr>().is_err() => {
+    match (PeerType::from(&peer.kind), peer.name.clone()) {
+        (PeerType::ApiServer, _) => {
+            identity.entities = identity.entities.with(Entities::KUBE_APISERVER);
+        }
+        (PeerType::External, _) if identity.entities.is_empty() => {
+            identity.entities = Entities::WORLD;
+        }
+        (PeerType::Node, Some(name)) if !is_pod && name.parse::<IpAddr>().is_err() => {
             identity.network = Some(Network::Host(name));
         }
-        (kind, Some(name)) if kind != "Pod" && Subjects::All.cover(kind) => {
+        (PeerType::Workload, Some(name)) => {
+            let kind = peer.kind.as_deref().unwrap_or_default();
             identity.namespace.clone_from(&peer.namespace);
             identity.workload = Some(WorkloadName { kind: kind.into(), name });
         }

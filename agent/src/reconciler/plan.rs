@@ -45,6 +45,7 @@ struct ClusterState {
     /// The nodes that must acknowledge the policy.
     nodes: Option<reconcile::NodeVersions>,
     api_server: Vec<IpAddr>,
+    api_server_with_tunnels: Vec<IpAddr>,
     extended_support: Option<ExtendedSupport>,
     /// The nodes whose agents do not know extended rules.
     outdated_nodes: Vec<Arc<str>>,
@@ -172,7 +173,7 @@ impl Reconciler {
             extended: reconcile::ExtendedState {
                 enforcer: ExtendedEnforcer {
                     support: cluster.extended_support,
-                    api_server: &cluster.api_server,
+                    api_server: &cluster.api_server_with_tunnels,
                 },
                 companion: cache.native_policy(NativePolicyKind::CiliumNetworkPolicy, key),
                 companion_refusal: cluster.companion_refusal.as_deref(),
@@ -205,6 +206,7 @@ impl Reconciler {
             dry_run: self.enforcement.dry_run_support(),
             missed_pods: missed_pods.unwrap_or_default(),
             api_server: self.enforcement.api_server_addresses(),
+            api_server_with_tunnels: self.enforcement.api_server_with_tunnels(),
             extended_support: self.enforcement.extended_support(),
             outdated_nodes: self.enforcement.outdated_nodes(),
             nodes,

@@ -7,6 +7,7 @@ use netenf_overview::{Finding, Overview, Severity};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, Table, colored, escaped, escaped_line, print};
+use crate::wiring::FlowInput;
 use crate::wiring::object_source;
 use crate::wiring::policies::PolicyInput;
 use crate::wiring::policies::overview::{Declaring, Inventory};
@@ -36,6 +37,8 @@ const NEXT_STEPS: usize = 3;
 pub(crate) struct Args {
     #[command(flatten)]
     input: PolicyInput,
+    #[command(flatten)]
+    flows: FlowInput,
     /// Exit with 1 if there is a finding of this severity or a higher one that is not accepted
     #[arg(long, value_enum, value_name = "SEVERITY")]
     fail_on: Option<FailOn>,
@@ -62,7 +65,7 @@ enum Format {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let inventory = Inventory::read(&args.input, global, Declaring::Files)?;
+    let inventory = Inventory::read(&args.input, &args.flows, global, Declaring::Files)?;
     let overview = inventory.analyze(netenf_overview::audit)?;
     print(&match args.output {
         Format::Text => text(&overview),

@@ -20,7 +20,8 @@ use serde_json::json;
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, pluralize, print, report};
-use crate::wiring::cluster_state::read_cluster_state;
+use crate::wiring::StateArgs;
+use crate::wiring::cluster_state::read_index;
 use crate::wiring::manifest::to_manifest;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
@@ -72,9 +73,8 @@ pub(crate) struct Args {
     /// Also export monitoring policies and proposals, as if they protected
     #[arg(long)]
     assume_protect: bool,
-    /// The cluster's objects, which show its enforcer and what Istio supports: a file, a folder or - (repeatable)
-    #[arg(long, value_name = "PLACE")]
-    cluster_state: Vec<PathBuf>,
+    #[command(flatten)]
+    state: StateArgs,
     /// Folder for one file per object and a kustomization.yaml; by default the objects are printed
     #[arg(long, value_name = "DIR")]
     output_dir: Option<PathBuf>,
@@ -113,13 +113,13 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         .with_hint("write --form native or --form wnp"));
     }
     if args.dns_proxy {
-        return print_dns_proxy(global, &args.cluster_state);
+        return print_dns_proxy(global, &args.state);
     }
     let global = &global.with_store()?;
     let session = Session::open(global)?;
     session.require_readable()?;
     let selected = args.selection.find(&session, global)?;
-    let index = session.index(&args.cluster_state, global)?;
+    let index = session.index(&args.state, global)?;
     // A folder whose counters cannot be read can still be exported.
     let index = match session.state() {
         Ok(state) => state.with_enforcement(index),
@@ -233,7 +233,7 @@ fn add_extended_rules(
     let Some(policy) = object.as_policy().filter(|_| !object.extended_rules().is_empty()) else {
         return Ok(None);
     };
-    let api_server = index.api_server().map(|target| target.addresses).unwrap_or_default();
+    let api_server = index.api_server_with_tunnels();
     let enforcer = ExtendedEnforcer { support: index.extended_support(), api_server: &api_server };
     if let Some(obstacle) = enforcer
         .obstacle(object.extended_rules())
@@ -263,9 +263,9 @@ fn add_extended_rules(
 }
 
 /// Prints the policy that sends lookups through Cilium's DNS proxy.
-fn print_dns_proxy(global: &GlobalArgs, cluster_state: &[PathBuf]) -> Result<Exit, CommandError> {
+fn print_dns_proxy(global: &GlobalArgs, state: &StateArgs) -> Result<Exit, CommandError> {
     let namespace = global.selected_namespace();
-    let index = read_cluster_state(cluster_state, namespace)?;
+    let mut index = read_index(state, None, namespace, &output::Reporter::default())?;
     let restricted = lookup::restricted_workloads(&index, namespace);
     if index.is_empty() {
         report(
@@ -290,9 +290,19 @@ fn print_dns_proxy(global: &GlobalArgs, cluster_state: &[PathBuf]) -> Result<Exi
         None => ("CiliumClusterwideNetworkPolicy", json!({"name": DNS_PROXY})),
     };
     let spec = dns_proxy_spec(servers.as_ref());
-    print(&output::yaml_value(
-        &json!({"apiVersion": "cilium.io/v2", "kind": kind, "metadata": metadata, "spec": spec}),
-    )?)?;
+    let policy =
+        json!({"apiVersion": "cilium.io/v2", "kind": kind, "metadata": metadata, "spec": spec});
+    index.apply(
+        netenf_objects::object::parse_object(kind, policy.clone()).map_err(CommandError::failed)?,
+    );
+    let mut parts = index.plugin_policies().iter().filter(|part| *part.object.name == *DNS_PROXY);
+    if parts.any(|part| part.tier.isolates() && part.egress.is_some()) {
+        return Err(CommandError::negative(
+            "with the settings of this Cilium, the policy would deny all other egress",
+        )
+        .with_hint("set enable-non-default-deny-policies in cilium-config"));
+    }
+    print(&output::yaml_value(&policy)?)?;
     Ok(Exit::Done)
 }
 

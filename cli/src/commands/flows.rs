@@ -1,7 +1,6 @@
 //! `flows`: lists or counts flows that match filters.
 
 use std::collections::VecDeque;
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use clap::ValueEnum;
@@ -15,6 +14,7 @@ use netenf_proto::netenf::v1::WatchFlowsRequest;
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{BufferedPrinter, OrTemplate, escaped, escaped_json, print, report};
+use crate::wiring::StateArgs;
 use crate::wiring::interrupt::Interrupt;
 use crate::wiring::{self, FlowInput, live_flows};
 
@@ -57,9 +57,8 @@ pub(crate) struct Args {
     /// Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C
     #[arg(short, long, short_alias = 'w', alias = "watch", conflicts_with = "files")]
     follow: bool,
-    /// The cluster's objects, to identify workloads and denying policies: a file, a folder or -
-    #[arg(long, value_name = "PLACE")]
-    cluster_state: Vec<PathBuf>,
+    #[command(flatten)]
+    state: StateArgs,
     /// Count connections by source and destination instead of listing flows
     #[arg(long, conflicts_with_all = ["raw", "first", "last"])]
     group: bool,
@@ -102,7 +101,12 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         print(&filter.to_string())?;
         return Ok(Exit::Done);
     }
-    let index = wiring::read_cluster_state(&args.cluster_state, global.selected_namespace())?;
+    let index = wiring::read_index(
+        &args.state,
+        None,
+        global.selected_namespace(),
+        &crate::output::Reporter::default(),
+    )?;
     let index = Arc::new(index);
     let (mut source, filter) = if args.input.files.is_empty() {
         args.open_agent(global)?

@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 
+use netenf_analysis::unchecked::UncheckedKind;
+
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped_line, pluralize, print, report};
-use crate::wiring::declared::UncheckedKind;
+use crate::wiring::FlowInput;
 use crate::wiring::policies::PolicyInput;
 use crate::wiring::policies::overview::{Declaring, Inventory};
 
@@ -38,6 +40,8 @@ const WARNINGS: usize = 5;
 pub(crate) struct Args {
     #[command(flatten)]
     input: PolicyInput,
+    #[command(flatten)]
+    flows: FlowInput,
     /// Output: html, svg, mermaid, dot or json
     #[arg(short, long, value_enum, default_value_t = Format::Html, value_name = "FORMAT")]
     output: Format,
@@ -57,7 +61,7 @@ enum Format {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let inventory = Inventory::read(&args.input, global, Declaring::All)?;
+    let inventory = Inventory::read(&args.input, &args.flows, global, Declaring::All)?;
     let mut overview = inventory.analyze(netenf_overview::map)?;
     overview.notes.extend(undrawn_note(&inventory));
     for text in overview.unread.iter().take(WARNINGS) {

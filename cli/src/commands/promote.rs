@@ -13,6 +13,7 @@ use crate::args::{DryRunArgs, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, JsonFormat, escaped, pluralize, report};
+use crate::wiring::StateArgs;
 use crate::wiring::manifest;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
@@ -37,6 +38,7 @@ mod preflight_table;
 
   # Protect a workload, and accept that uncovered connections are denied
   kubectl netenf promote sts/db -n shop --protect --accept-uncovered all --dir policies")]
+#[command(group = StateArgs::requiring("protect"))]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
@@ -49,10 +51,8 @@ pub(crate) struct Args {
     /// Deny connections that the policy does not allow
     #[arg(long)]
     protect: bool,
-    /// The cluster's objects, whose policies count in the preflight: a file, a folder or -
-    /// (repeatable)
-    #[arg(long, value_name = "PLACE", requires = "protect")]
-    cluster_state: Vec<PathBuf>,
+    #[command(flatten)]
+    state: StateArgs,
     /// Minimum recorded time for --protect
     #[arg(long, value_name = "TIME", default_value = "24h", value_parser = clock::parse_seconds)]
     min_window: i64,
@@ -100,7 +100,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let found =
         args.selection.find_for_change(&session, global, args.all || global.cluster.is_some())?;
     let request = args.request();
-    let read_traffic = || session.preflight_traffic(&args.cluster_state, global);
+    let read_traffic = || session.preflight_traffic(&args.state, global);
     let mut plan = netenf_workflow::promote(&session, &found, &request, read_traffic)?;
     global.reporter.send(std::mem::take(&mut plan.notes));
     if args.all_checks || args.output.is_some() {
@@ -156,6 +156,7 @@ impl Args {
             accepts_skipping_monitor: self.skip_monitor || self.gitops.is_some(),
             revert_after: self.revert_after,
             cluster_state: self
+                .state
                 .cluster_state
                 .iter()
                 .map(|path| path.display().to_string())

@@ -86,6 +86,7 @@ fn condition(whole: &Condition) -> String {
         Condition::World => "outside the cluster".to_owned(),
         Condition::Networks(blocks) => join(blocks),
         Condition::Name(glob) => glob.to_string(),
+        Condition::Enforced => "on a node with the enforcer".to_owned(),
         Condition::Mesh(MeshMode::Outside) => "outside the mesh".to_owned(),
         Condition::Mesh(MeshMode::Ambient) => "in ambient mode".to_owned(),
         Condition::Mesh(MeshMode::Sidecar) => "with a sidecar".to_owned(),

@@ -5,19 +5,19 @@ use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use netenf_analysis::preflight::DeclaredConnection;
 use netenf_client::{Connection, ListedResource};
+use netenf_derive::declared::Declarations;
 use netenf_input::Input;
-use netenf_learn::label::LabelRules;
-use netenf_objects::object::{Detail, Entry, read_objects};
+use netenf_objects::object::{Detail, Entry, read_objects, read_with_declared};
 use netenf_objects::translation::UnsupportedPolicy;
 use netenf_objects::translation::{CILIUM_SETTINGS, PolicyDocument, PolicyKind, Scope};
 use netenf_objects::{Diagnostic, Index, Object};
+use netenf_policy::PolicyObject;
 use netenf_workflow::UserMessage;
 
-use super::declared::Declarations;
 use super::object_source::{self, Origin};
 use super::renderer::{RenderArgs, require_rendered};
+use super::state_args::StateArgs;
 use crate::error::CommandError;
 use crate::output::Reporter;
 
@@ -46,75 +46,51 @@ pub(super) struct ClusterObjects {
     pub(super) declarations: Option<Declarations>,
     /// The files and annotations of policies and Namespaces, if they are wanted.
     pub(super) origins: Option<Vec<Origin>>,
+    /// How many of the policies are from the cluster or `--cluster-state`.
+    pub(super) policies_of_state: usize,
     count: usize,
-    /// The file of each policy of a network plugin or mesh, by the name of the policy.
-    files: BTreeMap<String, String>,
+    /// The file of each policy of a network plugin or mesh.
+    files: BTreeMap<PolicyObject, String>,
 }
 
-/// Reads the objects of `--cluster-state`, and reports those that are not valid.
-pub(crate) fn read_cluster_state(
-    paths: &[PathBuf],
-    namespace: Option<&str>,
-) -> Result<Index, CommandError> {
-    read_with_label_rules(paths, namespace, LabelRules::default())
-}
-
-/// Reads the objects of `--cluster-state` into an index whose selectors follow `rules`.
-pub(super) fn read_with_label_rules(
-    paths: &[PathBuf],
-    namespace: Option<&str>,
-    rules: LabelRules,
-) -> Result<Index, CommandError> {
-    let index = Index::default().with_label_rules(rules);
-    let mut objects = ClusterObjects { index, ..ClusterObjects::default() };
-    objects.read(paths, "--cluster-state", namespace)?;
-    Ok(objects.into_index(&Reporter::default()))
-}
-
-/// Reads the objects of a cluster, and reports those that are missing or not valid.
-pub(super) fn fetch_cluster_state(
-    cluster: &Connection,
+/// Reads the objects of `state`, or without files those of `cluster`, and reports their problems.
+pub(crate) fn read_index(
+    state: &StateArgs,
+    cluster: Option<&Connection>,
     namespace: Option<&str>,
     reporter: &Reporter,
 ) -> Result<Index, CommandError> {
     let mut objects = ClusterObjects::default();
-    objects.fetch(cluster, namespace)?;
+    objects.load(cluster.filter(|_| !state.has_files()), (state, &[]), namespace)?;
     Ok(objects.into_index(reporter))
-}
-
-/// Reads the objects of `paths`, or else those of `cluster`, with the connections that they declare.
-pub(super) fn read_with_declared(
-    paths: &[PathBuf],
-    cluster: Option<&Connection>,
-    namespace: Option<&str>,
-    reporter: &Reporter,
-) -> Result<(Index, Vec<DeclaredConnection>), CommandError> {
-    let declarations = Some(Declarations::new(namespace));
-    let mut objects = ClusterObjects { declarations, ..ClusterObjects::default() };
-    match cluster.filter(|_| paths.is_empty()) {
-        Some(cluster) => {
-            objects.fetch(cluster, namespace)?;
-            cluster.list_config_maps(namespace, |list| objects.declare(list.as_bytes()))?;
-        }
-        None => objects.read(paths, "--cluster-state", namespace)?,
-    }
-    let declared = objects.declarations.take().map(Declarations::into_connections);
-    Ok((objects.into_index(reporter), declared.unwrap_or_default()))
 }
 
 // === impl ClusterObjects ===
 
 impl ClusterObjects {
-    /// Adds the objects of a cluster, or those of `namespace` if the user may not list all.
-    pub(super) fn fetch(
+    /// Adds the objects of the cluster, of `--cluster-state`, of `files` and of the renderers. Later
+    /// ones replace earlier ones.
+    pub(super) fn load(
         &mut self,
-        cluster: &Connection,
+        cluster: Option<&Connection>,
+        (state, files): (&StateArgs, &[PathBuf]),
         namespace: Option<&str>,
     ) -> Result<(), CommandError> {
-        let mut forbidden = cluster.list_objects(namespace, policy_resources(), |list| {
-            self.declare(list.as_bytes());
-            self.add_list(list);
-        })?;
+        if let Some(cluster) = cluster {
+            self.fetch(cluster, namespace)?;
+        }
+        self.read(&state.cluster_state, "--cluster-state", namespace)?;
+        self.policies_of_state = self.policies.len();
+        self.read(files, "--filename", namespace)?;
+        self.render(&state.rendered, namespace)?;
+        self.index.assume(state.enforcer, state.cluster_domain.as_deref());
+        Ok(())
+    }
+
+    /// Adds the objects of a cluster, or those of `namespace` if the user may not list all.
+    fn fetch(&mut self, cluster: &Connection, namespace: Option<&str>) -> Result<(), CommandError> {
+        let mut forbidden =
+            cluster.list_objects(namespace, policy_resources(), |list| self.add_list(list))?;
         self.is_incomplete = !forbidden.is_empty();
         forbidden.extend(self.fetch_referenced(cluster)?);
         if !forbidden.is_empty() {
@@ -122,7 +98,7 @@ impl ClusterObjects {
                 "you may not list all {}; ask for the chart's ClusterRole that ends with -cluster-reader",
                 forbidden.join(", ")
             );
-            self.diagnostics.insert(0, Diagnostic { location: CLUSTER.to_owned(), message });
+            self.diagnostics.insert(0, Diagnostic::new(CLUSTER, message));
         }
         Ok(())
     }
@@ -158,9 +134,7 @@ impl ClusterObjects {
 
     fn add_list(&mut self, list: &str) {
         // Reading from memory does not fail.
-        let _ = read_objects(CLUSTER, list.as_bytes(), Detail::Used, &mut |entry| {
-            self.add(entry, None);
-        });
+        drop(self.read_objects(CLUSTER, &mut list.as_bytes(), None));
     }
 
     /// Adds the objects of `paths`, which are the values of `flag`. A folder is read with its
@@ -187,11 +161,7 @@ impl ClusterObjects {
     }
 
     /// Adds the objects of a kustomization or a chart.
-    pub(super) fn render(
-        &mut self,
-        args: &RenderArgs,
-        namespace: Option<&str>,
-    ) -> Result<(), CommandError> {
+    fn render(&mut self, args: &RenderArgs, namespace: Option<&str>) -> Result<(), CommandError> {
         for renderer in args.renderers(namespace.unwrap_or("default")) {
             let (name, count) = (renderer.name(), self.count);
             // Reading from memory does not fail.
@@ -229,19 +199,7 @@ impl ClusterObjects {
         namespace: Option<&str>,
     ) -> std::io::Result<()> {
         let known = self.policies.len();
-        if self.declarations.is_none() {
-            read_objects(location, text, Detail::Used, &mut |entry| {
-                self.add(entry, namespace);
-            })?;
-        } else {
-            // Standard input can be read only once.
-            let mut whole = Vec::new();
-            text.read_to_end(&mut whole)?;
-            self.declare(&whole);
-            read_objects(location, &whole[..], Detail::Used, &mut |entry| {
-                self.add(entry, namespace);
-            })?;
-        }
+        self.read_objects(location, text, namespace)?;
         let names = self.policies[known..].iter().filter_map(plugin_policy_name);
         self.files.extend(names.map(|name| (name, location.to_owned())));
         Ok(())
@@ -249,22 +207,41 @@ impl ClusterObjects {
 
     /// The problems of the policies in the index, each with its file if that is known.
     pub(super) fn policy_diagnostics(&self) -> impl Iterator<Item = Diagnostic> {
-        self.index.diagnostics().map(|Diagnostic { location, message }| {
-            let file = location.split(": ").next().and_then(|name| self.files.get(name));
-            let location =
-                file.map_or_else(|| location.clone(), |file| format!("{file}: {location}"));
-            Diagnostic { location, message: message.clone() }
+        self.index.diagnostics().cloned().map(|mut diagnostic| {
+            if let Some(file) = diagnostic.object().and_then(|object| self.files.get(object)) {
+                diagnostic.location = format!("{file}: {}", diagnostic.location);
+            }
+            diagnostic
         })
     }
 
-    pub(super) fn declare(&mut self, text: &[u8]) {
+    /// Adds a list of the cluster that only declares connections.
+    pub(super) fn declare(&mut self, list: &str) {
         if let Some(declarations) = &mut self.declarations {
-            declarations.read(text);
+            declarations.add(list.parse().unwrap_or_default());
         }
     }
 
+    fn read_objects(
+        &mut self,
+        location: &str,
+        text: &mut dyn BufRead,
+        namespace: Option<&str>,
+    ) -> std::io::Result<()> {
+        let mut declarations = self.declarations.take();
+        let add = &mut |entry| self.add(entry, namespace);
+        let result = match &mut declarations {
+            Some(declarations) => {
+                read_with_declared(location, text, add, &mut |object| declarations.add(object))
+            }
+            None => read_objects(location, text, Detail::Used, add),
+        };
+        self.declarations = declarations;
+        result
+    }
+
     /// Reports the problems, and returns the index.
-    fn into_index(self, reporter: &Reporter) -> Index {
+    pub(super) fn into_index(self, reporter: &Reporter) -> Index {
         let of_policies: Vec<Diagnostic> = self.policy_diagnostics().collect();
         let diagnostics = self.diagnostics.iter().chain(&of_policies);
         reporter.send(UserMessage::of_diagnostics(diagnostics));
@@ -312,7 +289,7 @@ impl ClusterObjects {
 }
 
 /// The name of an object of Cilium, Calico or Istio, as diagnostics have it.
-fn plugin_policy_name(object: &Object) -> Option<String> {
+fn plugin_policy_name(object: &Object) -> Option<PolicyObject> {
     let (Object::PolicyDocument(PolicyDocument { document, .. }) | Object::Other(document)) =
         object
     else {
@@ -321,7 +298,7 @@ fn plugin_policy_name(object: &Object) -> Option<String> {
     let kind = PolicyKind::of_document(document)
         .filter(|kind| PolicyKind::of_kubernetes().all(|own| own != *kind))?;
     let text = |name: &str| document["metadata"][name].as_str();
-    Some(kind.object(text("namespace").unwrap_or("default"), text("name")?).to_string())
+    Some(kind.object(text("namespace").unwrap_or("default"), text("name")?))
 }
 
 /// Passes the name and the text of each file of `path`, which is the value of `flag`, to `read`.

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::ValueEnum;
-use clap::builder::{PossibleValuesParser, TypedValueParser as _};
 use netenf_client::Connection;
 use netenf_derive::{
     Binding, Derivation, Document, Documents, FindingKind, Hints, NoEnforcer, Options, Plugin,
@@ -33,7 +32,7 @@ pub(crate) struct DeriveArgs {
     source: source::SourceArgs,
     /// The network plugin that enforces the policies; by default it is found among the objects
     #[arg(long, value_name = "NAME", ignore_case = true)]
-    #[arg(value_parser = PossibleValuesParser::new(Plugin::names()).try_map(|name| Plugin::named(&name).ok_or("unknown")))]
+    #[arg(value_parser = super::state_args::plugin_parser())]
     enforcer: Option<Plugin>,
     /// Directions that are denied for all pods of the managed namespaces
     #[arg(long, value_enum, default_value_t = DefaultDeny::Both, value_name = "DIRECTIONS")]

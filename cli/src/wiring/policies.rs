@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_analysis::expected_pods::ExpectedPods;
+use netenf_analysis::query::ignored::{IgnoredPolicy, find_ignored};
 use netenf_analysis::query::{
     PolicyScope, QueryContext, RecordedSelectors, applicable_policies, in_scope, trust_domain,
     written_authorization_policy,
@@ -23,29 +24,24 @@ use netenf_policy::{Labels, Layer, PodEndpoint, Policy};
 use netenf_store::{Resource, ResourceKey};
 
 use super::cluster_state::{ClusterObjects, GET_STATE, report_diagnostics};
-use super::renderer::{RenderArgs, require_rendered};
+use super::renderer::require_rendered;
 use super::session::Session;
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{escaped, pluralize, report};
+use crate::wiring::StateArgs;
 
-mod ignored;
 pub(crate) mod overview;
-
-use ignored::{IgnoredPolicy, find_ignored};
 
 /// The flags for policies and objects, besides the folder of `--dir`.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub(crate) struct PolicyInput {
     /// File or folder with policies and objects that replace those of the same name in
     /// --cluster-state; - is standard input (repeatable)
-    #[arg(short = 'f', long = "filename", value_name = "PLACE")]
+    #[arg(short = 'f', long = "filename", value_name = "PLACE", help_heading = super::state_args::HEADING)]
     pub(crate) filename: Vec<PathBuf>,
     #[command(flatten)]
-    pub(crate) rendered: RenderArgs,
-    /// File or folder with the cluster's objects; - is standard input (repeatable)
-    #[arg(long, value_name = "PLACE")]
-    pub(crate) cluster_state: Vec<PathBuf>,
+    pub(crate) state: StateArgs,
     /// Evaluate monitoring policies and proposals as if they protected
     #[arg(long)]
     pub(crate) assume_protect: bool,
@@ -145,7 +141,7 @@ impl PolicyInput {
     }
 
     fn has_files(&self) -> bool {
-        !self.filename.is_empty() || !self.rendered.is_empty() || !self.cluster_state.is_empty()
+        !self.filename.is_empty() || self.state.has_files()
     }
 
     fn load(&self, global: &GlobalArgs) -> Result<LoadedPolicies, CommandError> {
@@ -191,14 +187,8 @@ impl PolicyInput {
         let namespace = global.selected_namespace();
         let mut objects = ClusterObjects::default();
         objects.index = Index::of(known);
-        if let Some(cluster) = &global.cluster {
-            objects.fetch(cluster, namespace)?;
-        }
-        objects.read(&self.cluster_state, "--cluster-state", namespace)?;
-        let in_state = objects.policies.len();
-        objects.read(&self.filename, "--filename", namespace)?;
-        objects.render(&self.rendered, namespace)?;
-        let (state, files) = objects.policies.split_at(in_state);
+        objects.load(global.cluster.as_ref(), (&self.state, &self.filename), namespace)?;
+        let (state, files) = objects.policies.split_at(objects.policies_of_state);
         report_replaced(state, files);
         if !objects.index.top_workloads().any(|workload| &*workload.namespace == "default") {
             report_default_namespace(files);
@@ -313,12 +303,12 @@ fn equal_priorities(index: &Index) -> Vec<Diagnostic> {
     let diagnostics = equal.map(|policies| {
         let names: Vec<&str> = policies.iter().map(|policy| &*policy.object.name).collect();
         let priority = policies[0].priority;
-        Diagnostic {
-            location: format!("{} {}", policies[0].object.kind, names.join(", ")),
-            message: format!(
+        Diagnostic::new(
+            format!("{} {}", policies[0].object.kind, names.join(", ")),
+            format!(
                 "same priority {priority}: the API defines no order, so they apply by name here"
             ),
-        }
+        )
     });
     diagnostics.collect()
 }

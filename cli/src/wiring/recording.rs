@@ -1,6 +1,5 @@
 //! The flags for a recording, and how it is fed to the learner.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use clap::ValueEnum;
@@ -12,25 +11,22 @@ use netenf_learn::{Compat, Config, Learner, Provider};
 use netenf_objects::{Index, Plugin};
 use netenf_proposals::backend::capabilities;
 
-use super::cluster_state::read_with_label_rules;
+use super::cluster_state::ClusterObjects;
 use super::session::Session;
 use super::{FlowInput, GET_STATE, progress, recording_report};
 use crate::error::CommandError;
+use crate::wiring::StateArgs;
 
 /// Recorded flows, and how to interpret them.
-#[derive(Debug, Clone, clap::Args)]
+#[derive(Debug, Clone, Default, clap::Args)]
 pub(crate) struct Recording {
     #[command(flatten)]
     input: FlowInput,
-    /// File or folder with the cluster's objects; - is standard input (repeatable)
-    #[arg(long, value_name = "PLACE")]
-    cluster_state: Vec<PathBuf>,
+    #[command(flatten)]
+    state: StateArgs,
     /// Backend that enforces the policies; chosen from the recording's provider by default
     #[arg(long, value_enum, value_name = "BACKEND")]
     backend: Option<BackendName>,
-    /// DNS domain of the cluster
-    #[arg(long, default_value = "cluster.local", value_name = "DOMAIN")]
-    cluster_domain: String,
     /// Network plugin to adapt the rules to; found in --cluster-state by default
     #[arg(long, value_enum, value_name = "PLUGIN")]
     compat: Option<CompatName>,
@@ -75,19 +71,47 @@ enum CompatName {
 // === impl Recording ===
 
 impl Recording {
+    /// Adds the connections of `input` to `state`, and returns the index. `unread` gets what is left out.
+    pub(super) fn add_to(
+        input: &FlowInput,
+        state: &mut super::learned_state::LearnedState,
+        index: Index,
+        unread: &mut Vec<String>,
+    ) -> Result<Index, CommandError> {
+        let (recording, index) =
+            (Self { input: input.clone(), ..Self::default() }, Arc::new(index));
+        if recording.is_given() {
+            let ReadRecording { mut learner, summary, recorded } =
+                recording.learn(None, &index, Ok)?;
+            learner.close_connections();
+            let learned = learner.result();
+            super::recording_report::report_funnel(&learned.funnel, &summary);
+            if learned.funnel.skipped.contains_key("Denied") {
+                unread.push("the denied flows of --input-file: list them with kubectl netenf violations, or learn them into a folder".to_owned());
+            }
+            state.add(&learned, &recorded);
+        }
+        Arc::into_inner(index).ok_or_else(|| CommandError::failed("the objects are in use"))
+    }
+
     /// Whether a recording is given.
     pub(crate) fn is_given(&self) -> bool {
         !self.input.files.is_empty()
     }
 
     /// The flags that interpret a recording, and whether each is set.
-    pub(crate) fn given_flags(&self) -> [(&'static str, bool); 8] {
+    pub(crate) fn given_flags(&self) -> [(&'static str, bool); 10] {
         [
             ("--provider", self.input.provider.is_some()),
             ("--strict", self.input.strict),
-            ("--cluster-state", !self.cluster_state.is_empty()),
+            ("--cluster-state", !self.state.cluster_state.is_empty()),
+            ("-k or --chart", !self.state.rendered.is_empty()),
+            ("--enforcer", self.state.enforcer.is_some()),
             ("--backend", self.backend.is_some()),
-            ("--cluster-domain", self.cluster_domain != "cluster.local"),
+            (
+                "--cluster-domain",
+                self.state.cluster_domain.as_ref().is_some_and(|domain| domain != "cluster.local"),
+            ),
             ("--compat", self.compat.is_some()),
             ("--ignore-labels", !self.ignore_labels.is_empty()),
             ("--selector-labels", !self.selector_labels.is_empty()),
@@ -97,7 +121,10 @@ impl Recording {
     /// Reads the cluster's objects.
     pub(crate) fn index(&self) -> Result<Arc<Index>, CommandError> {
         let rules = LabelRules::new(&self.ignore_labels, &self.selector_labels);
-        Ok(Arc::new(read_with_label_rules(&self.cluster_state, None, rules)?))
+        let mut objects = ClusterObjects::default();
+        objects.index = Index::default().with_label_rules(rules);
+        objects.load(None, (&self.state, &[]), None)?;
+        Ok(Arc::new(objects.into_index(&crate::output::Reporter::default())))
     }
 
     /// Feeds the recording to a learner. `customize` may change the learner's configuration. Fails
@@ -114,7 +141,7 @@ impl Recording {
             }
             customize(Config {
                 backend: capabilities(backend),
-                cluster_domain: self.cluster_domain.as_str().into(),
+                cluster_domain: index.cluster_domain().into(),
                 compat: self.compat(index),
                 ..Config::default()
             })

@@ -6,6 +6,9 @@ use serde_json::{Value, json};
 
 use crate::environment::Environment;
 
+mod generated;
+mod networks;
+
 /// A case in a working directory.
 struct Case {
     environment: Environment,
@@ -55,6 +58,8 @@ fn the_commands_agree(#[case] name: &str) {
         }
         answers.push(("map+flows", Some(case.map("--dir learned"))));
         answers.push(("draft+flows", Some(case.draft("--dir learned"))));
+        answers.push(("map+recording", Some(case.map("--input-file flows.jsonl"))));
+        answers.push(("draft+recording", Some(case.draft("--input-file flows.jsonl"))));
         answers.push(("monitor", monitored.as_ref().map(|_| case.monitor())));
     }
     answers.push(("preflight", monitored.map(|name| case.preflight(&name))));
@@ -103,13 +108,30 @@ fn answer(fails: bool, is_unknown: bool) -> &'static str {
 
 impl Case {
     fn run(&self, command: &str) -> (i32, Value) {
-        let run = self.environment.run(&format!("{command} --cluster-state objects.yaml -o json"));
+        let flags = self.fields["flags"].as_str().unwrap_or_default();
+        let run = self
+            .environment
+            .run(&format!("{command} --cluster-state objects.yaml -o json {flags}"));
         assert!(!run.stdout.is_empty(), "{command}\n{run}");
         (run.code, run.stdout.parse().unwrap())
     }
 
     fn json(&self, command: &str) -> Value {
         self.run(command).1
+    }
+
+    /// The answers of the commands that need no traffic.
+    fn answers(&self) -> Vec<(&'static str, &'static str)> {
+        let mut answers = vec![
+            ("check", self.check()),
+            ("map", self.map("")),
+            ("draft", self.draft("")),
+            ("against", self.against()),
+        ];
+        answers.extend(self.explain().map(|answer| ("explain", answer)));
+        answers
+            .extend(self.add_monitored_policy().map(|name| ("preflight", self.preflight(&name))));
+        answers
     }
 
     fn check(&self) -> &'static str {

@@ -20,7 +20,9 @@ use crate::monitor::EdgeVerdict;
 use crate::reachability::{Answer, Reachability};
 
 pub mod bypass;
+pub mod dns;
 pub mod lookup;
+pub(crate) mod node_firewall;
 mod route;
 pub(crate) mod sidecar;
 mod unknown_address;

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 use netenf_api::PeerRef;
-use netenf_learn::{Subjects, Workload};
+use netenf_learn::{PeerType, Subjects, Workload};
 use netenf_policy::Endpoint;
 
 use crate::error::{Hint, QueryError};
@@ -116,10 +116,13 @@ impl EndpointPattern {
             Self::Workload { namespace, kind: wanted, name } => {
                 here(namespace) && kind == wanted && named(name)
             }
-            Self::Pod { namespace, name } => here(namespace) && kind == "Pod" && named(name),
+            Self::Pod { namespace, name } => {
+                here(namespace) && PeerType::from(&peer.kind) == PeerType::Pod && named(name)
+            }
             Self::Namespace(name) => peer.namespace.as_ref() == Some(name),
             Self::Node(name) => {
-                kind == "Node" && (named(name) || addresses(peer).any(|own| own == name))
+                PeerType::from(&peer.kind) == PeerType::Node
+                    && (named(name) || addresses(peer).any(|own| own == name))
             }
             Self::IpBlock(block) => addresses(peer)
                 .filter_map(|own| own.parse::<IpAddr>().ok())
@@ -127,9 +130,9 @@ impl EndpointPattern {
             Self::DomainName(name) => {
                 peer.names.iter().any(|own| own.trim_end_matches('.').eq_ignore_ascii_case(name))
             }
-            Self::World => kind == "External",
-            Self::ApiServer => kind == "ApiServer",
-            Self::AnyNode => kind == "Node",
+            Self::World => PeerType::from(&peer.kind) == PeerType::External,
+            Self::ApiServer => PeerType::from(&peer.kind) == PeerType::ApiServer,
+            Self::AnyNode => PeerType::from(&peer.kind) == PeerType::Node,
         }
     }
 }

@@ -6,73 +6,59 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use netenf_objects::Index;
-use netenf_policy::connectivity::allowed_transports;
 use netenf_policy::{
-    Direction, Doubt, Endpoint, PodEndpoint, Policies, Policy, Protocol, TransportSet,
+    Direction, Doubt, Endpoint, PodEndpoint, PodTraits, Policy, Protocol, TransportSet,
 };
 
 use crate::connection::{Call, Route, Via, lookup};
-use crate::query::{NoRecordedSelectors, QueryContext, trust_domain};
-use crate::reachability::waypoint::{at, behind, passes_waypoints};
-use crate::reachability::{Answer, Reachability};
+use crate::query::QueryContext;
+use crate::reachability::waypoint::Way;
+use crate::reachability::{Answer, EquivalenceClass, Reachability};
 
 /// Policies, and the objects that they refer to.
 #[derive(Debug, Clone)]
 pub struct ExpectedPods<'a> {
     context: QueryContext<'a>,
-    policies: Policies<'a>,
     /// The compiled policies for egress, and those for ingress.
-    sides: Arc<[Reachability; 2]>,
-    /// Whether a policy asks for more than labels and addresses.
-    has_conditions: bool,
+    sides: [Reachability; 2],
 }
 
-/// One way from a client to a server.
-struct Way {
-    ports: TransportSet,
-    /// The pairs of endpoints that policies are asked about. All must be allowed.
-    checks: Vec<[Endpoint; 2]>,
+/// An endpoint, prepared for the policies of one direction.
+pub struct Prepared {
+    direction: Direction,
+    classes: Vec<EquivalenceClass>,
+    ways: Vec<Way>,
 }
 
 impl<'a> ExpectedPods<'a> {
     /// Prepares `policies`.
     pub fn new(index: &'a Index, policies: &'a [Arc<Policy>]) -> Self {
-        let context = QueryContext {
-            index,
-            resources: &[],
-            namespace: None,
-            recorded_selectors: &NoRecordedSelectors,
-            trust_domain: trust_domain(index, policies),
-        };
-        Self {
-            has_conditions: context.trust_domain.is_some()
-                || policies.iter().any(|policy| policy.conditions().next().is_some()),
-            policies: Policies::new(policies.iter().map(|policy| &**policy)),
-            sides: Arc::new(
-                Direction::BOTH.map(|direction| Reachability::of_direction(policies, direction)),
-            ),
-            context,
+        let sides =
+            Direction::BOTH.map(|direction| Reachability::of_direction(policies, direction));
+        Self { context: QueryContext::new(index, policies), sides }
+    }
+
+    /// Prepares an endpoint for [`Self::allowed_between`].
+    pub fn prepare(&self, direction: Direction, endpoint: &Endpoint) -> Prepared {
+        let reach = self.side(direction);
+        let classes = reach.equivalence_classes(&[self.complete(endpoint)]);
+        Prepared {
+            direction,
+            ways: reach.ways_to(self.context.index, self.context.trust_domain, &classes),
+            classes,
         }
     }
 
-    /// The same, for the ingress of `server` only.
-    #[must_use]
-    pub fn for_server(&self, server: &Endpoint) -> Self {
-        // A policy for a waypoint selects no pod.
-        if self.context.index.has_waypoint_policies() {
-            return self.clone();
-        }
-        let policies = self.policies.selecting(&self.complete(server));
-        Self { policies, sides: Arc::clone(&self.sides), ..*self }
+    /// What their direction allows between two endpoints, directly or through a waypoint.
+    pub fn allowed_between(&self, client: &Prepared, server: &Prepared) -> TransportSet {
+        self.side(server.direction)
+            .allowed_on_any_way([&client.classes, &server.classes], &server.ways)
+            .any_pair
     }
 
-    /// What one direction allows, directly or through a waypoint.
-    pub fn allowed(&self, direction: Direction, ends: [&Endpoint; 2]) -> TransportSet {
-        if !self.has_conditions {
-            return self.allowed_between(direction, ends);
-        }
-        let ways = self.ways(ends);
-        self.allowed_on(direction, &ways)
+    /// The same for endpoints that are asked about once.
+    pub fn allowed(&self, direction: Direction, [client, server]: [&Endpoint; 2]) -> TransportSet {
+        self.allowed_between(&self.prepare(direction, client), &self.prepare(direction, server))
     }
 
     /// What one direction allows to a client that calls the server by these host `names`. Fails if one
@@ -84,10 +70,7 @@ impl<'a> ExpectedPods<'a> {
         (wanted, names): (&TransportSet, &[String]),
     ) -> Result<TransportSet, Doubt> {
         let QueryContext { index, trust_domain, .. } = self.context;
-        let reach = match direction {
-            Direction::Egress => &self.sides[0],
-            Direction::Ingress => &self.sides[1],
-        };
+        let reach = self.side(direction);
         let [clients, servers] = &ends.map(|end| self.as_running(end));
         if direction == Direction::Egress
             && lookup::refusal(index, reach, [clients, servers], names).is_some()
@@ -117,6 +100,14 @@ impl<'a> ExpectedPods<'a> {
         Ok(allowed)
     }
 
+    /// The nodes of a workload on the host's network, if they are known.
+    pub fn nodes_of(&self, workload: &netenf_learn::Workload) -> Option<Vec<Endpoint>> {
+        self.context.index.endpoints_of(workload).filter(|nodes| {
+            !nodes.is_empty()
+                && nodes.iter().all(|node| node.as_pod().is_none() && node.node().is_some())
+        })
+    }
+
     /// The pod of a template, with the addresses and the injected proxies of those that run.
     fn as_running(&self, endpoint: &Endpoint) -> Vec<Endpoint> {
         let endpoint = self.complete(endpoint);
@@ -131,6 +122,11 @@ impl<'a> ExpectedPods<'a> {
             Endpoint::Pod(PodEndpoint {
                 labels,
                 addresses: pod.addresses.clone(),
+                node: pod.node.clone(),
+                traits: PodTraits {
+                    lacks_enforcer: pod.traits.lacks_enforcer,
+                    ..template.traits.clone()
+                },
                 ..template.clone()
             })
         });
@@ -138,40 +134,8 @@ impl<'a> ExpectedPods<'a> {
         if pods.is_empty() { vec![endpoint] } else { pods }
     }
 
-    /// The direct way, without the ports of the pod's own waypoint, and those through waypoints.
-    fn ways(&self, ends: [&Endpoint; 2]) -> Vec<Way> {
-        let QueryContext { index, trust_domain, .. } = self.context;
-        let [client, server] = ends.map(|end| self.complete(end));
-        let (mut ways, mut direct) = (Vec::new(), TransportSet::all());
-        if let Some((domain, pod)) = trust_domain.zip(server.as_pod())
-            && passes_waypoints(index, &client)
-        {
-            for (waypoint, ports) in index.waypoints(pod) {
-                if waypoint.service.is_none() {
-                    direct = direct.difference(&ports);
-                }
-                let mut checks = vec![[behind(&waypoint, domain, &client), server.clone()]];
-                if index.has_waypoint_policies() {
-                    checks.push([client.clone(), at(&waypoint, &server)]);
-                }
-                ways.push(Way { ports, checks });
-            }
-        }
-        ways.push(Way { ports: direct, checks: vec![[client, server]] });
-        ways
-    }
-
-    fn allowed_on(&self, direction: Direction, ways: &[Way]) -> TransportSet {
-        let on_way = |Way { ports, checks }: &Way| {
-            let allowed =
-                checks.iter().map(|ends| self.allowed_between(direction, ends.each_ref()));
-            allowed.fold(ports.clone(), |all, allowed| all.intersection(&allowed))
-        };
-        ways.iter().map(on_way).fold(TransportSet::default(), |all, way| all.union(&way))
-    }
-
-    fn allowed_between(&self, direction: Direction, [from, to]: [&Endpoint; 2]) -> TransportSet {
-        allowed_transports(&self.policies.transport_decisions(direction, from, to))
+    fn side(&self, direction: Direction) -> &Reachability {
+        direction.subject_and_peer(&self.sides[0], &self.sides[1]).0
     }
 
     /// The endpoint with its traits and its identity.

@@ -11,7 +11,7 @@ use netenf_api::ViolationReason;
 use netenf_learn::classify::{Class, SkipReason, classify};
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer, Reason};
 use netenf_learn::{
-    ClusterLookup as _, Config, Direction, FlowEndpoint, Observation, Provider, Reporter,
+    ClusterLookup as _, Config, Direction, FlowEndpoint, Observation, PeerType, Provider, Reporter,
     Timestamp, Workload,
 };
 use netenf_policy::{ExplainedDecision, Protocol};
@@ -271,9 +271,11 @@ fn service_backend(
     destination: &ObservedEndpoint,
     (protocol, port): (Protocol, u16),
 ) -> Option<(ObservedEndpoint, u16)> {
-    let kind = destination.peer.kind.as_deref()?;
-    let address =
-        flow.destination.address.filter(|_| matches!(kind, "External" | "Node" | "ApiServer"))?;
+    let kind = PeerType::from(&destination.peer.kind);
+    let address = flow
+        .destination
+        .address
+        .filter(|_| matches!(kind, PeerType::External | PeerType::Node | PeerType::ApiServer))?;
     let target = index.service_at(address, port, protocol)?;
     let service = Some(target.service.clone());
     if target.node_port {

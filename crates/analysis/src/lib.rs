@@ -18,4 +18,5 @@ pub mod recorded_traffic;
 pub mod root_policy;
 pub mod suggestion;
 pub mod test_case;
+pub mod unchecked;
 pub mod violation_list;

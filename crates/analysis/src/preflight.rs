@@ -137,8 +137,11 @@ pub fn run_checks(input: &PreflightInput<'_>, requirements: &Requirements) -> Ve
 
 /// What enforces the object for all of its pods, in a cluster with this `enforcer`.
 pub fn enforcer_of(index: &Index, object: &Resource, enforcer: Enforcer) -> Enforcer {
-    let in_mesh = (object.backend() == Backend::Istio).then(|| object.translate()).flatten();
-    in_mesh.map_or(enforcer, |(policy, _)| index.enforcer_of(&policy, enforcer))
+    let may_miss_pods = object.backend() == Backend::Istio || !index.unenforced_nodes().is_empty();
+    may_miss_pods
+        .then(|| object.translate())
+        .flatten()
+        .map_or(enforcer, |(policy, _)| index.enforcer_of(&policy, enforcer))
 }
 
 /// Marks the failed checks that the user accepts.
@@ -182,6 +185,9 @@ fn enforcer(input: &PreflightInput<'_>) -> Check {
         Enforcer::Present { name } => (CheckResult::Pass, name),
         Enforcer::Absent { why } => {
             let fix = match input.object.backend() {
+                Backend::Kubernetes if !input.index.unenforced_nodes().is_empty() => {
+                    "run the plugin on all nodes or move the pods"
+                }
                 Backend::Kubernetes => {
                     "run kubectl netenf install --enforce or install a network plugin that enforces policies"
                 }

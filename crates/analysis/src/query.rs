@@ -32,8 +32,8 @@ mod cluster_name;
 mod connection;
 mod destination;
 mod identity;
+pub mod ignored;
 mod network_note;
-mod node_firewall;
 mod policies;
 
 pub use crate::connection::Verdict;
@@ -112,7 +112,18 @@ impl fmt::Debug for QueryContext<'_> {
     }
 }
 
-impl QueryContext<'_> {
+impl<'a> QueryContext<'a> {
+    /// The context of only these objects and policies.
+    pub(crate) fn new(index: &'a Index, policies: &'a [Arc<netenf_policy::Policy>]) -> Self {
+        Self {
+            index,
+            resources: &[],
+            namespace: None,
+            recorded_selectors: &NoRecordedSelectors,
+            trust_domain: trust_domain(index, policies),
+        }
+    }
+
     /// The endpoints that `pattern` matches; never empty.
     pub fn resolve(
         &self,

@@ -32,14 +32,16 @@ mod group;
 mod link;
 mod non_workload;
 mod pairs;
+pub mod side;
 mod trust_domain;
 mod tunnel;
 pub mod waypoint;
 
-pub use answer::Answer;
+pub use answer::{Answer, Outcome};
 pub use applying::{ApplyingPolicies, ApplyingPolicy, Isolation};
 pub use change::{ReachabilityChange, ReachabilitySnapshot, compare, newly_allowed};
-use equivalence::{EquivalenceClass, representative_pairs};
+pub(crate) use equivalence::EquivalenceClass;
+use equivalence::representative_pairs;
 pub use group::{Group, GroupLink};
 pub use link::LinkEndpoint;
 use non_workload::NonWorkloadEndpoints;
@@ -63,6 +65,8 @@ pub struct Reachability {
     names_nodes: bool,
     /// Whether a policy has conditions, which may be undecided.
     has_conditions: bool,
+    /// In a comparison, the index may have the policies of the other side.
+    has_waypoint_policies: bool,
 }
 
 /// A workload with its endpoints in groups that policies treat alike.
@@ -132,6 +136,11 @@ impl Reachability {
                 has(policy, |leaf| matches!(leaf, Condition::OwnNode | Condition::NodeNamed(_)))
             }),
             has_conditions: policies.iter().any(|policy| has(policy, |_| true)),
+            has_waypoint_policies: policies.iter().any(|policy| {
+                has(policy, |leaf| {
+                    matches!(leaf, Condition::Waypoint(_) | Condition::WaypointService(_))
+                })
+            }),
             engine,
             domains: DomainCache::default(),
             world: address_range::split_at_blocks(&blocks),
@@ -260,10 +269,19 @@ impl Reachability {
         sources: &[EquivalenceClass],
         destinations: &[EquivalenceClass],
     ) -> AllowedTransports {
+        self.allowed_by(&Layer::ALL, sources, destinations)
+    }
+
+    fn allowed_by(
+        &self,
+        layers: &[Layer],
+        sources: &[EquivalenceClass],
+        destinations: &[EquivalenceClass],
+    ) -> AllowedTransports {
         let of_pairs = representative_pairs(sources, destinations).map(|pair| {
             let (tunnel, named_ports) = (pair.tunnel(), pair.destination.named_ports());
             let sides = pair.rules(&self.engine);
-            let sides = sides.map(|(_, rules)| tunnel::allowed(rules, tunnel, named_ports));
+            let sides = sides.map(|(_, rules)| tunnel::allowed(rules, layers, tunnel, named_ports));
             sides
                 .reduce(|egress, ingress| egress.combine(&ingress, TransportSet::intersection))
                 .unwrap_or_else(|| TransportSet::all().into())

@@ -131,7 +131,7 @@ pub fn denials_by_others(
         let message = format!(
             "connections that it reports as {what}: {count}, such as {example}; the objects may be from another time"
         );
-        Some(Diagnostic { location: "the flow source".to_owned(), message })
+        Some(Diagnostic::new( "the flow source", message ))
     });
     (monitor::merge_violations(attributed), warnings.collect())
 }

@@ -1,15 +1,14 @@
 //! Compares existing policies with what the manifests declare, by the verdicts of the policy engine.
 
-use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
+use netenf_analysis::expected_pods::{ExpectedPods, Prepared};
 use netenf_api::Direction;
 use netenf_learn::cluster_dns;
 use netenf_objects::NAMESPACE_NAME;
-use netenf_policy::connectivity::allowed_transports;
-use netenf_policy::{Endpoint, Labels, PodEndpoint, PodTraits, Policies, Protocol, TransportSet};
+use netenf_policy::{Endpoint, Labels, PodEndpoint, PodTraits, Protocol, TransportSet};
 
 use crate::derivation::Derivation;
 use crate::edge::Edge;
@@ -35,6 +34,8 @@ pub struct Audit<'a> {
     pub unchecked: Vec<&'a Edge>,
     /// Whether one of these is to a domain name, and only listed networks are allowed.
     pub may_block_name: bool,
+    /// Why verdicts are unknown, each with whether more objects could decide it.
+    pub doubts: BTreeMap<String, bool>,
 }
 
 /// Connections that are allowed and not declared. What a wider source may do is not repeated for
@@ -49,48 +50,11 @@ pub struct Undeclared {
     pub ports: TransportSet,
 }
 
-/// What policies decide about the pods of manifests.
-pub trait Verdicts: Sized {
-    /// What one direction allows on any way.
-    fn allowed(&self, direction: netenf_policy::Direction, ends: [&Endpoint; 2]) -> TransportSet;
-
-    /// What one direction allows to a client that calls the server by these host `names`. `None` if
-    /// that is not known for the `wanted` ports.
-    fn allowed_by_service(
-        &self,
-        direction: netenf_policy::Direction,
-        ends: [&Endpoint; 2],
-        (_wanted, _names): (&TransportSet, &[String]),
-    ) -> Option<TransportSet> {
-        let by_address =
-            ends.map(|end| if let Endpoint::DomainName(_) = end { OUTSIDE } else { end.clone() });
-        Some(self.allowed(direction, ends).union(&self.allowed(direction, by_address.each_ref())))
-    }
-
-    /// The same verdicts for the connections to `server`, which may be faster.
-    #[must_use]
-    fn for_server(&self, server: &Endpoint) -> Self;
-}
-
-impl Verdicts for Policies<'_> {
-    fn allowed(
-        &self,
-        direction: netenf_policy::Direction,
-        [source, server]: [&Endpoint; 2],
-    ) -> TransportSet {
-        allowed_transports(&self.transport_decisions(direction, source, server))
-    }
-
-    fn for_server(&self, server: &Endpoint) -> Self {
-        self.selecting(server)
-    }
-}
-
 /// Compares `policies` with the connections of the manifests.
-pub fn audit<'a>(derivation: &'a Derivation<'a>, policies: &impl Verdicts) -> Audit<'a> {
+pub fn audit<'a>(derivation: &'a Derivation<'a>, policies: &ExpectedPods<'_>) -> Audit<'a> {
     let mut audit = Audit::default();
     for edge in derivation.edges.iter().filter(|edge| derivation.is_accepted(edge)) {
-        match denials(derivation, policies, edge) {
+        match denials(derivation, policies, edge, &mut audit.doubts) {
             None => {
                 audit.may_block_name |= needs_listed_address(derivation, policies, edge);
                 audit.unchecked.push(edge);
@@ -104,11 +68,12 @@ pub fn audit<'a>(derivation: &'a Derivation<'a>, policies: &impl Verdicts) -> Au
     let declared = declared_ports(derivation);
     let workloads =
         derivation.workloads.values().filter(|it| it.is_managed && it.origin != Origin::Service);
+    let mut clients = Vec::new();
     for workload in workloads {
         let own = EdgeEnd::Workload(workload.id.clone());
         for direction in derivation.options.default_deny.directions() {
             let allowed = match direction {
-                Direction::Ingress => allowed_ingress(derivation, policies, workload),
+                Direction::Ingress => allowed_ingress(derivation, policies, workload, &mut clients),
                 Direction::Egress => allowed_egress(derivation, policies, workload),
             };
             for (peer, ports) in allowed {
@@ -136,18 +101,22 @@ pub fn audit<'a>(derivation: &'a Derivation<'a>, policies: &impl Verdicts) -> Au
 /// is unknown.
 pub fn denials(
     derivation: &Derivation<'_>,
-    policies: &impl Verdicts,
+    policies: &ExpectedPods<'_>,
     edge: &Edge,
+    doubts: &mut BTreeMap<String, bool>,
 ) -> Option<Vec<Direction>> {
-    let (sources, servers) =
-        (endpoints(derivation, &edge.source)?, endpoints(derivation, &edge.destination)?);
+    let resolve = |end: &EdgeEnd| {
+        let nodes = if let EdgeEnd::Workload(id) = end { policies.nodes_of(id) } else { None };
+        nodes.or_else(|| endpoints(derivation, end))
+    };
+    let (sources, servers) = (resolve(&edge.source)?, resolve(&edge.destination)?);
     let wanted = match (edge.port, &edge.destination) {
         (None, EdgeEnd::Symbol(Symbol::ApiServer)) => to_set(Some(Port::API_SERVER[0])),
         (port, _) => to_set(port),
     };
     let names: Vec<String> = edge.hosts().map(str::to_ascii_lowercase).collect();
-    let is_unknown = Cell::new(false);
-    let is_denied = |direction| {
+    let mut is_unknown = false;
+    let mut is_denied = |direction| {
         let mut pairs =
             sources.iter().flat_map(|source| servers.iter().map(move |server| (source, server)));
         pairs.any(|(source, server)| {
@@ -155,10 +124,14 @@ pub fn denials(
                 .map(|(end, endpoint)| by_entity(end).unwrap_or_else(|| endpoint.clone()));
             let is_name = matches!(target, Endpoint::DomainName(_));
             let ends = [source, if is_name { &target } else { server }];
-            let Some(mut allowed) = policies.allowed_by_service(direction, ends, (&wanted, &names))
-            else {
-                is_unknown.set(true);
-                return false;
+            let mut allowed = match policies.allowed_by_service(direction, ends, (&wanted, &names))
+            {
+                Ok(allowed) => allowed,
+                Err(doubt) => {
+                    doubts.insert(doubt.to_string(), !is_name);
+                    is_unknown = true;
+                    return false;
+                }
             };
             // Cilium knows the API server as such, whatever its addresses are.
             if [&client, &target] != ends {
@@ -181,13 +154,13 @@ pub fn denials(
     let denied =
         ends.into_iter().filter(|(_, direction, own)| !is_group(own) && is_denied(*direction));
     let denied: Vec<Direction> = denied.map(|(direction, ..)| direction).collect();
-    (!denied.is_empty() || !is_unknown.get()).then_some(denied)
+    (!denied.is_empty() || !is_unknown).then_some(denied)
 }
 
 /// Whether the edge is to a domain name, and its client may not reach an arbitrary public address.
 fn needs_listed_address(
     derivation: &Derivation<'_>,
-    policies: &impl Verdicts,
+    policies: &ExpectedPods<'_>,
     edge: &Edge,
 ) -> bool {
     let is_denied =
@@ -267,32 +240,40 @@ fn any_pod(derivation: &Derivation<'_>, namespace: &Arc<str>, labels: &Labels) -
     }
 }
 
-/// Who may connect to a workload, from the widest source to single workloads.
+/// Who may connect to a workload, from the widest source to single workloads. The clients are the
+/// same for each workload, so the first call prepares them.
 fn allowed_ingress(
     derivation: &Derivation<'_>,
-    policies: &impl Verdicts,
+    policies: &ExpectedPods<'_>,
     workload: &Workload<'_>,
+    prepared: &mut Vec<Prepared>,
 ) -> Vec<(EdgeEnd, TransportSet)> {
     let server = pod(derivation, workload);
-    let own = policies.for_server(&server);
-    let from =
-        |source: &Endpoint| own.allowed(netenf_policy::Direction::Ingress, [source, &server]);
-    let from_namespace =
-        |name: &Arc<str>| from(&Endpoint::Pod(any_pod(derivation, name, &Labels::default())));
-    let (world, all_pods) = (from(&OUTSIDE), from_namespace(&OTHER_NAMESPACE.into()));
+    let (target, mut position) = (policies.prepare(netenf_policy::Direction::Ingress, &server), 0);
+    let mut from = |client: &dyn Fn() -> Endpoint| {
+        if position == prepared.len() {
+            prepared.push(policies.prepare(netenf_policy::Direction::Ingress, &client()));
+        }
+        position += 1;
+        policies.allowed_between(&prepared[position - 1], &target)
+    };
+    let pod_in = |name: &Arc<str>| Endpoint::Pod(any_pod(derivation, name, &Labels::default()));
+    let (world, all_pods) = (from(&|| OUTSIDE), from(&|| pod_in(&OTHER_NAMESPACE.into())));
     let mut found = vec![(EdgeEnd::AllPods, all_pods.difference(&world)), (EdgeEnd::World, world)];
     for namespace in derivation.namespace_labels.keys() {
-        let ports = from_namespace(namespace);
+        let ports = from(&|| pod_in(namespace));
         found.push((
             EdgeEnd::Pods(Arc::clone(namespace), Labels::default()),
             ports.difference(&all_pods),
         ));
         let clients = crate::inventory::workloads_in(&derivation.workloads, namespace);
-        for client in clients.filter(|it| !it.is_host_network && it.origin != Origin::Service) {
-            let source = pod(derivation, client);
-            let ports = from(&source).difference(&ports);
+        for client in
+            clients.filter(|client| !client.is_host_network && client.origin != Origin::Service)
+        {
+            let ports = from(&|| pod(derivation, client)).difference(&ports);
             if has_ports(&ports) {
-                let egress = policies.allowed(netenf_policy::Direction::Egress, [&source, &server]);
+                let egress = policies
+                    .allowed(netenf_policy::Direction::Egress, [&pod(derivation, client), &server]);
                 found.push((EdgeEnd::Workload(client.id.clone()), ports.intersection(&egress)));
             }
         }
@@ -303,7 +284,7 @@ fn allowed_ingress(
 /// Connections to other workloads are listed with their servers.
 fn allowed_egress(
     derivation: &Derivation<'_>,
-    policies: &impl Verdicts,
+    policies: &ExpectedPods<'_>,
     workload: &Workload<'_>,
 ) -> Vec<(EdgeEnd, TransportSet)> {
     vec![(

@@ -37,16 +37,6 @@ pub struct Documents {
     pub foreign: usize,
 }
 
-/// Whether an object was made from the template in its owner, as most objects of a cluster are.
-pub(crate) fn repeats_template(object: &Value) -> bool {
-    let owner = object["metadata"]["ownerReferences"][0]["kind"].as_str();
-    matches!(object["kind"].as_str(), Some("Pod" | "ReplicaSet" | "Job"))
-        && matches!(
-            owner,
-            Some("CronJob" | "DaemonSet" | "Deployment" | "Job" | "ReplicaSet" | "StatefulSet")
-        )
-}
-
 // === impl Documents ===
 
 impl Documents {

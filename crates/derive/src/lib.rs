@@ -18,6 +18,7 @@ pub mod audit;
 pub mod backend;
 mod cilium;
 mod compiler;
+pub mod declared;
 mod derivation;
 mod document;
 mod edge;

@@ -8,6 +8,7 @@ use netenf_policy::Protocol;
 
 use crate::identity::Workload;
 use crate::observation::Direction;
+use crate::peer_type::PeerType;
 
 /// Settings of a learner. [`Config::default`] holds the product's defaults.
 #[derive(Debug, Clone)]
@@ -221,11 +222,10 @@ impl Subjects {
     pub fn cover(self, kind: &str) -> bool {
         match kind {
             "Deployment" | "StatefulSet" | "DaemonSet" => true,
-            // The kinds of peers that are not workloads.
-            "" | "ApiServer" | "Dns" | "Entity" | "External" | "Network" | "NetworkSet"
-            | "Node" | "NodePort" | "Pods" | "Probe" | "Remote" | "ServiceAccount" | "Unknown"
-            | "Unmanaged" => false,
-            _ => self == Self::All,
+            _ => {
+                self == Self::All
+                    && matches!(PeerType::from(&Some(kind)), PeerType::Pod | PeerType::Workload)
+            }
         }
     }
 }

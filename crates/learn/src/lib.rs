@@ -45,6 +45,7 @@ mod learner;
 pub mod mesh;
 pub mod name;
 pub mod observation;
+mod peer_type;
 pub mod proposal;
 mod proposal_builder;
 mod resolve;
@@ -69,6 +70,7 @@ pub use observation::{
     Interruption, LostEvents, Network, NodeState, NodeStatus, Observation, PodName, PolicyRef,
     Provider, ReportedIdentity, Reporter, ServiceRef, TcpFlags, Transport, Verdict, WorkloadName,
 };
+pub use peer_type::PeerType;
 pub use proposal_builder::{
     Proposals, Traffic, TrafficState, client_in_rules, describe_endpoint, resolve_endpoint,
 };

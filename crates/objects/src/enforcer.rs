@@ -67,7 +67,7 @@ pub(crate) enum DetectedPlugin {
 }
 
 /// Images by which a plugin is recognized.
-const IMAGES: [&str; 3] = ["kindnetd", "kube-network-policies", "kube-router"];
+const IMAGES: [&str; 4] = ["cilium", "kindnetd", "kube-network-policies", "kube-router"];
 
 /// Turns the firewall of kube-router on or off (see its user guide).
 const KUBE_ROUTER_FLAG: &str = "--run-firewall";
@@ -124,18 +124,28 @@ fn from_plugins(detected: impl Iterator<Item = DetectedPlugin>, backend: Backend
 /// Detects a network plugin or mesh by its `DaemonSet`.
 pub(crate) fn detect_in_daemon_set(set: &DaemonSet) -> Option<DetectedPlugin> {
     match detect_in_template(set)? {
-        DetectedPlugin::Enforces(_) if runs_nowhere(set) => Some(DetectedPlugin::NotEnforcing(
-            "the DaemonSet of the network plugin runs on no node",
-        )),
+        DetectedPlugin::Enforces(_) if node_count(set) == Some(0) => Some(
+            DetectedPlugin::NotEnforcing("the DaemonSet of the network plugin runs on no node"),
+        ),
         detected => Some(detected),
     }
 }
 
-/// Whether its controller has found no node for it.
-pub fn runs_nowhere(set: &DaemonSet) -> bool {
-    set.status.as_ref().is_some_and(|status| {
-        status.observed_generation.is_some() && status.desired_number_scheduled == 0
-    })
+/// The number of nodes that its controller has found for it.
+pub(crate) fn node_count(set: &DaemonSet) -> Option<usize> {
+    set.status
+        .as_ref()
+        .filter(|status| status.observed_generation.is_some())?
+        .desired_number_scheduled
+        .try_into()
+        .ok()
+}
+
+/// The `X` of the tag `v1.X.Y` of Cilium's image.
+pub(crate) fn cilium_minor_version(set: &DaemonSet) -> Option<u32> {
+    let image = find(set.spec.as_ref()?.template.spec.as_ref()?, "cilium")?.image.as_deref()?;
+    let tag = image.split('@').next()?.rsplit_once(':')?.1;
+    tag.trim_start_matches('v').strip_prefix("1.")?.split('.').next()?.parse().ok()
 }
 
 fn detect_in_template(set: &DaemonSet) -> Option<DetectedPlugin> {

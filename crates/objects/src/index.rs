@@ -35,6 +35,7 @@ mod cluster_dns;
 mod cluster_lookup;
 mod cluster_model;
 mod connection_endpoint;
+mod coverage;
 mod deleted_pod;
 mod deleted_workload;
 mod enforcement;
@@ -43,7 +44,6 @@ mod extended_rules;
 mod hidden_client;
 mod istio;
 mod languages;
-mod mesh_coverage;
 mod namespace_contents;
 mod native_policy;
 mod node;
@@ -114,6 +114,8 @@ pub struct Index {
     changed_policies: change_log::ChangeLog,
     /// Network plugins by the object that shows them.
     detected_plugins: BTreeMap<(Kind, ObjectKey), DetectedPlugin>,
+    /// The number of nodes of each `DaemonSet`.
+    node_counts: BTreeMap<ObjectKey, usize>,
     /// Which pods and nodes these plugins match by address; `None` if none enforces policies.
     address_matching: Option<AddressMatching>,
     istio: IstioObjects,
@@ -143,6 +145,8 @@ type PortsAndAddresses = (Vec<u16>, Vec<IpAddr>);
 #[derive(Debug)]
 #[cfg_attr(test, derive(PartialEq))]
 struct IndexedNode {
+    /// The addresses that pods on other nodes may see of it, if it has a tunnel.
+    tunnel_sources: Vec<IpAddr>,
     model: cluster::Node,
     /// Every address that belongs to it, with the reason.
     claims: Vec<(IpAddr, NodeAddress)>,

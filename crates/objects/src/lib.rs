@@ -9,7 +9,7 @@
 //!
 //! Everything here is pure: no client, no clock, no I/O.
 
-mod diagnostic;
+pub mod diagnostic;
 pub mod enforcer;
 pub mod index;
 pub mod istio;

@@ -20,6 +20,7 @@ pub use crate::translation::{PolicyDocument, PolicyKind};
 pub use kind::Kind;
 pub use reader::{
     Detail, Entry, MAX_OBJECT, RawEntry, from_block_yaml, read_documents, read_objects,
+    read_with_declared,
 };
 
 /// An object of a cluster.
@@ -83,7 +84,7 @@ pub fn parse_objects(location: &str, text: &str) -> (Vec<Object>, Vec<Diagnostic
         Entry::Diagnostic(diagnostic) => diagnostics.push(diagnostic),
     });
     if let Err(error) = result {
-        diagnostics.push(Diagnostic { location: location.to_owned(), message: error.to_string() });
+        diagnostics.push(Diagnostic::new(location, error.to_string()));
     }
     (objects, diagnostics)
 }
@@ -100,7 +101,7 @@ fn parse_document(location: &str, mut document: Value, sink: &mut dyn FnMut(Entr
         }
         return;
     }
-    let diagnostic = |message| Diagnostic { location: location.to_owned(), message };
+    let diagnostic = |message| Diagnostic::new(location, message);
     if kind.is_empty() {
         let message = "not a Kubernetes object: it has no kind and was left out";
         return sink(Entry::Diagnostic(diagnostic(message.to_owned())));
@@ -123,6 +124,22 @@ fn parse_document(location: &str, mut document: Value, sink: &mut dyn FnMut(Entr
             sink(Entry::Diagnostic(diagnostic(message)));
         }
     }
+}
+
+/// Whether an object was made from the template in its owner, as most objects of a cluster are.
+pub fn repeats_template(object: &Value) -> bool {
+    let owner = object["metadata"]["ownerReferences"][0]["kind"].as_str();
+    matches!(object["kind"].as_str(), Some("Pod" | "ReplicaSet" | "Job"))
+        && matches!(
+            owner,
+            Some("CronJob" | "DaemonSet" | "Deployment" | "Job" | "ReplicaSet" | "StatefulSet")
+        )
+}
+
+/// Whether an object may declare connections. A NetworkPolicy gives only hints, and finding them costs
+/// more than all the rest.
+pub fn may_declare(object: &Value) -> bool {
+    !repeats_template(object) && object["kind"] != Kind::NetworkPolicy.name()
 }
 
 /// Removes the items of a List and returns them with their kinds; `None` for other documents.

@@ -52,6 +52,27 @@ pub enum OpenConnections {
     SincePluginStart,
 }
 
+/// The address with which a node calls the pods of other nodes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TunnelSource {
+    /// The annotation's value, or within a subnet the node's own address.
+    Annotated,
+    /// The first of the node's pod range, if the annotation has one of these values.
+    StartOfPodRange(&'static [&'static str]),
+}
+
+/// The annotations of nodes that show the tunnel of an overlay.
+pub(crate) const TUNNELS: [(&str, TunnelSource); 5] = [
+    (
+        "flannel.alpha.coreos.com/backend-type",
+        TunnelSource::StartOfPodRange(&["ipip", "udp", "vxlan", "wireguard"]),
+    ),
+    ("projectcalico.org/IPv4IPIPTunnelAddr", TunnelSource::Annotated),
+    ("projectcalico.org/IPv4VXLANTunnelAddr", TunnelSource::Annotated),
+    ("projectcalico.org/IPv4WireguardInterfaceAddr", TunnelSource::Annotated),
+    ("projectcalico.org/IPv6VXLANTunnelAddr", TunnelSource::Annotated),
+];
+
 const NO_DEVIATION: Compat = Compat { service_ports: false, node_probes: false };
 
 impl Plugin {

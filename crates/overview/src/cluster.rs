@@ -1,22 +1,20 @@
 //! The workloads with their compiled pods, and the workloads that a selector selects.
 
-use std::cell::{OnceCell, RefCell};
-use std::collections::BTreeMap;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use foldhash::{HashMap, HashSet};
+use foldhash::HashMap;
 use netenf_analysis::monitor::Monitor;
 use netenf_analysis::query::qualified_name;
 use netenf_analysis::reachability::Reachability;
+pub(crate) use netenf_analysis::reachability::side::{Compiled, Verdict};
 use netenf_api::Backend;
 use netenf_learn::proposal::Peer;
 use netenf_learn::{ClusterLookup as _, Workload, label};
 use netenf_objects::{Enforcer, Index};
-use netenf_policy::{
-    CompiledEndpoint, Connection, Direction, DomainCache, Endpoint, Engine, ExplainedDecision,
-    Layer, PodEndpoint, PodSet, Policies, Policy, Protocol, Selector, Transport, TransportSet,
-};
+use netenf_policy::{Endpoint, Engine, PodEndpoint, PodSet, Policy, Selector};
 use netenf_proposals::lifecycle::Resource;
 
 use crate::input::Input;
@@ -27,7 +25,7 @@ pub(crate) struct Cluster<'a> {
     pub(crate) input: &'a Input<'a>,
     pub(crate) index: &'a Index,
     pub(crate) monitor: Monitor,
-    reach: OnceCell<Reachability>,
+    pub(crate) reach: Reachability,
     /// Sorted.
     pub(crate) members: Vec<Member<'a>>,
     pub(crate) rules: Vec<WrittenRule<'a>>,
@@ -51,25 +49,12 @@ pub(crate) struct Member<'a> {
     pub(crate) resources: Vec<&'a Resource>,
 }
 
-/// An endpoint with the rules that concern it.
-pub(crate) struct Compiled {
-    pub(crate) endpoint: Endpoint,
-    pub(crate) rules: CompiledEndpoint,
-}
-
-/// What the policies in force of one end decide.
-pub(crate) enum Verdict {
-    Allowed(ExplainedDecision),
-    Denied(ExplainedDecision),
-    /// It depends on something that is not known.
-    Unknown,
-}
-
 impl<'a> Cluster<'a> {
     pub(crate) fn new(input: &'a Input<'a>) -> Self {
         let index = input.context.index;
         let monitor = Monitor::of_policies(input.policies.iter().cloned());
-        let members = members(input, monitor.engine());
+        let reach = Reachability::of_monitor(&monitor);
+        let members = members(input, &reach);
         let mut by_namespace: BTreeMap<Arc<str>, Vec<usize>> = BTreeMap::new();
         let mut by_label: HashMap<(String, String), Vec<usize>> = HashMap::default();
         for (position, member) in members.iter().enumerate() {
@@ -90,7 +75,7 @@ impl<'a> Cluster<'a> {
             input,
             index,
             monitor,
-            reach: OnceCell::new(),
+            reach,
             members,
             rules,
             no_enforcer,
@@ -102,10 +87,6 @@ impl<'a> Cluster<'a> {
 
     pub(crate) fn engine(&self) -> &Engine {
         self.monitor.engine()
-    }
-
-    pub(crate) fn reach(&self) -> &Reachability {
-        self.reach.get_or_init(|| Reachability::of_monitor(&self.monitor))
     }
 
     pub(crate) fn position(&self, workload: &Workload) -> Option<usize> {
@@ -186,55 +167,6 @@ impl<'a> Cluster<'a> {
         })
     }
 
-    pub(crate) fn compile(&self, endpoint: Endpoint) -> Compiled {
-        compile(self.engine(), endpoint)
-    }
-
-    /// What the policies in force of `subject` decide about a connection with `peer`.
-    pub(crate) fn decide(
-        &self,
-        direction: Direction,
-        (subject, peer): (&Compiled, &Compiled),
-        (protocol, port): (Protocol, u16),
-    ) -> Verdict {
-        let (source, destination) = direction.subject_and_peer(subject, peer);
-        let rules = self.engine().between(direction, &source.rules, &destination.rules);
-        let (transport, named) =
-            (Transport::Port(protocol, port), destination.endpoint.named_ports());
-        let [network, mesh] =
-            Layer::ALL.map(|layer| rules.describe(rules.decide(layer, transport, named)));
-        let decision = network.and(mesh);
-        if decision.is_allowed {
-            return Verdict::Allowed(decision);
-        }
-        let selecting = || self.engine().selecting(direction, &subject.rules);
-        if selecting().all(|policy| policy.conditions().next().is_none()) {
-            return Verdict::Denied(decision);
-        }
-        // The interpreter asks about both ends, so the rules for the other end are left out.
-        let one_sided = |policy: &Arc<Policy>| match direction {
-            Direction::Egress => Policy { ingress: None, ..Policy::clone(policy) },
-            Direction::Ingress => Policy { egress: None, ..Policy::clone(policy) },
-        };
-        let policies: Vec<Policy> = selecting().map(one_sided).collect();
-        let (source, destination) = (source.endpoint.clone(), destination.endpoint.clone());
-        match Policies::new(&policies).doubt(&Connection { source, destination, protocol, port }) {
-            Some(_) => Verdict::Unknown,
-            None => Verdict::Denied(decision),
-        }
-    }
-
-    /// The ports that the policies in force of `subject` allow with `peer`.
-    pub(crate) fn allowed(
-        &self,
-        direction: Direction,
-        (subject, peer): (&Compiled, &Compiled),
-    ) -> TransportSet {
-        let (source, destination) = direction.subject_and_peer(subject, peer);
-        let rules = self.engine().between(direction, &source.rules, &destination.rules);
-        rules.allowed_transports(destination.endpoint.named_ports())
-    }
-
     /// A selector for the pods of a workload, if one is known.
     pub(crate) fn selector(&self, position: usize) -> Option<Selector> {
         let member = &self.members[position];
@@ -277,12 +209,8 @@ impl Member<'_> {
     }
 }
 
-fn compile(engine: &Engine, endpoint: Endpoint) -> Compiled {
-    Compiled { rules: engine.compile_endpoint(&endpoint, &DomainCache::default()), endpoint }
-}
-
 /// The workloads that objects, operators, recorded connections and our policies show.
-fn members<'a>(input: &'a Input<'a>, engine: &Engine) -> Vec<Member<'a>> {
+fn members<'a>(input: &'a Input<'a>, reach: &Reachability) -> Vec<Member<'a>> {
     let (context, index) = (&input.context, input.context.index);
     let mut found: BTreeMap<Workload, Member<'a>> = BTreeMap::new();
     let mut add = |id: &Workload, has_object, endpoints: &dyn Fn() -> Vec<Endpoint>| {
@@ -297,13 +225,13 @@ fn members<'a>(input: &'a Input<'a>, engine: &Engine) -> Vec<Member<'a>> {
             let labels = index.labels(id).unwrap_or_default();
             endpoints = vec![Endpoint::Pod(PodEndpoint { labels, ..index.pod_in(&id.namespace) })];
         }
-        let mut seen = HashSet::default();
+        let mut seen = BTreeSet::new();
         endpoints.retain(|endpoint| {
             endpoint.as_pod().is_some_and(|pod| {
-                seen.insert((pod.labels.clone(), pod.traits.account.clone(), pod.identity.clone()))
+                seen.insert((pod.labels.clone(), pod.traits.clone(), pod.identity.clone()))
             })
         });
-        let pods = endpoints.into_iter().map(|endpoint| compile(engine, endpoint)).collect();
+        let pods = endpoints.into_iter().map(|endpoint| reach.prepare(endpoint)).collect();
         let member =
             Member { id: id.clone(), has_object, pods, is_host_network, resources: Vec::new() };
         found.insert(id.clone(), member);

@@ -10,7 +10,7 @@ use netenf_policy::{
 };
 
 /// Whether each port or range of `narrow` is in one of the rules of `wide`.
-pub fn covers_ports(wide: &[&Rule], narrow: &Rule) -> bool {
+pub(crate) fn covers_ports(wide: &[&Rule], narrow: &Rule) -> bool {
     let is_covered = |port: &Port| {
         wide.iter().flat_map(|rule| rule.ports.iter().flatten()).any(|wide| covers_port(wide, port))
     };
@@ -34,7 +34,7 @@ fn covers_port(wide: &Port, narrow: &Port) -> bool {
 }
 
 /// Whether `wide` matches every endpoint that `narrow` matches.
-pub fn covers_peer(wide: &Peer, narrow: &Peer) -> bool {
+pub(crate) fn covers_peer(wide: &Peer, narrow: &Peer) -> bool {
     match (wide, narrow) {
         (Peer::Entity(Entity::All), _)
         | (Peer::Entity(Entity::Cluster), Peer::Pods(_) | Peer::Nodes(_)) => true,

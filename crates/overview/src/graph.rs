@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use foldhash::HashMap;
+use netenf_learn::PeerType;
 use netenf_learn::proposal::Peer;
 use netenf_policy::{Direction, PolicyObject};
 
@@ -139,13 +140,13 @@ fn other(peer: &Peer, direction: Direction) -> End {
         let name = peer.names.first().or(peer.name.as_ref()).or(peer.service.as_ref());
         name.map(ToString::to_string).or(peer.address.map(|address| address.to_string()))
     };
-    let (category, kind, name) = match (kind, direction) {
-        ("Node", _) => (NodeKind::Cluster, "cluster", "nodes".to_owned()),
-        ("ApiServer", _) => (NodeKind::Cluster, "cluster", "API server".to_owned()),
-        ("External" | "Network", Direction::Ingress) => {
+    let (category, kind, name) = match (PeerType::from(&peer.kind), direction) {
+        (PeerType::Node, _) => (NodeKind::Cluster, "cluster", "nodes".to_owned()),
+        (PeerType::ApiServer, _) => (NodeKind::Cluster, "cluster", "API server".to_owned()),
+        (PeerType::External | PeerType::Network, Direction::Ingress) => {
             (NodeKind::Outside, "outside", "outside clients".to_owned())
         }
-        ("Network", Direction::Egress) => {
+        (PeerType::Network, Direction::Egress) => {
             let name = if peer.name.as_deref() == Some("pvt") {
                 "private networks"
             } else {
@@ -153,10 +154,10 @@ fn other(peer: &Peer, direction: Direction) -> End {
             };
             (NodeKind::Outside, "outside", name.to_owned())
         }
-        ("External", Direction::Egress) => {
+        (PeerType::External, Direction::Egress) => {
             (NodeKind::Outside, "outside", named().unwrap_or_else(|| "unknown".to_owned()))
         }
-        (kind, _) => {
+        (_, _) => {
             let category =
                 if peer.namespace.is_some() { NodeKind::Workload } else { NodeKind::Cluster };
             (category, kind, named().unwrap_or_else(|| kind.to_lowercase()))

@@ -28,8 +28,8 @@ pub struct Input<'a> {
     pub operands: &'a [(Workload, PodEndpoint)],
     /// Where policies and Namespaces were read.
     pub sources: &'a BTreeMap<PolicyObject, Source>,
-    /// The policies that decide nothing, each with the reason.
-    pub idle: Vec<(PolicyObject, String)>,
+    /// The policies that decide nothing, in whole or in part, each with the reason.
+    pub idle: Vec<(netenf_objects::diagnostic::Subject, String)>,
     /// What could not be read or evaluated.
     pub unread: Vec<String>,
     /// The recorded connections.
@@ -42,12 +42,14 @@ pub struct Input<'a> {
     pub denials: &'a [Violation],
     /// The connections that the objects declare.
     pub declared: &'a [DeclaredConnection],
+    /// Those of which too little is known for a verdict.
+    pub unchecked: &'a [netenf_analysis::unchecked::UncheckedConnection],
     /// The flags that name the store in a suggested command.
     pub store_flags: Vec<String>,
     /// The files of objects, each with the flag that names it in a suggested command.
     pub object_files: Vec<(&'static str, String)>,
-    /// The flags that name a kustomization or a chart in a suggested command.
-    pub render_flags: Vec<String>,
+    /// The flags that name a kustomization, a chart or the enforcer in a suggested command.
+    pub other_flags: Vec<String>,
     /// Describes a peer of a rule.
     pub describe: fn(&Peer) -> String,
 }
@@ -56,8 +58,7 @@ impl Input<'_> {
     /// The files of objects for a suggested command, each after `flag` or else after its own.
     pub(crate) fn object_flags(&self, flag: Option<&str>) -> Vec<String> {
         let words = self.object_files.iter().flat_map(|(own, file)| [flag.unwrap_or(own), file]);
-        let rendered = self.render_flags.iter().filter(|_| flag != Some("--cluster-state"));
-        words.map(str::to_owned).chain(rendered.cloned()).collect()
+        words.map(str::to_owned).chain(self.other_flags.iter().cloned()).collect()
     }
 }
 

@@ -12,8 +12,8 @@
 
 mod cluster;
 mod command;
-pub mod containment;
-mod dns;
+mod containment;
+pub mod draft;
 mod findings;
 mod graph;
 mod input;

@@ -1,20 +1,20 @@
 //! The DNS lookups that connections need, and whether policies and Cilium's DNS rules allow them.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use foldhash::HashSet;
+use netenf_analysis::connection::dns::{Dns, DnsVerdict};
 use netenf_analysis::preflight::Host;
+use netenf_learn::ClusterLookup as _;
+use netenf_learn::PeerType;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
 use netenf_policy::dns::DomainName;
-use netenf_policy::{Direction, ExplainedDecision, Protocol};
+use netenf_policy::{Direction, Protocol};
 
-use crate::cluster::{Cluster, Compiled, Member};
-use crate::dns::{Dns, is_cluster_lookup, uses_cluster_dns};
-use crate::rule::DNS_PORTS;
+use crate::cluster::{Cluster, Member};
+use crate::rule::{self, DNS_PORTS};
 use crate::traffic::DeclaredEdge;
-
-/// The domain of Services in most clusters.
-const DOMAIN: &str = "svc.cluster.local";
 
 /// The lookups of a workload that declares a server by its name.
 pub(crate) struct Lookup {
@@ -24,21 +24,46 @@ pub(crate) struct Lookup {
     pub(crate) client: usize,
     /// From the workload to the cluster's DNS.
     pub(crate) edge: ObservedEdge,
-    pub(crate) verdict: LookupVerdict,
+    pub(crate) verdict: DnsVerdict,
 }
 
-/// What the policies in force decide about a [`Lookup`].
-pub(crate) enum LookupVerdict {
-    Allowed,
-    Denied(Direction, Box<ExplainedDecision>),
-    /// It passes only if one of these peers is the client's DNS server.
-    Unknown(Vec<netenf_policy::Peer>),
+/// The cluster's DNS, with the pods that only recorded traffic shows.
+pub(crate) fn find_dns<'c>(cluster: &'c Cluster<'_>) -> Dns<'c> {
+    let mut dns = Dns::new(cluster.index, &cluster.reach, cluster.index.dns());
+    if let Some((_, pod)) = cluster.pods(&dns.pods.clone()).next() {
+        dns.add_server(pod.endpoint.clone(), dns.port);
+    }
+    dns
+}
+
+/// The egress rule that allows DNS, as YAML for a NetworkPolicy in `policy_namespace`.
+pub(crate) fn dns_rule(dns: &Dns<'_>, policy_namespace: Option<&str>) -> String {
+    let peer = rule::pods_peer(
+        policy_namespace,
+        dns.pods.only_namespace().unwrap_or_default(),
+        &dns.pods.pods,
+    );
+    let ports = [Protocol::Udp, Protocol::Tcp].map(|protocol| (protocol, dns.port));
+    rule::yaml(Direction::Egress, &[rule::network_rule(Direction::Egress, &[peer], ports)])
+}
+
+/// Whether a connection is a lookup inside the cluster or at a cache on a node.
+pub(crate) fn is_cluster_lookup(edge: &ObservedEdge) -> bool {
+    let server = &edge.destination.peer;
+    let is_outside = PeerType::from(&server.kind) == PeerType::External
+        && !matches!(server.address, Some(IpAddr::V4(address)) if address.is_link_local());
+    DNS_PORTS.contains(&edge.port) && !is_outside
+}
+
+/// Whether the objects show that the pods of a workload ask only the cluster's DNS.
+pub(crate) fn uses_cluster_dns(cluster: &Cluster<'_>, member: &Member<'_>) -> bool {
+    member.selectable().all(|pod| cluster.index.uses_cluster_dns(pod))
 }
 
 /// A lookup for each client of a declared connection, unless its lookups were recorded.
 pub(crate) fn declared_lookups(
     cluster: &Cluster<'_>,
-    dns: &Dns,
+    dns: &Dns<'_>,
     declared: &[DeclaredEdge],
 ) -> Vec<Lookup> {
     let input = cluster.input;
@@ -69,11 +94,11 @@ pub(crate) fn declared_lookups(
         if member.is_host_network || !done.insert(client) {
             return None;
         }
-        let verdicts = member.pods.iter().map(|pod| verdict(cluster, dns, pod));
+        let verdicts = member.pods.iter().map(|pod| dns.evaluate(pod));
         let verdict = verdicts.min_by_key(|verdict| match verdict {
-            LookupVerdict::Denied(..) => 0,
-            LookupVerdict::Unknown(_) => 1,
-            LookupVerdict::Allowed => 2,
+            DnsVerdict::Denied(..) => 0,
+            DnsVerdict::Unknown(_) => 1,
+            DnsVerdict::Allowed => 2,
         })?;
         let edge = ObservedEdge {
             destination: Arc::clone(&server),
@@ -123,26 +148,16 @@ pub(crate) fn unlisted_names(
     needed.into_iter().filter(|name| !is_allowed(name)).collect()
 }
 
-fn verdict(cluster: &Cluster<'_>, dns: &Dns, pod: &Compiled) -> LookupVerdict {
-    match (dns.egress_denial(cluster, pod), dns.ingress_denial(cluster, pod)) {
-        (Some(denial), _) if denial.other_servers.is_empty() => {
-            LookupVerdict::Denied(Direction::Egress, denial.decision.into())
-        }
-        (_, Some(decision)) => LookupVerdict::Denied(Direction::Ingress, decision.into()),
-        (Some(denial), None) => LookupVerdict::Unknown(denial.other_servers),
-        (None, None) => LookupVerdict::Allowed,
-    }
-}
-
 /// The full name that the search path of a pod in `namespace` makes of a name in the cluster.
 fn qualified(cluster: &Cluster<'_>, name: &str, namespace: &str) -> String {
     let labels: Vec<&str> = name.trim_end_matches('.').split('.').collect();
+    let domain = cluster.index.cluster_domain();
     match (labels.iter().rposition(|label| *label == "svc"), &labels[..]) {
-        (Some(end), [_, _, _, ..]) => format!("{}.{DOMAIN}", labels[..end].join(".")),
+        (Some(end), [_, _, _, ..]) => format!("{}.svc.{domain}", labels[..end].join(".")),
         (_, [_, .., last]) if !cluster.in_namespace(last).is_empty() => {
-            format!("{}.{DOMAIN}", labels.join("."))
+            format!("{}.svc.{domain}", labels.join("."))
         }
-        (_, _) => format!("{}.{namespace}.{DOMAIN}", labels.join(".")),
+        (_, _) => format!("{}.{namespace}.svc.{domain}", labels.join(".")),
     }
 }
 
@@ -151,5 +166,8 @@ fn service_names(cluster: &Cluster<'_>, server: &ObservedEndpoint, namespace: &s
     let pods = cluster.member(&server.peer).into_iter().flat_map(Member::selectable);
     let of_pods = pods.flat_map(|pod| cluster.index.services_of(namespace, &pod.labels));
     let usual = server.peer.name.as_deref().filter(|_| !cluster.knows(namespace));
-    of_pods.chain(usual).map(|name| format!("{name}.{namespace}.{DOMAIN}")).collect()
+    of_pods
+        .chain(usual)
+        .map(|name| format!("{name}.{namespace}.svc.{}", cluster.index.cluster_domain()))
+        .collect()
 }

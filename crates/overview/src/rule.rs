@@ -3,16 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+pub(crate) use netenf_analysis::connection::dns::{DNS_PORTS, has_dns_port};
 use netenf_objects::NAMESPACE_NAME;
 use netenf_policy::{
     Action, Direction, Entity, Layer, Peer, Policy, PolicyObject, Protocol, Rule, RuleId, Selector,
-    Transport,
 };
 use netenf_proposals::render;
 use serde_json::{Value, json};
-
-/// The ports on which DNS pods listen.
-pub(crate) const DNS_PORTS: [u16; 2] = [53, 5353];
 
 /// A rule of an object. Those of network plugins and meshes can become several in the model.
 #[derive(Debug)]
@@ -114,17 +111,6 @@ pub(crate) fn is_for_dns(rule: &Rule) -> bool {
         Port::Protocol(_) | Port::Other(_) | Port::Unknown => false,
     };
     rule.ports.as_ref().is_some_and(|ports| !ports.is_empty() && ports.iter().all(is_dns))
-}
-
-/// Whether the ports of a rule include those of DNS.
-pub(crate) fn has_dns_port(rule: &Rule) -> bool {
-    let named = [netenf_policy::NamedPort {
-        name: "dns".into(),
-        protocol: Protocol::Udp,
-        number: DNS_PORTS[0],
-    }];
-    let transports = rule.transports(&named);
-    DNS_PORTS.iter().any(|port| transports.contains(Transport::Port(Protocol::Udp, *port)))
 }
 
 impl WrittenRule<'_> {

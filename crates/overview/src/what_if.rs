@@ -3,8 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use foldhash::{HashMap, HashSet};
+use netenf_analysis::connection::dns::DnsVerdict;
 use netenf_analysis::monitor::EdgeVerdict;
 use netenf_analysis::preflight::Host;
+use netenf_learn::PeerType;
 use netenf_learn::proposal::{ObservedEdge, Peer};
 use netenf_policy::{
     Action, DecisionReason, Direction, ExplainedDecision, PolicyObject, Protocol, RequestFilters,
@@ -12,9 +14,8 @@ use netenf_policy::{
 };
 
 use crate::cluster::Cluster;
-use crate::dns::Dns;
 use crate::input::Input;
-use crate::lookups::{Lookup, LookupVerdict, declared_lookups, unlisted_names};
+use crate::lookups::{Lookup, declared_lookups, find_dns, unlisted_names};
 use crate::rule;
 use crate::traffic::{
     DeclaredEdge, edges_with_known_client, is_known, refused_lookup, unknown_address, verdicts,
@@ -168,7 +169,7 @@ fn declared(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> BTreeMap<usize,
         let outcome = Outcome { unlisted, ..Outcome::default() };
         (*position, Declared { edge: edge.clone(), place: connection.place.clone(), outcome })
     }));
-    let lookups = declared_lookups(cluster, &Dns::find(cluster), declared);
+    let lookups = declared_lookups(cluster, &find_dns(cluster), declared);
     all.chain(lookups.into_iter().map(|lookup| to_declared(input, lookup))).collect()
 }
 
@@ -189,11 +190,11 @@ fn outcomes(
 /// Lookups are numbered after the declared connections.
 fn to_declared(input: &Input<'_>, lookup: Lookup) -> (usize, Declared) {
     let (denial, candidates) = match lookup.verdict {
-        LookupVerdict::Allowed => (None, Vec::new()),
-        LookupVerdict::Denied(direction, decision) => {
+        DnsVerdict::Allowed => (None, Vec::new()),
+        DnsVerdict::Denied(direction, decision) => {
             (Some(certain(direction, &decision)), Vec::new())
         }
-        LookupVerdict::Unknown(servers) => {
+        DnsVerdict::Unknown(servers) => {
             let reason = "egress: no rule is known to allow the cluster's DNS".to_owned();
             (Some(Denial { is_certain: false, reason }), servers)
         }
@@ -210,7 +211,7 @@ fn keys(edge: &ObservedEdge) -> impl Iterator<Item = (End<'_>, End<'_>, Protocol
     }
     let server = &edge.destination.peer;
     let names = server.names.iter().map(|name| [None, None, Some(&**name)]);
-    let own = Some(end(server)).filter(|_| server.kind.as_deref() != Some("External"));
+    let own = Some(end(server)).filter(|_| PeerType::from(&server.kind) != PeerType::External);
     names.chain(own).map(|server| (end(&edge.source.peer), server, edge.protocol, edge.port))
 }
 

@@ -82,6 +82,7 @@ impl<'e> Candidate<'e> {
             Condition::World => self.is_outside().into(),
             Condition::Networks(blocks) => self.is_in(blocks),
             Condition::Name(glob) => (self.is_outside() && self.has_name(glob)).into(),
+            Condition::Enforced => pod.is_some_and(|pod| !pod.traits.lacks_enforcer).into(),
             Condition::Mesh(mode) => pod.map_or(Truth::No, |pod| match pod.traits.mesh {
                 _ if waypoint.is_some() => Truth::No,
                 Some(own) => (own == *mode).into(),

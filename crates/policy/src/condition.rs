@@ -46,6 +46,8 @@ pub enum Condition {
     Networks(Arc<[IpNet]>),
     /// It is outside the cluster, and has a domain name that matches.
     Name(NameGlob),
+    /// It is a pod whose node enforces policies.
+    Enforced,
     /// It is a pod in this mode of the mesh.
     Mesh(MeshMode),
     /// It is a client in the mesh with this identity.

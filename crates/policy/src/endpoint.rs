@@ -89,6 +89,8 @@ pub struct PodTraits {
     pub waypoint: Option<Waypoint>,
     /// Whether policies also decide about connections from its own node.
     pub restricts_own_node: bool,
+    /// Whether the network plugin that enforces policies does not run on its node.
+    pub lacks_enforcer: bool,
 }
 
 /// A proxy that connections pass on their way to a pod.

@@ -7,7 +7,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{
     ConditionReason, ExtendedRule, Mode, PeerRef, Violation, ViolationReason, WorkloadNetworkPolicy,
 };
-use netenf_learn::{self as learn, Workload};
+use netenf_learn::{self as learn, PeerType, Workload};
 use netenf_policy::{Endpoint, Layer, Policy, Transport};
 
 use crate::Step;
@@ -116,7 +116,7 @@ impl<'a> Allowed<'a> {
             let workload = Workload::new(namespace.as_str(), kind.as_str(), name.as_str());
             return self.index.endpoints_of(&workload).unwrap_or_default();
         }
-        if let (Some("Node"), Some(name)) = (peer.kind.as_deref(), &peer.name) {
+        if let (PeerType::Node, Some(name)) = (PeerType::from(&peer.kind), &peer.name) {
             return self.index.endpoint_of_node(name).into_iter().collect();
         }
         let addresses = peer.address.iter().chain(&peer.addresses);

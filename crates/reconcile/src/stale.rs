@@ -5,6 +5,7 @@ use std::net::IpAddr;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use netenf_api::{ConditionReason, ConditionType, WorkloadNetworkPolicy};
+use netenf_learn::PeerType;
 use netenf_proposals::lifecycle::{ApiServerChange, Resource, follow_api_server};
 
 use crate::condition::{ConditionStatus, ConditionUpdate};
@@ -16,7 +17,7 @@ const MAX_LISTED: usize = 5;
 /// The next write that moves the policy's rules for the API server to its current `addresses`.
 pub fn reconcile_api_server(policy: &WorkloadNetworkPolicy, addresses: &[IpAddr]) -> Vec<Step> {
     let mut evidence = policy.status.iter().flat_map(|status| &status.rules);
-    let has_rule = evidence.any(|rule| rule.peer.kind.as_deref() == Some("ApiServer"));
+    let has_rule = evidence.any(|rule| PeerType::from(&rule.peer.kind) == PeerType::ApiServer);
     if !has_rule || policy.metadata.deletion_timestamp.is_some() {
         return Vec::new();
     }

@@ -5,6 +5,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_analysis::recorded_traffic;
 use netenf_api::{Direction, PeerRef, Provenance};
 use netenf_learn::PeerKind;
+use netenf_learn::PeerType;
 use netenf_policy::ExtendedSupport;
 use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::lifecycle::{
@@ -199,7 +200,8 @@ fn scope<S: StoreView>(
         (_, AllowScope::Range) => AllowScope::Range,
         (AllowBy::Name, _) | (AllowBy::Narrowest, AllowScope::Name) => AllowScope::Name,
         (AllowBy::Narrowest | AllowBy::Peer, AllowScope::Entity { .. }) => {
-            let remote = peer(object, id).filter(|peer| peer.kind.as_deref() == Some("Remote"));
+            let remote =
+                peer(object, id).filter(|peer| PeerType::from(&peer.kind) == PeerType::Remote);
             AllowScope::Entity {
                 selector: remote.map_or(Ok(None), |peer| peer_selector(store, peer))?,
             }
@@ -245,9 +247,11 @@ fn is_unmatched_violation<S: StoreView>(
     object: &Resource,
     id: &str,
 ) -> Result<bool, S::Error> {
-    let kind = peer(object, id).and_then(|peer| peer.kind.as_deref());
+    let kind = peer(object, id).map(|peer| PeerType::from(&peer.kind));
     let is_item = object.uncovered().iter().any(|item| is_id_match(&item.id, id));
-    Ok(!is_item && matches!(kind, Some("Node" | "ApiServer")) && store.needs_entities()?)
+    Ok(!is_item
+        && matches!(kind, Some(PeerType::Node | PeerType::ApiServer))
+        && store.needs_entities()?)
 }
 
 /// The pods and ports to which the node ports of a Service were seen to forward.

@@ -86,3 +86,43 @@ fn modules_are_named_after_what_they_contain() {
     }
     assert!(wrong.is_empty(), "name modules for what they hold: {wrong:?}");
 }
+
+/// Commands choose calls and show outcomes. What the engine is asked is decided in one place.
+#[test]
+fn only_the_evaluator_asks_the_engine() {
+    const QUESTIONS: [&str; 6] = [
+        ".between(direction",
+        " Policies::new(",
+        "(Policies::new(",
+        "Engine::of_policies(",
+        "reach.check(",
+        ".transport_decisions(",
+    ];
+    let folders = [
+        "agent",
+        "cli",
+        "crates/analysis",
+        "crates/derive",
+        "crates/overview",
+        "crates/reconcile",
+        "crates/workflow",
+    ];
+    let mut paths = folders.map(|folder| crate::root().join(folder).join("src")).to_vec();
+    let mut modules = std::collections::BTreeSet::new();
+    while let Some(path) = paths.pop() {
+        if path.file_stem().is_some_and(|name| name == "tests") {
+            continue;
+        }
+        paths.extend(path.read_dir().into_iter().flatten().map(|entry| entry.unwrap().path()));
+        if std::fs::read_to_string(&path)
+            .is_ok_and(|text| QUESTIONS.iter().any(|question| text.contains(question)))
+        {
+            let module: std::path::PathBuf =
+                path.strip_prefix(crate::root()).unwrap().iter().take(4).collect();
+            modules.insert(module.with_extension(""));
+        }
+    }
+    let evaluator = ["connection", "monitor", "reachability"]
+        .map(|name| std::path::Path::new("crates/analysis/src").join(name));
+    assert_eq!(modules, evaluator.into());
+}

@@ -1,16 +1,12 @@
 //! `derive --against`: compares existing policies with the declared connections.
 
-use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::path::Path;
 
 use clap::ValueEnum;
-use netenf_analysis::expected_pods::ExpectedPods;
 use netenf_analysis::reachability::AllowedTransports;
-use netenf_derive::audit::{Audit, Undeclared, Verdicts, audit};
+use netenf_derive::audit::{Audit, Undeclared, audit};
 use netenf_derive::{Derivation, Plugin};
 use netenf_objects::Diagnostic;
-use netenf_policy::{Direction, Endpoint, TransportSet};
 use serde_json::{Value, json};
 
 use super::explain;
@@ -34,36 +30,6 @@ pub(super) enum FailOn {
     Blocked,
 }
 
-/// The verdicts of all policies, which note why some are unknown.
-struct NotingVerdicts<'a> {
-    pods: ExpectedPods<'a>,
-    /// Each with whether more objects could decide it.
-    doubts: &'a RefCell<BTreeMap<String, bool>>,
-}
-
-impl Verdicts for NotingVerdicts<'_> {
-    fn allowed(&self, direction: Direction, ends: [&Endpoint; 2]) -> TransportSet {
-        self.pods.allowed(direction, ends)
-    }
-
-    fn allowed_by_service(
-        &self,
-        direction: Direction,
-        ends: [&Endpoint; 2],
-        wanted: (&TransportSet, &[String]),
-    ) -> Option<TransportSet> {
-        let allowed = self.pods.allowed_by_service(direction, ends, wanted);
-        let needs_objects = !matches!(ends[1], Endpoint::DomainName(_));
-        allowed
-            .map_err(|doubt| self.doubts.borrow_mut().insert(doubt.to_string(), needs_objects))
-            .ok()
-    }
-
-    fn for_server(&self, server: &Endpoint) -> Self {
-        Self { pods: self.pods.for_server(server), doubts: self.doubts }
-    }
-}
-
 /// Compares with the policies of `cluster`, or else with those in `place`.
 pub(super) fn run(
     global: &GlobalArgs,
@@ -73,20 +39,20 @@ pub(super) fn run(
     (fail_on, is_json): (FailOn, bool),
 ) -> Result<Exit, CommandError> {
     let referenced = inputs.referenced_objects();
+    let mut input = PolicyInput::default();
+    input.state.enforcer = derivation.options.enforcer.filter(|plugin| *plugin != ANY_ENFORCER);
     let policies = match cluster {
-        Some(cluster) => PolicyInput::default().read_beside(cluster, referenced)?,
+        Some(cluster) => input.read_beside(cluster, referenced)?,
         None => {
             require_rendered(place, Some("--against"))?;
-            let input = PolicyInput { filename: vec![place.to_owned()], ..PolicyInput::default() };
+            input.filename.push(place.to_owned());
             input.read_beside(&GlobalArgs { dir: None, ..global.clone() }, referenced)?
         }
     };
-    let doubts = RefCell::default();
-    let audit =
-        audit(derivation, &NotingVerdicts { pods: policies.for_expected_pods(), doubts: &doubts });
-    let unknown = |message| Diagnostic { location: "a verdict is unknown".to_owned(), message };
-    let needs_objects = doubts.borrow().values().any(|needs_objects| *needs_objects);
-    let doubts: Vec<Diagnostic> = doubts.into_inner().into_keys().map(unknown).collect();
+    let audit = audit(derivation, &policies.for_expected_pods());
+    let needs_objects = audit.doubts.values().any(|needs_objects| *needs_objects);
+    let doubts: Vec<_> =
+        audit.doubts.keys().map(|doubt| Diagnostic::new("a verdict is unknown", doubt)).collect();
     report_diagnostics(doubts.iter());
     print(&if is_json { output::json(&as_json(&audit))? } else { text(&audit) })?;
     report(&format!(

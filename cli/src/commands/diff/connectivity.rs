@@ -1,7 +1,6 @@
 //! `diff --connectivity`: compares which workloads may connect by two sets of policies.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
 
 use netenf_analysis::query::QueryContext;
 use netenf_analysis::reachability;
@@ -17,17 +16,20 @@ use crate::args::GlobalArgs;
 use crate::commands::explain::{endpoint_json, endpoint_text};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, print, report};
+use crate::wiring::StateArgs;
 use crate::wiring::policies::{LoadedPolicies, PolicyInput};
 
 /// The flags for `--connectivity` and `--against-traffic`.
 #[derive(Debug, Clone, Default, clap::Args)]
 #[group(skip)]
 #[command(group = clap::ArgGroup::new("with_objects").multiple(true).args(["against_traffic", "connectivity", "draft", "delete"]))]
+#[command(group = StateArgs::requiring("with_objects"))]
+#[command(group = clap::ArgGroup::new("recorded").arg("files").requires("Draft"))]
 pub(super) struct EvaluationArgs {
-    /// File or folder with the cluster's objects, whose policies also apply; - is standard input
-    /// (repeatable)
-    #[arg(long, value_name = "PLACE", requires = "with_objects")]
-    pub(super) cluster_state: Vec<PathBuf>,
+    #[command(flatten)]
+    pub(super) flows: crate::wiring::FlowInput,
+    #[command(flatten)]
+    pub(super) state: StateArgs,
     /// Evaluate monitoring policies and proposals of both folders as if they protected; needs
     /// --connectivity and -f
     #[arg(long, requires = "connectivity", requires = "filename")]
@@ -39,10 +41,10 @@ pub(super) struct EvaluationArgs {
 impl Args {
     /// Prints the connections that only one side allows, or on other ports.
     pub(super) fn compare_connectivity(&self, global: &GlobalArgs) -> Result<Exit, CommandError> {
-        let has_files = self.filename.is_some() || !self.evaluation.cluster_state.is_empty();
+        let has_files = self.filename.is_some() || self.evaluation.state.has_files();
         let global = &if has_files { global.clone() } else { global.with_store()? };
-        let EvaluationArgs { cluster_state, assume_protect } = self.evaluation.clone();
-        let input = PolicyInput { cluster_state, assume_protect, ..PolicyInput::default() };
+        let EvaluationArgs { state, assume_protect, .. } = self.evaluation.clone();
+        let input = PolicyInput { state, assume_protect, ..PolicyInput::default() };
         let (before, after) = input.read_both(global, self.filename.as_deref())?;
         let (reach_before, reach_after) = (before.reachability(), after.reachability());
         let (mut old, mut new) = (

@@ -46,7 +46,7 @@ impl Args {
         session: &Session,
     ) -> Result<Exit, CommandError> {
         let found = self.selection.find(session, global)?;
-        let traffic = session.recorded_traffic(&self.evaluation.cluster_state, global)?;
+        let traffic = session.recorded_traffic(&self.evaluation.state, global)?;
         if traffic.edges.is_empty() && global.cluster.is_some() {
             report("the agent has recorded no connections; kubectl netenf status shows why");
         } else if traffic.edges.is_empty() {

@@ -7,7 +7,7 @@ use std::time::Instant;
 use netenf_analysis::endpoint::parse_workload;
 use netenf_api::Direction;
 use netenf_client::WatchEvent;
-use netenf_learn::{Limits, Workload};
+use netenf_learn::{Limits, PeerType, Workload};
 use netenf_store::{Resource, ResourceKey};
 
 use super::hints::report_missing_names;
@@ -193,8 +193,9 @@ impl Learned<'_> {
             .flat_map(Resource::uncovered)
             .filter(|item| !item.accepted)
             .map(|item| &item.peer);
-        let unnamed = servers
-            .filter(|peer| peer.kind.as_deref() == Some("External") && peer.names.is_empty());
+        let unnamed = servers.filter(|peer| {
+            PeerType::from(&peer.kind) == PeerType::External && peer.names.is_empty()
+        });
         let unnamed: BTreeSet<_> = unnamed.filter_map(|peer| peer.address.as_ref()).collect();
         report_missing_names(unnamed.len(), agent.extended_support());
         report(&escaped(&format!("hint: {}", self.next_step(count))));

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use netenf_learn::classify::SkipReason;
 use netenf_learn::proposal::{LearningResult, Peer, Unassigned};
-use netenf_learn::{Learner, Subjects, Workload};
+use netenf_learn::{Learner, PeerType, Subjects, Workload};
 use netenf_objects::Index;
 use netenf_policy::ExtendedSupport;
 
@@ -31,8 +31,9 @@ impl Args {
             .iter()
             .filter(|edge| edge.source.labels.is_some())
             .map(|edge| &edge.destination.peer);
-        let unnamed = servers
-            .filter(|peer| peer.kind.as_deref() == Some("External") && peer.names.is_empty());
+        let unnamed = servers.filter(|peer| {
+            PeerType::from(&peer.kind) == PeerType::External && peer.names.is_empty()
+        });
         report_missing_names(
             unnamed.filter_map(|peer| peer.address).collect::<BTreeSet<_>>().len(),
             learner.extended_support(),

@@ -55,7 +55,9 @@ pub(super) fn tone(message: &UserMessage) -> Tone {
 fn run_command(global: &GlobalArgs, command: &Command, dry_run: Option<DryRun>) -> Outcome {
     execute(&store::in_namespace(global, command.namespace()), dry_run, |session, global| {
         require_same(&command.objects, |key| Some(&session.find(key)?.object))?;
-        let plan = command.plan(session, || session.preflight_traffic(&[], global))?;
+        let plan = command.plan(session, || {
+            session.preflight_traffic(&crate::wiring::StateArgs::default(), global)
+        })?;
         // The rules differ from those of the dry run if, for example, a peer has other labels by now.
         if !plan.has_errors() || !plan.operations.is_empty() {
             require_same(&command.results, |key| {

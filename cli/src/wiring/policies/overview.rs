@@ -12,28 +12,28 @@ use netenf_analysis::query::{ApplicablePolicies, PolicyScope};
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::suggestion::similar_names;
 use netenf_api::{Mode, Violation};
-use netenf_learn::{ClusterLookup as _, Workload};
+use netenf_derive::declared::{Declarations, Declared};
+use netenf_learn::ClusterLookup as _;
+use netenf_objects::diagnostic::Effect;
 use netenf_objects::object::Kind;
 use netenf_objects::{Diagnostic, Object};
 use netenf_overview::{Completeness, Input, Overview, Source};
-use netenf_policy::{Endpoint, Peer, Policy, PolicyObject, Rule};
+use netenf_policy::{Peer, Policy, PolicyObject, Rule};
 use netenf_store::Severity;
 
 use super::{LoadedPolicies, PolicyInput, Sources, equal_priorities};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, report};
+use crate::wiring::FlowInput;
 use crate::wiring::cluster_state::ClusterObjects;
-use crate::wiring::declared::{Declarations, Declared, UncheckedConnection};
 use crate::wiring::object_source;
+use crate::wiring::recording::Recording;
 use crate::wiring::session::Session;
 
 mod draft;
 
-pub(crate) use draft::{Draft, Drafted};
-
-/// How diagnostics say that a policy is not enforced.
-const DECIDES_NOTHING: &str = "decides nothing";
+pub(crate) use draft::Draft;
 
 /// Which objects are searched for the connections that they declare.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -66,6 +66,7 @@ pub(crate) struct Inventory {
 impl Inventory {
     pub(crate) fn read(
         input: &PolicyInput,
+        flows: &FlowInput,
         global: &GlobalArgs,
         declaring: Declaring,
     ) -> Result<Self, CommandError> {
@@ -87,27 +88,18 @@ impl Inventory {
         if declaring != Declaring::Files || cluster.is_none() {
             objects.declarations = Some(Declarations::new(namespace));
         }
-        if let Some(cluster) = cluster {
-            objects.fetch(cluster, namespace)?;
-            if objects.declarations.is_some() {
-                let declare = |list: &str| objects.declare(list.as_bytes());
-                let forbidden = cluster.list_in(
-                    global.selected_namespace().filter(|_| declaring == Declaring::All),
-                    &[("configmaps", &["v1"])],
-                    declare,
-                )?;
-                notes.extend(forbidden.iter().map(|kind| {
-                    format!(
-                        "left out: the connections that {kind} declare, since you may not list them"
-                    )
-                }));
-            }
+        objects.load(cluster, (&input.state, &input.filename), namespace)?;
+        if let Some(cluster) = cluster.filter(|_| objects.declarations.is_some()) {
+            let namespace = global.selected_namespace().filter(|_| declaring == Declaring::All);
+            let forbidden = cluster
+                .list_in(namespace, &[("configmaps", &["v1"])], |list| objects.declare(list))?;
+            notes.extend(forbidden.iter().map(|kind| {
+                format!(
+                    "left out: the connections that {kind} declare, since you may not list them"
+                )
+            }));
         }
-        objects.read(&input.cluster_state, "--cluster-state", namespace)?;
-        let of_state = objects.origins.as_ref().map_or(0, Vec::len);
-        objects.read(&input.filename, "--filename", namespace)?;
-        objects.render(&input.rendered, namespace)?;
-        notes.extend(repeated(objects.origins.iter().flatten().skip(of_state)));
+        notes.extend(repeated(&objects.policies[objects.policies_of_state..]));
         let mut diagnostics = mem::take(&mut objects.diagnostics);
         diagnostics.extend(objects.policy_diagnostics());
         let ClusterObjects { index, policies, is_incomplete, declarations, origins, .. } = objects;
@@ -117,13 +109,23 @@ impl Inventory {
         let declared =
             declarations.map(|declarations| declarations.into_declared(&index)).unwrap_or_default();
         let (mut traffic, denials) = match &session {
-            Some(session) if cluster.is_some() => (session.traffic_with(index)?, Vec::new()),
-            Some(session) => {
-                let state = session.state()?;
+            Some(session) if cluster.is_some() && flows.files.is_empty() => {
+                (session.traffic_with(index)?, Vec::new())
+            }
+            None if flows.files.is_empty() => {
+                (RecordedTraffic::of_cluster(&[], index, None), Vec::new())
+            }
+            Some(_) | None => {
+                let mut state =
+                    session.as_ref().map(Session::state).transpose()?.unwrap_or_default();
+                let index = Recording::add_to(flows, &mut state, index, &mut unread)?;
+                notes.extend(cluster.map(|_| {
+                    "left out: the traffic that the agent saw, which --input-file replaces"
+                        .to_owned()
+                }));
                 unread.extend(state.warning());
                 (state.traffic(index), state.denied_by_others)
             }
-            None => (RecordedTraffic::of_cluster(&[], index, None), Vec::new()),
         };
         let index = Rc::new(mem::take(&mut traffic.index));
         let stored = session.iter().flat_map(|session| &session.listing().objects);
@@ -177,16 +179,22 @@ impl Inventory {
     }
 
     /// Calls `analysis` with a result of [`Self::policies`], the objects and the traffic.
-    pub(crate) fn evaluate<T>(&self, loaded: &LoadedPolicies, analysis: fn(&Input<'_>) -> T) -> T {
-        let (idle, others): (Vec<_>, Vec<_>) = loaded
-            .diagnostics
-            .iter()
-            .map(|diagnostic| (self.idle_policy(diagnostic), diagnostic))
-            .partition(|(idle, _)| idle.is_some());
-        let others = others.into_iter().map(|(_, diagnostic)| diagnostic.clone());
-        let others = others.chain(equal_priorities(&loaded.index));
-        let unread =
-            others.map(|Diagnostic { location, message }| format!("{location}: {message}"));
+    pub(crate) fn evaluate<T>(
+        &self,
+        loaded: &LoadedPolicies,
+        analysis: impl FnOnce(&Input<'_>) -> T,
+    ) -> T {
+        let (mut idle, mut unread) = (Vec::new(), self.unread.clone());
+        for Diagnostic { location, message, subject } in
+            loaded.diagnostics.iter().cloned().chain(equal_priorities(&loaded.index))
+        {
+            match subject.filter(|subject| {
+                subject.effect != Effect::Other && self.files.contains_key(&subject.object)
+            }) {
+                Some(subject) => idle.push((*subject, message)),
+                None => unread.push(format!("{location}: {message}")),
+            }
+        }
         let mut policies = loaded.policies.clone();
         if !self.input.assume_protect {
             policies.extend(monitoring(loaded));
@@ -197,8 +205,9 @@ impl Inventory {
             completeness: self.completeness(),
             operands: &self.declared.operands,
             sources: &self.files,
-            idle: idle.into_iter().filter_map(|(idle, _)| idle).collect(),
-            unread: self.unread.iter().cloned().chain(unread).collect(),
+            idle,
+            unread,
+            unchecked: &self.declared.unchecked,
             edges: &self.traffic.edges,
             coverage: &self.traffic.coverage,
             has_all_edges: self.traffic.is_complete,
@@ -209,7 +218,7 @@ impl Inventory {
                 None => self.global.store_flags(),
             },
             object_files: [
-                ("--cluster-state", &self.input.cluster_state),
+                ("--cluster-state", &self.input.state.cluster_state),
                 ("-f", &self.input.filename),
             ]
             .into_iter()
@@ -217,7 +226,7 @@ impl Inventory {
                 paths.iter().map(move |path| (flag, path.display().to_string()))
             })
             .collect(),
-            render_flags: self.input.rendered.flags(),
+            other_flags: self.input.state.other_flags(),
             describe: |peer: &Peer| {
                 output::peers(&Rule::accept(Some(vec![peer.clone()]), None)).concat()
             },
@@ -264,34 +273,10 @@ impl Inventory {
     }
 
     /// The declared connections that have no verdict.
-    pub(crate) fn unchecked_connections(&self) -> &[UncheckedConnection] {
+    pub(crate) fn unchecked_connections(
+        &self,
+    ) -> &[netenf_analysis::unchecked::UncheckedConnection] {
         &self.declared.unchecked
-    }
-
-    /// The workloads that operators will create, each with a pod.
-    pub(crate) fn operands(&self) -> Vec<(Workload, Vec<Endpoint>)> {
-        let operands = self.declared.operands.iter().cloned();
-        operands.map(|(workload, pod)| (workload, vec![Endpoint::Pod(pod)])).collect()
-    }
-
-    /// The policy of a diagnostic which says that it is not enforced, and the reason.
-    fn idle_policy(&self, diagnostic: &Diagnostic) -> Option<(PolicyObject, String)> {
-        if ![DECIDES_NOTHING, "the names match nothing", "because policyTypes does not contain"]
-            .iter()
-            .any(|effect| diagnostic.message.contains(effect))
-        {
-            return None;
-        }
-        let mut parts = diagnostic.location.split(": ");
-        let object = parts.find_map(|part| {
-            let (kind, name) = part.split_once(' ')?;
-            let object = match name.split_once('/') {
-                Some((namespace, name)) => PolicyObject::namespaced(kind, namespace, name),
-                None => PolicyObject::cluster_wide(kind, name),
-            };
-            self.files.contains_key(&object).then_some(object)
-        })?;
-        Some((object, format!("{} {}", parts.next().unwrap_or("it"), diagnostic.message)))
     }
 
     fn completeness(&self) -> Completeness {
@@ -312,11 +297,6 @@ impl Inventory {
 }
 
 impl LoadedPolicies {
-    /// The policies in force.
-    pub(crate) fn in_force(&self) -> &[Arc<Policy>] {
-        &self.policies
-    }
-
     /// The problems of objects and policies.
     pub(crate) fn diagnostics(&self) -> &[Diagnostic] {
         &self.diagnostics
@@ -324,10 +304,13 @@ impl LoadedPolicies {
 }
 
 /// A note for each policy that is given more than once.
-fn repeated<'a>(origins: impl Iterator<Item = &'a (PolicyObject, Source)>) -> BTreeSet<String> {
+fn repeated(policies: &[Object]) -> BTreeSet<String> {
     let mut seen = BTreeSet::new();
-    let policies = origins.map(|(object, _)| object).filter(|object| &*object.kind != "Namespace");
-    let repeated = policies.filter(|object| !seen.insert(*object));
+    let repeated = policies
+        .iter()
+        .filter_map(object_source::origin)
+        .map(|(object, _)| object)
+        .filter(|object| !seen.insert(object.clone()));
     repeated
         .map(|object| format!("{object} is given more than once; only the last counts"))
         .collect()

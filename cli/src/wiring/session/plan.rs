@@ -17,7 +17,7 @@ use crate::args::{DryRunArgs, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, print};
-use crate::wiring::cluster_state::fetch_cluster_state;
+use crate::wiring::{StateArgs, read_index};
 
 impl Session {
     /// Shows and writes a plan on the command line.
@@ -81,7 +81,12 @@ impl Session {
             Some(store) => {
                 let listed =
                     self.listing.objects.first().map(|stored| stored.object.key().namespace);
-                fetch_cluster_state(store.connection(), listed.as_deref(), &self.reporter)?
+                read_index(
+                    &StateArgs::default(),
+                    Some(store.connection()),
+                    listed.as_deref(),
+                    &self.reporter,
+                )?
             }
             None => self.state()?.with_enforcement(Index::default()),
         })

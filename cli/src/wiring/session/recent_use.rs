@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{Direction, PeerRef, Protocol};
 use netenf_client::{ClientError, FlowEvent, FlowStream};
+use netenf_learn::PeerType;
 use netenf_proposals::lifecycle::peer::address_blocks;
 use netenf_proposals::waiting_counts::WaitingCounts;
 use netenf_proto::netenf::v1;
@@ -163,14 +164,14 @@ fn is_peer(listed: &PeerRef, seen: &v1::Peer) -> bool {
             address_blocks(listed).iter().any(|block| block.contains(&address))
         })
     };
-    match (listed.kind.as_deref(), &seen.workload) {
-        (Some("ApiServer"), _) => seen.kind() == v1::PeerKind::KubeApiserver,
-        (Some("NodePort"), _) => listed.service.as_ref() == Some(&seen.service),
-        (Some("ServiceAccount"), _) => {
+    match (PeerType::from(&listed.kind), &seen.workload) {
+        (PeerType::ApiServer, _) => seen.kind() == v1::PeerKind::KubeApiserver,
+        (PeerType::NodePort, _) => listed.service.as_ref() == Some(&seen.service),
+        (PeerType::ServiceAccount, _) => {
             listed.identity.as_deref() == seen.identity.strip_prefix("spiffe://")
         }
-        (Some("Dns"), Some(workload)) => listed.namespace.as_ref() == Some(&workload.namespace),
-        (Some(kind), Some(workload)) if kind == workload.kind => {
+        (PeerType::Dns, Some(workload)) => listed.namespace.as_ref() == Some(&workload.namespace),
+        (_, Some(workload)) if listed.kind.as_ref() == Some(&workload.kind) => {
             (listed.namespace.as_ref(), listed.name.as_ref())
                 == (Some(&workload.namespace), Some(&workload.name))
         }

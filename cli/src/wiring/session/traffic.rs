@@ -1,13 +1,13 @@
 //! The recorded traffic of a store, and the objects that it is evaluated with.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
 use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::violation_list;
 use netenf_api::Violation;
 use netenf_client::ClusterStore;
+use netenf_derive::declared::Declarations;
 use netenf_learn::proposal::{LearningResult, ObservedEdge};
 use netenf_objects::Index;
 use netenf_store::ResourceKey;
@@ -16,8 +16,9 @@ use netenf_workflow::{Level, UserMessage};
 use super::{Session, parse_state};
 use crate::args::GlobalArgs;
 use crate::error::CommandError;
+use crate::wiring::StateArgs;
 use crate::wiring::agent_status::warn_unseen_denials;
-use crate::wiring::cluster_state::{fetch_cluster_state, read_cluster_state, read_with_declared};
+use crate::wiring::cluster_state::{ClusterObjects, read_index};
 use crate::wiring::learned_state::LearnedState;
 
 impl Session {
@@ -29,7 +30,12 @@ impl Session {
     pub(super) fn read_edges(&self) -> Result<Vec<ObservedEdge>, CommandError> {
         let Some(store) = self.cluster() else { return Ok(self.state()?.edges()) };
         let listed = self.listing.objects.first().map(|stored| stored.object.key().namespace);
-        let index = fetch_cluster_state(store.connection(), listed.as_deref(), &self.reporter)?;
+        let index = read_index(
+            &StateArgs::default(),
+            Some(store.connection()),
+            listed.as_deref(),
+            &self.reporter,
+        )?;
         Ok(RecordedTraffic::of_cluster(&self.listing.objects, index, None).edges)
     }
 
@@ -48,24 +54,24 @@ impl Session {
     /// The objects of `--cluster-state`, or without it those of the cluster.
     pub(crate) fn index(
         &self,
-        cluster_state: &[PathBuf],
+        state: &StateArgs,
         global: &GlobalArgs,
     ) -> Result<Index, CommandError> {
-        match self.cluster().filter(|_| cluster_state.is_empty()) {
-            Some(store) => {
-                fetch_cluster_state(store.connection(), global.selected_namespace(), &self.reporter)
-            }
-            None => read_cluster_state(cluster_state, global.selected_namespace()),
-        }
+        read_index(
+            state,
+            self.cluster().map(ClusterStore::connection),
+            global.selected_namespace(),
+            &self.reporter,
+        )
     }
 
     /// The recorded traffic, and the objects that it is evaluated with.
     pub(crate) fn recorded_traffic(
         &self,
-        cluster_state: &[PathBuf],
+        state: &StateArgs,
         global: &GlobalArgs,
     ) -> Result<RecordedTraffic, CommandError> {
-        self.traffic_with(self.index(cluster_state, global)?)
+        self.traffic_with(self.index(state, global)?)
     }
 
     pub(crate) fn traffic_with(&self, index: Index) -> Result<RecordedTraffic, CommandError> {
@@ -82,16 +88,21 @@ impl Session {
     /// denials.
     pub(crate) fn preflight_traffic(
         &self,
-        cluster_state: &[PathBuf],
+        state: &StateArgs,
         global: &GlobalArgs,
     ) -> Result<RecordedTraffic, CommandError> {
         let cluster = self.cluster().map(ClusterStore::connection);
-        let (index, declared) = read_with_declared(
-            cluster_state,
-            cluster,
-            global.selected_namespace(),
-            &self.reporter,
-        )?;
+        let (live, namespace) =
+            (cluster.filter(|_| !state.has_files()), global.selected_namespace());
+        let mut objects = ClusterObjects::default();
+        objects.declarations = Some(Declarations::new(namespace));
+        objects.load(live, (state, &[]), namespace)?;
+        if let Some(cluster) = live {
+            cluster.list_config_maps(namespace, |list| objects.declare(list))?;
+        }
+        let declared =
+            objects.declarations.take().map(Declarations::into_connections).unwrap_or_default();
+        let index = objects.into_index(&self.reporter);
         let mut traffic = RecordedTraffic { declared, ..self.traffic_with(index)? };
         if let Some(cluster) = cluster {
             match cluster.flow_source(None) {

@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_learn::mesh::Tunnel;
 use netenf_objects::{Index, Plugin};
-use netenf_policy::{DEFAULT_TRUST_DOMAIN, Endpoint, Labels, PodEndpoint, Protocol, Waypoint};
+use netenf_policy::{DEFAULT_TRUST_DOMAIN, Endpoint, PodEndpoint, Protocol, Waypoint};
 
 use super::unknown_address::Name;
 use super::{Call, Hop, Route, Via};
 use crate::hop::{Detour, LINKERD_OPAQUE_PORTS, Ports, Proxy};
-use crate::reachability::waypoint::{at, behind};
+use crate::reachability::waypoint::{at, behind, pods_of};
 
 const LINKERD_DOUBT: &str = "recent versions of Linkerd send all ports to 4143, and older ones only opaque ports; allow both";
 const HAIRPIN_DOUBT: &str =
@@ -55,6 +55,14 @@ impl<'a> Router<'a> {
         let (protocol, port) = self.call.transport;
         let plain = Ports::from(self.call.transport);
         let mut hop = Hop::new(clients.clone(), servers.clone(), plain.clone());
+        let is_from_node = clients.iter().any(|client| matches!(client, Endpoint::Node { .. }));
+        if is_from_node
+            && *self.call.via != Via::Recording
+            && servers.iter().all(|server| server.as_pod().is_some())
+        {
+            hop.clients =
+                clients.iter().flat_map(|client| self.index.as_client_of_pods(client)).collect();
+        }
         hop.name = Name::among(self.index, hop.ends());
         let is_proxied = protocol == Protocol::Tcp && *client != Proxy::None;
         let tunnel = client.tunnel_to(*server).filter(|tunnel| is_proxied && tunnel.carries(port));
@@ -129,32 +137,13 @@ impl<'a> Router<'a> {
             hops.push(Hop::new(clients, servers, network));
             return hops;
         }
-        let pods = self.pods_of(waypoint);
+        let pods = pods_of(self.index, waypoint);
         let on =
             |port| network.on_network(Some(port), Some(Detour::Waypoint(waypoint.gateway.clone())));
         let port = Proxy::Waypoint.tunnel_to(server).map_or(self.call.transport.1, Tunnel::port);
         hops.push(Hop::new(clients, pods.clone(), on(Tunnel::Ambient.port())));
         hops.push(Hop::new(pods, servers, on(port)));
         hops
-    }
-
-    /// The pods of a waypoint. Manifests have only its Gateway, so one with Istio's labels stands for
-    /// them.
-    fn pods_of(&self, waypoint: &Waypoint) -> Vec<Endpoint> {
-        let (namespace, name) = waypoint.gateway.split_once('/').unwrap_or_default();
-        let (namespace, gateway) =
-            (namespace.into(), ("gateway.networking.k8s.io/gateway-name", name));
-        let running = self.index.endpoints_with_labels(&namespace, Labels::from_iter([gateway]));
-        if !running.is_empty() {
-            return running;
-        }
-        let labels = Labels::from_iter([
-            gateway,
-            ("gateway.istio.io/managed", "istio.io-mesh-controller"),
-            ("istio.io/dataplane-mode", "none"),
-        ]);
-        let pod = PodEndpoint { labels, ..self.index.pod_in(&namespace) };
-        vec![Endpoint::Pod(self.index.with_traits(pod, Some(name.into())))]
     }
 }
 

@@ -7,7 +7,9 @@ use std::net::IpAddr;
 
 use netenf_learn::classify::SkipReason;
 use netenf_learn::proposal::{Peer, Reason};
-use netenf_learn::{ClusterLookup as _, Config, Direction, ExternalPeers, PeerKind, Workload};
+use netenf_learn::{
+    ClusterLookup as _, Config, Direction, ExternalPeers, PeerKind, PeerType, Workload,
+};
 
 use super::{EvaluatedFlow, FlowOutcome};
 use netenf_objects::index::Index;
@@ -36,7 +38,10 @@ fn side(index: &Index, config: &Config, flow: &EvaluatedFlow, direction: Directi
     let (Some(namespace), Some(kind)) = (&subject.namespace, subject.kind.as_deref()) else {
         return FlowOutcome::Skipped(SkipReason::NotSubject);
     };
-    if ["Node", "Remote", "NetworkSet"].contains(&kind) {
+    if matches!(
+        PeerType::from(&subject.kind),
+        PeerType::Node | PeerType::Remote | PeerType::NetworkSet
+    ) {
         return FlowOutcome::Skipped(SkipReason::NotSubject);
     }
     let name = subject.name.clone().unwrap_or_default();
@@ -73,11 +78,11 @@ fn reason(
     (direction, port): (Direction, Option<u16>),
 ) -> Option<Reason> {
     let asks_dns = direction == Direction::Egress && port == Some(DNS_PORT);
-    match peer.kind.as_deref().unwrap_or_default() {
-        "Node" if peer.service.is_some() => Some(Reason::HostNetwork),
-        "Node" => Some(Reason::Node),
-        "NodePort" => Some(Reason::NodePort),
-        "ApiServer" => match index.api_server() {
+    match PeerType::from(&peer.kind) {
+        PeerType::Node if peer.service.is_some() => Some(Reason::HostNetwork),
+        PeerType::Node => Some(Reason::Node),
+        PeerType::NodePort => Some(Reason::NodePort),
+        PeerType::ApiServer => match index.api_server() {
             Some(target) if direction == Direction::Egress && !target.addresses.is_empty() => {
                 let is_matched = index.address_matching().is_none_or(|matching| {
                     matching.includes_api_server(&target.addresses, &index.node_addresses(None))
@@ -90,15 +95,15 @@ fn reason(
             }
             Some(_) | None => Some(Reason::ApiServer),
         },
-        "External" => match peer.address {
+        PeerType::External => match peer.address {
             Some(address) if is_link_local(address) => (!asks_dns).then_some(Reason::LinkLocal),
             Some(_) if config.external == ExternalPeers::Addresses => None,
             Some(_) | None => Some(Reason::External),
         },
-        "Entity" => Some(Reason::NoSelector),
-        "Remote" => Some(Reason::External),
-        "Unmanaged" => Some(Reason::Unmanaged),
-        "Network" | "NetworkSet" | "Unknown" | "" => Some(Reason::NoAddress),
+        PeerType::Entity => Some(Reason::NoSelector),
+        PeerType::Remote => Some(Reason::External),
+        PeerType::Unmanaged => Some(Reason::Unmanaged),
+        PeerType::Network | PeerType::NetworkSet | PeerType::Unknown => Some(Reason::NoAddress),
         _ => None,
     }
 }

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 use netenf_learn::proposal::{ObservedEndpoint, Peer};
-use netenf_learn::{ClusterLookup as _, Workload};
+use netenf_learn::{ClusterLookup as _, PeerType, Workload};
 use netenf_objects::index::Index;
 use netenf_policy::dns::DomainName;
 use netenf_policy::{
@@ -46,7 +46,7 @@ impl<'a> EndpointResolver<'a> {
 
     /// The pod with the recorded labels and identity, if the endpoint was recorded as a pod.
     pub(super) fn pod(&self, endpoint: &ObservedEndpoint) -> Option<PodEndpoint> {
-        if endpoint.peer.kind.as_deref() == Some("Remote") {
+        if PeerType::from(&endpoint.peer.kind) == PeerType::Remote {
             return None;
         }
         let (namespace, labels) = (endpoint.peer.namespace.as_ref()?, endpoint.labels.clone()?);
@@ -91,7 +91,7 @@ impl<'a> EndpointResolver<'a> {
     pub(super) fn remote_pod(
         ObservedEndpoint { peer, labels }: &ObservedEndpoint,
     ) -> Option<Endpoint> {
-        let name = peer.name.as_ref().filter(|_| peer.kind.as_deref() == Some("Remote"))?;
+        let name = peer.name.as_ref().filter(|_| PeerType::from(&peer.kind) == PeerType::Remote)?;
         Some(Endpoint::Foreign(ForeignEndpoint::RemotePod {
             cluster: name.split_once('/')?.0.into(),
             namespace: peer.namespace.clone()?,
@@ -103,9 +103,9 @@ impl<'a> EndpointResolver<'a> {
     pub(super) fn outside(&self, peer: &Peer) -> Vec<Endpoint> {
         let mut addresses: Vec<IpAddr> = peer.address.into_iter().collect();
         addresses.extend(&peer.addresses);
-        let found: Vec<Endpoint> = match (peer.kind.as_deref(), &peer.name) {
+        let found: Vec<Endpoint> = match (PeerType::from(&peer.kind), &peer.name) {
             // Cilium knows the API server as such, whatever its address is.
-            (Some("ApiServer"), _)
+            (PeerType::ApiServer, _)
                 if self.index.is_for_cilium() && self.index.api_server().is_none() =>
             {
                 addresses
@@ -114,7 +114,7 @@ impl<'a> EndpointResolver<'a> {
                     .chain([Endpoint::api_server()])
                     .collect()
             }
-            (Some("Node"), name)
+            (PeerType::Node, name)
                 if self.index.is_for_cilium()
                     && name
                         .as_ref()
@@ -127,14 +127,14 @@ impl<'a> EndpointResolver<'a> {
                     addresses,
                 }]
             }
-            (Some("ApiServer"), _) => {
+            (PeerType::ApiServer, _) => {
                 addresses.extend(
                     self.index.api_server().into_iter().flat_map(|server| server.addresses),
                 );
                 addresses.into_iter().map(|address| self.index.endpoint_at(address)).collect()
             }
-            (Some("Node"), Some(name)) => self.node(name, &addresses),
-            (Some("Network"), Some(name)) if addresses.is_empty() => self.network(name),
+            (PeerType::Node, Some(name)) => self.node(name, &addresses),
+            (PeerType::Network, Some(name)) if addresses.is_empty() => self.network(name),
             _ => addresses.into_iter().map(Endpoint::Address).collect(),
         };
         let found = if found.is_empty() { without_address(peer) } else { found };

@@ -37,11 +37,14 @@ pub fn find_blind_spots(
                 target(object).map(|workload| index.nodes_of(&workload)).unwrap_or_default();
             nodes.iter().any(|node| unlisted.iter().any(|name| **name == **node))
         });
-    let checks = [
-        source.and_then(silence),
-        old_lookups(index, object).or_else(|| old_pods(index, object).filter(|_| misses_open)),
-        hidden_addresses(index, object),
-    ];
+    let lookups = old_lookups(index, object);
+    let is_listed = |pods: &Check| {
+        lookups
+            .as_ref()
+            .is_some_and(|listed| pods.details.iter().all(|pod| listed.details.contains(pod)))
+    };
+    let pods = old_pods(index, object).filter(|pods| misses_open && !is_listed(pods));
+    let checks = [source.and_then(silence), lookups, pods, hidden_addresses(index, object)];
     checks.into_iter().flatten().collect()
 }
 

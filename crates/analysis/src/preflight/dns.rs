@@ -1,27 +1,21 @@
 //! Checks that an egress policy allows DNS.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use netenf_api::{Direction, Protocol, RuleEvidence};
-use netenf_learn as learn;
-use netenf_learn::ClusterLookup as _;
-use netenf_learn::cluster_lookup::DnsTarget;
-use netenf_objects::{Index, NAMESPACE_NAME, translation};
-use netenf_policy::{Endpoint, NamedPort, Peer, PodEndpoint, PodSet, Policy, Selector, Transport};
-use netenf_proposals::lifecycle::Resource;
+use netenf_api::{Direction, Protocol};
+use netenf_learn::{ClusterLookup as _, PeerType, cluster_dns};
+use netenf_objects::translation;
+use netenf_policy::{Endpoint, Labels, Peer, Policy, Selector, Transport};
 
 use super::{Check, CheckName, CheckResult, PreflightInput, failure, item, network_policy};
-use crate::connection::{Call, Route, Via};
+use crate::connection::dns::{DNS_PORTS, Dns, DnsVerdict, assumed_pod};
 use crate::reachability::Reachability;
-
-const UDP: netenf_policy::Protocol = netenf_policy::Protocol::Udp;
 
 /// Without DNS, an egress policy breaks every client that uses names.
 pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
     let egress = input.object.direction() == Some(Direction::Egress);
     let policy = network_policy(input.object).filter(|_| egress)?;
-    if allows_dns(input, &policy, input.dns) || is_allowed_by_others(input, &policy) {
+    if is_allowed_alone(input, &policy) || is_allowed_by_others(input, &policy) {
         return Some(item(CheckName::Dns, CheckResult::Pass, "DNS is allowed".to_owned()));
     }
     let next = match input.dns {
@@ -39,116 +33,78 @@ pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
     Some(failure(CheckName::Dns, message, format!("{next}, or accept with --accept dns")))
 }
 
-/// Whether the policy allows UDP to a DNS server: to a cache on the nodes that is in the evidence,
-/// or to the cluster's DNS pods. If the cluster's objects do not show these, they are those in the
-/// evidence, or have the usual labels of kube-dns.
-fn allows_dns(input: &PreflightInput<'_>, policy: &Policy, servers: Option<&DnsTarget>) -> bool {
-    let known = || known_servers(input.object);
-    if known().any(|rule| allows_address(policy, rule)) {
+fn is_allowed_alone(input: &PreflightInput<'_>, policy: &Policy) -> bool {
+    let mut for_all = policy.clone();
+    for_all.subject.pods = Selector::default();
+    let pod = Endpoint::Pod(input.index.pod_in(&policy.object.key().0.into()));
+    is_allowed(input, policy, &[for_all.into()], vec![pod])
+}
+
+/// The cluster's policies add up with this one.
+fn is_allowed_by_others(input: &PreflightInput<'_>, policy: &Policy) -> bool {
+    let index = input.index;
+    let workloads = index.selected_by(&policy.object.key().0.into(), &policy.subject.pods);
+    let mut clients: Vec<Endpoint> =
+        workloads.iter().filter_map(|workload| index.endpoints_of(workload)).flatten().collect();
+    // No policy applies to the pods on the network of a node.
+    if !clients.is_empty() && clients.iter().all(|client| client.as_pod().is_none()) {
         return true;
     }
-    if let Some(servers) = servers {
-        let pods = dns_pods(input.index, servers);
-        return pods.iter().any(|pod| allows(policy, pod, servers.port));
-    }
-    let mut ports: BTreeSet<u16> = known().filter_map(|rule| rule.port).collect();
-    // The port of the Service, and the one where CoreDNS listens in some distributions.
-    ports.extend([53, 5353]);
-    ports.iter().any(|port| allows(policy, &kube_dns(*port), *port))
-        || known().any(|rule| allows_pods(policy, rule))
-}
-
-/// Whether the cluster's policies, which add up with this one, allow egress to the DNS pods.
-fn is_allowed_by_others(input: &PreflightInput<'_>, policy: &Policy) -> bool {
-    let (index, Some(servers)) = (input.index, input.dns) else { return false };
-    let workloads = index.selected_by(&policy.object.key().0.into(), &policy.subject.pods);
-    let clients: Vec<Endpoint> =
-        workloads.iter().filter_map(|workload| index.endpoints_of(workload)).flatten().collect();
+    clients.retain(|client| policy.selects(client));
     let mut policies = index.policies_with([&Arc::new(policy.clone())]);
     policies.retain(|policy| clients.iter().any(|client| policy.selects(client)));
-    let call = Call {
-        clients: &clients,
-        servers: &dns_pods(index, servers),
-        transport: (UDP, servers.port),
-        via: &Via::Address,
-    };
-    let answer = Route::new(index, None, call).evaluate(&Reachability::new(&policies));
-    answer.is_some_and(|answer| answer.denied == 0)
+    !clients.is_empty() && is_allowed(input, policy, &policies, clients)
 }
 
-/// The evidence for DNS over UDP.
-fn known_servers(object: &Resource) -> impl Iterator<Item = &RuleEvidence> {
-    object.evidence().iter().filter(|rule| {
-        !rule.refused && rule.protocol == Protocol::Udp && rule.peer.kind.as_deref() == Some("Dns")
-    })
-}
-
-fn allows(policy: &Policy, server: &Endpoint, port: u16) -> bool {
-    policy.allows(learn::Direction::Egress, server, Transport::Port(UDP, port))
-}
-
-/// Whether the policy allows a server that is known by its address.
-fn allows_address(policy: &Policy, rule: &RuleEvidence) -> bool {
-    let address = rule.peer.address.as_deref().and_then(|address| address.parse().ok());
-    address.is_some_and(|address| {
-        allows(policy, &Endpoint::Address(address), rule.port.unwrap_or(learn::cluster_dns::PORT))
-    })
-}
-
-/// Whether the policy allows the pods in the evidence. Evidence without their labels only shows the
-/// namespace.
-fn allows_pods(policy: &Policy, rule: &RuleEvidence) -> bool {
-    let port = rule.port.unwrap_or(learn::cluster_dns::PORT);
-    let Some(namespace) = rule.peer.namespace.as_deref() else { return false };
-    match &rule.selector {
-        Some(selector) => {
-            let labels = translation::selector(selector).0.labels;
-            allows(policy, &dns_pod(namespace.into(), labels, port), port)
+fn is_allowed(
+    input: &PreflightInput<'_>,
+    policy: &Policy,
+    all: &[Arc<Policy>],
+    clients: Vec<Endpoint>,
+) -> bool {
+    let (index, reach) = (input.index, Reachability::new(all));
+    let mut dns = Dns::new(index, &reach, input.dns.cloned());
+    let mut pods =
+        vec![(cluster_dns::NAMESPACE, cluster_dns::most_usual_selector().labels, DNS_PORTS[1])];
+    let evidence = input
+        .object
+        .evidence()
+        .iter()
+        .filter(|rule| !rule.refused && rule.protocol == Protocol::Udp);
+    for rule in evidence.filter(|rule| PeerType::from(&rule.peer.kind) == PeerType::Dns) {
+        let port = rule.port.unwrap_or(cluster_dns::PORT);
+        if let Some(address) = rule.peer.address.as_deref().and_then(|address| address.parse().ok())
+        {
+            dns.add_server(Endpoint::Address(address), port);
+        } else if let Some(namespace) = rule.peer.namespace.as_deref() {
+            let labels =
+                rule.selector.as_ref().map(|selector| translation::selector(selector).0.labels);
+            pods.push((
+                namespace,
+                labels.or_else(|| singled_out(policy, namespace, port)).unwrap_or_default(),
+                port,
+            ));
         }
-        None => names_namespace(policy, namespace, port),
     }
-}
-
-/// The cluster's DNS pods.
-fn dns_pods(index: &Index, servers: &DnsTarget) -> Vec<Endpoint> {
-    let workloads = index.workload_labels(&servers.namespace);
-    let workloads = workloads.filter(|(_, labels)| servers.selector.matches(labels));
-    let pods: Vec<Endpoint> =
-        workloads.filter_map(|(workload, _)| index.endpoints_of(workload)).flatten().collect();
-    if !pods.is_empty() {
-        return pods;
+    for (namespace, labels, port) in pods.into_iter().filter(|_| input.dns.is_none()) {
+        dns.add_server(assumed_pod(index, &namespace.into(), labels, port), port);
     }
-    let labels = servers.selector.labels.clone();
-    vec![dns_pod(servers.namespace.clone(), labels, servers.port)]
+    clients
+        .into_iter()
+        .all(|client| matches!(dns.egress(&reach.prepare(client)), DnsVerdict::Allowed))
 }
 
-/// A pod of kube-dns, with its usual labels.
-fn kube_dns(port: u16) -> Endpoint {
-    dns_pod("kube-system".into(), [("k8s-app", "kube-dns")].into_iter().collect(), port)
-}
-
-/// A DNS pod, with the usual name of its port.
-fn dns_pod(namespace: Arc<str>, labels: netenf_policy::Labels, port: u16) -> Endpoint {
-    Endpoint::Pod(PodEndpoint {
-        namespace_labels: [(NAMESPACE_NAME, &*namespace)].into_iter().collect(),
-        namespace,
-        labels,
-        ports: vec![NamedPort { name: "dns".into(), protocol: UDP, number: port }],
-        ..PodEndpoint::default()
-    })
-}
-
-/// Whether a rule allows the UDP port to all pods of that namespace, or singles out that port for
-/// some of them. Which pods are DNS servers is not known.
-fn names_namespace(policy: &Policy, namespace: &str, port: u16) -> bool {
-    let is_named = |pods: &PodSet| pods.only_namespace() == Some(namespace);
-    policy.egress.iter().flatten().any(|rule| {
-        let allows = |port| rule.transports(&[]).contains(Transport::Port(UDP, port));
-        let is_singled_out = !allows(port.wrapping_sub(1)) && !allows(port.wrapping_add(1));
-        let may_be_servers = |peer: &Peer| {
-            matches!(peer, Peer::Pods(pods) if is_named(pods) && (is_singled_out || pods.pods == Selector::default()))
-        };
-        allows(port) && rule.peers.iter().any(may_be_servers)
+/// The labels of the pods of a namespace for which a rule has just this UDP port. Old evidence does
+/// not say which pods are the servers.
+fn singled_out(policy: &Policy, namespace: &str, port: u16) -> Option<Labels> {
+    let around = [port.wrapping_sub(1), port, port.wrapping_add(1)]
+        .map(|port| Transport::Port(netenf_policy::Protocol::Udp, port));
+    let rules = policy.egress.iter().flatten().filter(|rule| {
+        around.map(|port| rule.transports(&[]).contains(port)) == [false, true, false]
+    });
+    rules.flat_map(|rule| &rule.peers).find_map(|peer| {
+        let Peer::Pods(pods) = peer else { return None };
+        (pods.only_namespace() == Some(namespace)).then(|| pods.pods.labels.clone())
     })
 }
 

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use netenf_api::{Direction, PeerRef, RuleEvidence};
 use netenf_learn::proposal::ObservedEdge;
-use netenf_learn::{ClusterLookup as _, Workload};
+use netenf_learn::{ClusterLookup as _, PeerType, Workload};
 use netenf_objects::Index;
 use netenf_objects::index::Server;
 use netenf_policy::dns::DomainName;
@@ -146,7 +146,8 @@ pub(super) fn through_services(
     rule: &RuleEvidence,
 ) -> Option<Vec<ExpectedConnection>> {
     // DNS has a check of its own, and the port of a node is no port of its Service.
-    if rule.refused || matches!(rule.peer.kind.as_deref(), Some("Dns" | "NodePort")) {
+    if rule.refused || matches!(PeerType::from(&rule.peer.kind), PeerType::Dns | PeerType::NodePort)
+    {
         return None;
     }
     let (own, transport) = (target(object)?, (render::port_protocol(rule.protocol)?, rule.port?));
@@ -248,9 +249,10 @@ pub(super) fn declared(
 }
 
 fn peer_name(peer: &PeerRef) -> String {
-    match peer.kind.as_deref() {
-        Some("ApiServer") => API_SERVER.to_owned(),
-        Some(_) | None => text::peer(peer),
+    if PeerType::from(&peer.kind) == PeerType::ApiServer {
+        API_SERVER.to_owned()
+    } else {
+        text::peer(peer)
     }
 }
 
@@ -335,12 +337,14 @@ impl Party {
     }
 
     fn of_peer(index: &Index, peer: &PeerRef) -> Option<Self> {
-        match (peer.kind.as_deref()?, peer.namespace.as_deref(), peer.name.as_deref()) {
-            ("ApiServer", ..) => Self::api_server(index),
+        match (PeerType::from(&peer.kind), peer.namespace.as_deref(), peer.name.as_deref()) {
+            (PeerType::ApiServer, ..) => Self::api_server(index),
             // A node has an address in each family, and a rule may be for one of them.
-            ("Node", _, name) => Self::any(peer_name(peer), vec![index.endpoint_of_node(name?)?]),
-            (kind, namespace, name) => {
-                Self::of_workload(index, &Workload::new(namespace?, kind, name?))
+            (PeerType::Node, _, name) => {
+                Self::any(peer_name(peer), vec![index.endpoint_of_node(name?)?])
+            }
+            (_, namespace, name) => {
+                Self::of_workload(index, &Workload::new(namespace?, peer.kind.as_deref()?, name?))
             }
         }
     }

@@ -23,7 +23,7 @@ use crate::connection::sidecar::{ControlPlane, ControlPlanes};
 use crate::connection::{Call, Route};
 use crate::hop::Ports;
 use crate::monitor::DeniedTraffic;
-use crate::query::{NoRecordedSelectors, QueryContext, trust_domain};
+use crate::query::QueryContext;
 use crate::reachability::{Answer, Reachability};
 
 /// What policies that are promoted together do to the connections that are expected.
@@ -86,13 +86,7 @@ impl<'a> Outlook<'a> {
             let namespace = policy.object.key().0.to_owned();
             outlook.promoted.entry(namespace).or_default().push(Arc::clone(policy));
         }
-        let context = QueryContext {
-            index,
-            resources: &[],
-            namespace: None,
-            recorded_selectors: &NoRecordedSelectors,
-            trust_domain: trust_domain(index, &all),
-        };
+        let context = QueryContext::new(index, &all);
         let sides = Direction::BOTH.map(|direction| Side::new(direction, context, &all));
         let outside: Vec<Endpoint> =
             sides.iter().flat_map(|side| side.reach.external_endpoints(index)).collect();
@@ -165,7 +159,12 @@ impl<'a> Outlook<'a> {
                 let own = subject.endpoints.iter().filter(|endpoint| policy.selects(endpoint));
                 let own: Vec<Endpoint> = own.cloned().collect();
                 if !own.is_empty() {
-                    let denial = side.denial(connection, &own);
+                    // If the policy has the rule, another one is the cause.
+                    let denial = side.denial(connection, &own).filter(|_| {
+                        Side::new(side.direction, side.context, std::slice::from_ref(policy))
+                            .denial(connection, &own)
+                            .is_some()
+                    });
                     selecting.push((policy, denial.map(|answer| (Some(side.direction), answer))));
                 }
             }
@@ -203,17 +202,27 @@ impl<'a> Outlook<'a> {
         };
         let details = findings.iter().map(|finding| finding.describe(policy.tier.layer));
         let check = warning(name, message, details.collect())?;
+        let mut opens_port = false;
         let mut rules: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
         for Finding { connection, direction, ports, .. } in findings.iter().take(MAX_DETAILS) {
             let side = direction.map(|direction| (policy.tier.layer, direction));
             if let Some((field, rule)) =
                 side.and_then(|side| missing_rule::write(self.index, connection, side, ports))
             {
+                opens_port |= policy.tier.layer == Layer::Mesh && rule.get("from").is_none();
                 rules.entry(field).or_default().insert(rule.to_string());
             }
         }
         let steps = rules.into_iter().map(|(field, rules)| {
-            format!("add to spec.{field} of the policy: {}", Vec::from_iter(rules).join(", "))
+            let warning = if opens_port {
+                "a client outside the mesh needs a rule for every client: "
+            } else {
+                ""
+            };
+            format!(
+                "{warning}add to spec.{field} of the policy: {}",
+                Vec::from_iter(rules).join(", ")
+            )
         });
         let steps = steps.collect::<Vec<_>>().join("; ");
         let next = match name {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use netenf_api::{Mode, PeerRef, Provenance, UncoveredPeer, UncoveredReason};
-use netenf_learn::{self as learn, PeerKind};
+use netenf_learn::{self as learn, PeerKind, PeerType};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::render;
 use netenf_proposals::text::describe_unexpected_denials;
@@ -175,11 +175,11 @@ fn is_listed_peer(item: &PeerRef, seen: &PeerRef) -> bool {
     let has_name = (&item.kind, &item.namespace, &item.name)
         == (&seen.kind, &seen.namespace, &seen.name)
         && item.name.is_some();
-    let is_api_server = |peer: &PeerRef| peer.kind.as_deref() == Some("ApiServer");
+    let is_api_server = |peer: &PeerRef| PeerType::from(&peer.kind) == PeerType::ApiServer;
     // A node forwards what arrives at a node port, and one item lists both.
     let is_forwarded =
-        (item.kind.as_deref(), seen.kind.as_deref()) == (Some("NodePort"), Some("Node"));
-    let is_node_port = item.kind.as_deref() == Some("NodePort") && item == seen;
+        [&item.kind, &seen.kind].map(PeerType::from) == [PeerType::NodePort, PeerType::Node];
+    let is_node_port = PeerType::from(&item.kind) == PeerType::NodePort && item == seen;
     has_address
         || has_name
         || is_forwarded

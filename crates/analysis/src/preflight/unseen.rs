@@ -3,6 +3,7 @@
 
 use std::collections::HashSet;
 
+use netenf_learn::PeerType;
 use netenf_learn::Workload;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_objects::Index;
@@ -99,11 +100,11 @@ impl<'a> RecordedEnds<'a> {
 /// Whether the end is a pod for which no policy could be evaluated.
 fn is_unknown_pod(index: &Index, end: &ObservedEndpoint) -> bool {
     end.labels.is_none()
-        && match end.peer.kind.as_deref() {
-            Some("External" | "Unmanaged") => {
+        && match PeerType::from(&end.peer.kind) {
+            PeerType::External | PeerType::Unmanaged => {
                 end.peer.address.is_some_and(|address| index.is_in_pod_range(address))
             }
-            Some("Pod" | "Pods") => true,
-            Some(_) | None => false,
+            PeerType::Pod | PeerType::Pods => true,
+            _ => false,
         }
 }

@@ -4,7 +4,7 @@ use netenf_policy::{Doubt, Endpoint, Explanation};
 
 use crate::connection::Verdict;
 use crate::connection::lookup::Lookup;
-use crate::reachability::Answer;
+use crate::reachability::{Answer, Outcome};
 
 /// Whether a connection is allowed, and why.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,6 +41,11 @@ pub struct FamilyVerdicts {
 impl QueryAnswer {
     /// An answer with the verdict that follows from its pairs.
     pub(super) fn new(answer: Answer, notes: Vec<String>) -> Self {
+        let verdict = match answer.outcome() {
+            Outcome::Works => Verdict::Allowed,
+            Outcome::WorksForSome | Outcome::Fails => Verdict::Denied,
+            Outcome::Unknown => Verdict::Unknown,
+        };
         let Answer {
             explanation,
             endpoints,
@@ -51,11 +56,6 @@ impl QueryAnswer {
             depends_on_address,
             narrowing,
         } = answer;
-        let verdict = match (denied, &doubt) {
-            (0, _) => Verdict::Allowed,
-            (_, None) => Verdict::Denied,
-            (_, Some(_)) => Verdict::Unknown,
-        };
         let narrowed =
             narrowing.iter().map(|rule| format!("allowed, narrowed by HTTP rules: {rule}"));
         let describe =

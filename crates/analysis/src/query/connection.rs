@@ -3,16 +3,16 @@
 use std::net::IpAddr;
 
 use netenf_objects::index::ExternalClients;
-use netenf_policy::{Direction, Endpoint, PodEndpoint, Protocol};
+use netenf_policy::{Endpoint, PodEndpoint, Protocol};
 
 use super::destination::{Destination, Target};
 use super::{FamilyVerdicts, QueryAnswer, Verdict};
-use super::{QueryContext, network_note, node_firewall};
+use super::{QueryContext, network_note};
 use crate::connection::sidecar::ControlPlanes;
-use crate::connection::{Call, Route, Via, lookup};
+use crate::connection::{Call, Route, Via, lookup, node_firewall};
 use crate::endpoint::EndpointPattern;
 use crate::error::QueryError;
-use crate::reachability::{Answer, Reachability};
+use crate::reachability::{Answer, Outcome, Reachability};
 
 /// A parsed query.
 #[derive(Debug, Clone, PartialEq)]
@@ -156,8 +156,7 @@ impl Evaluator<'_> {
         notes: Vec<String>,
     ) -> Option<QueryAnswer> {
         let answer = self.check(reach, sources, servers)?;
-        let is_partial =
-            answer.doubt.is_none() && answer.denied > 0 && answer.denied < answer.pairs;
+        let is_partial = answer.outcome() == Outcome::WorksForSome;
         let families = is_partial.then(|| self.family_verdicts(reach, sources, servers)).flatten();
         Some(QueryAnswer { families, ..QueryAnswer::new(answer, notes) })
     }
@@ -170,18 +169,12 @@ impl Evaluator<'_> {
     ) -> Option<Answer> {
         let answers = servers.iter().filter_map(|server| {
             let answer = self.route(sources, server).evaluate(reach)?;
-            let ends = (sources, &server.0[..]);
-            let Some((direction, mut denial)) =
-                node_firewall::denial(self.context.index, ends, (self.protocol, server.1))
-            else {
-                return Some(answer);
-            };
-            let (own, other) = (&mut denial.explanation, &answer.explanation);
-            match direction {
-                Direction::Egress => own.ingress.clone_from(&other.ingress),
-                Direction::Ingress => own.egress.clone_from(&other.egress),
-            }
-            Some(answer.stricter(denial))
+            Some(node_firewall::apply(
+                self.context.index,
+                answer,
+                (sources, &server.0),
+                (self.protocol, server.1),
+            ))
         });
         answers.reduce(Answer::plus)
     }

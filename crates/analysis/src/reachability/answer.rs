@@ -32,6 +32,19 @@ pub struct Answer {
     pub narrowing: Vec<RuleId>,
 }
 
+/// What an [`Answer`] comes to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Outcome {
+    /// All pairs are allowed.
+    Works,
+    /// Some pairs are denied.
+    WorksForSome,
+    /// All pairs are denied.
+    Fails,
+    /// No pair is certainly denied, and one may be.
+    Unknown,
+}
+
 /// The policies of one layer at one end, and the connection that they see.
 struct Stage<'a> {
     direction: Direction,
@@ -176,6 +189,16 @@ impl Stage<'_> {
 }
 
 impl Answer {
+    /// What it comes to.
+    pub fn outcome(&self) -> Outcome {
+        match self.denied {
+            0 => Outcome::Works,
+            _ if self.doubt.is_some() => Outcome::Unknown,
+            denied if denied < self.pairs => Outcome::WorksForSome,
+            _ => Outcome::Fails,
+        }
+    }
+
     /// Adds up the answers for different pairs; keeps the explanation of the one that allows less.
     pub(crate) fn plus(self, other: Self) -> Self {
         let (pairs, denied) = (self.pairs + other.pairs, self.denied + other.denied);

@@ -24,7 +24,7 @@ use crate::hop::{Ports, Proxy};
 
 /// Endpoints that policies treat alike, in their original order. Never empty, and all of one
 /// address family.
-pub(super) struct EquivalenceClass {
+pub(crate) struct EquivalenceClass {
     endpoints: Vec<Endpoint>,
     /// Any of them.
     pub(super) compiled: CompiledEndpoint,
@@ -129,7 +129,7 @@ impl EndpointPair<'_> {
 
 impl Reachability {
     /// Groups the endpoints, in the order of the first one of each group.
-    pub(super) fn equivalence_classes(&self, endpoints: &[Endpoint]) -> Vec<EquivalenceClass> {
+    pub(crate) fn equivalence_classes(&self, endpoints: &[Endpoint]) -> Vec<EquivalenceClass> {
         let mut positions: BTreeMap<VisibleProperties, usize> = BTreeMap::new();
         let mut classes: Vec<EquivalenceClass> = Vec::new();
         for endpoint in endpoints.iter().flat_map(split_by_family) {

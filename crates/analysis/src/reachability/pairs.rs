@@ -8,11 +8,14 @@ use foldhash::{HashMap, HashMapExt as _};
 use netenf_learn::Workload;
 use netenf_learn::mesh::Tunnel;
 use netenf_objects::Index;
-use netenf_policy::{Direction, Endpoint, MatchingRules, NamedPort, PodEndpoint, TransportSet};
+use netenf_policy::{
+    Direction, Endpoint, Layer, MatchingRules, NamedPort, PodEndpoint, TransportSet,
+};
 
 use super::equivalence::EquivalenceClass;
-use super::waypoint::WaypointRoutes;
+use super::waypoint::Way;
 use super::{AllowedTransports, ClassifiedWorkload, Reachability, tunnel};
+use crate::hop::Proxy;
 
 /// The number of a set of transports in [`Transports`].
 type SetNumber = usize;
@@ -24,7 +27,10 @@ pub(super) struct Pairs<'e> {
     /// Whether a workload can always reach some pods: a node its own pods, and a pod itself, which
     /// can be in several workloads.
     has_own_pods: Vec<bool>,
-    waypoints: Option<WaypointRoutes<'e>>,
+    /// For each workload, the ways through waypoints; none without a client that takes them.
+    ways: Vec<Vec<Way>>,
+    /// The workloads on the host's network, as pods see them.
+    tunnelled: HashMap<usize, Vec<EquivalenceClass>>,
     transports: Transports,
     egress: Decisions<'e>,
     ingress: Decisions<'e>,
@@ -54,11 +60,29 @@ impl<'e> Pairs<'e> {
         index: &'e Index,
         workloads: &'e [ClassifiedWorkload<'e>],
     ) -> Self {
+        let is_ambient =
+            workloads.iter().flat_map(|(_, pods)| pods).any(|pod| pod.proxy == Proxy::Ztunnel);
+        let trust_domain = super::trust_domain(index, reach.engine.cluster().policies.values());
+        let on_hosts = workloads.iter().enumerate().filter(|(_, (_, classes))| {
+            classes.iter().any(|class| class.endpoints()[0].as_pod().is_none())
+        });
+        let tunnelled = on_hosts.map(|(number, (_, classes))| {
+            let nodes = classes
+                .iter()
+                .flat_map(EquivalenceClass::endpoints)
+                .flat_map(|node| index.as_client_of_pods(node));
+            (number, reach.equivalence_classes(&nodes.collect::<Vec<_>>()))
+        });
         Self {
             reach,
             workloads,
             has_own_pods: find_own_pods(workloads),
-            waypoints: WaypointRoutes::new(reach, index, workloads),
+            tunnelled: tunnelled.collect(),
+            ways: workloads
+                .iter()
+                .filter(|_| is_ambient)
+                .map(|(_, pods)| reach.ways_to(index, trust_domain, pods))
+                .collect(),
             transports: Transports::new(),
             egress: Decisions::new(),
             ingress: Decisions::new(),
@@ -75,13 +99,12 @@ impl<'e> Pairs<'e> {
     /// `None` if there are none. For one workload this is about two of its pods.
     pub(super) fn allowed(&mut self, source: usize, destination: usize) -> Option<Allowed> {
         let (sources, destinations) = (&self.workloads[source].1, &self.workloads[destination].1);
-        let waypoints =
-            self.waypoints.as_mut().filter(|routes| routes.is_between(source, destination));
-        if self.has_own_pods[source] || waypoints.is_some() {
-            let mut allowed = self.reach.allowed_between(sources, destinations);
-            if let Some(routes) = waypoints {
-                allowed = routes.allowed((source, destination), allowed);
-            }
+        let ways = self.ways.get(destination).map_or(&[][..], Vec::as_slice);
+        if self.has_own_pods[source] || !ways.is_empty() {
+            let is_to_pods =
+                destinations.iter().all(|class| class.endpoints()[0].as_pod().is_some());
+            let sources = self.tunnelled.get(&source).filter(|_| is_to_pods).unwrap_or(sources);
+            let allowed = self.reach.allowed_on_any_way([sources, destinations], ways);
             let any = self.transports.number(allowed.any_pair);
             return (any != NOTHING).then(|| (any, self.transports.number(allowed.every_pair)));
         }
@@ -145,7 +168,8 @@ impl<'e> Pairs<'e> {
         if let Some(numbers) = decisions.get(&self.matching).and_then(|known| known.get(&key)) {
             return *numbers;
         }
-        let AllowedTransports { any_pair, every_pair } = tunnel::allowed(rules, key.1, named_ports);
+        let AllowedTransports { any_pair, every_pair } =
+            tunnel::allowed(rules, &Layer::ALL, key.1, named_ports);
         let numbers = (self.transports.number(any_pair), self.transports.number(every_pair));
         decisions.entry(self.matching.clone()).or_default().insert(key, numbers);
         numbers

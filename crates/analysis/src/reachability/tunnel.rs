@@ -9,14 +9,17 @@ use crate::hop::LINKERD_OPAQUE_PORTS;
 /// What one direction allows. A port that depends on Linkerd's version is open for some pairs only.
 pub(super) fn allowed(
     rules: PairRules<'_>,
+    layers: &[Layer],
     tunnel: Option<Tunnel>,
     named_ports: &[NamedPort],
 ) -> AllowedTransports {
-    let direct = rules.allowed_transports(named_ports);
-    let Some(tunnel) = tunnel else { return direct.into() };
+    let direct = rules.allowed_by(layers, named_ports);
+    let (Some(tunnel), [Layer::Network, inner @ ..]) = (tunnel, layers) else {
+        return direct.into();
+    };
     let port = Transport::Port(Protocol::Tcp, tunnel.port());
     let inside = if rules.decide(Layer::Network, port, named_ports).is_allowed() {
-        rules.allowed_by(&[Layer::Mesh], named_ports)
+        rules.allowed_by(inner, named_ports)
     } else {
         TransportSet::default()
     };

@@ -1,38 +1,27 @@
 //! Connections through a waypoint. They are checked twice: the waypoint sees the client, and the
 //! pod sees the waypoint.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
 use netenf_objects::Index;
-use netenf_policy::{Condition, Endpoint, MeshMode, PodEndpoint, TransportSet, Waypoint};
+use netenf_policy::{
+    DEFAULT_TRUST_DOMAIN, Endpoint, Labels, Layer, PodEndpoint, TransportSet, Waypoint,
+};
 
 use super::equivalence::EquivalenceClass;
-use super::{AllowedTransports, ClassifiedWorkload, Reachability};
+use super::{AllowedTransports, Reachability};
+use crate::hop::Proxy;
 
-/// What is allowed between workloads on the ways through waypoints.
-pub(super) struct WaypointRoutes<'e> {
-    reach: &'e Reachability,
-    workloads: &'e [ClassifiedWorkload<'e>],
-    trust_domain: &'e str,
-    /// For each workload, whether its pods pass waypoints.
-    is_passing: Vec<bool>,
-    /// For each workload, the ways to its pods.
-    routes: Vec<Vec<Route>>,
-    /// Cache: the pods of a workload with the identity of a waypoint.
-    proxied: HashMap<(usize, Arc<str>), Vec<EquivalenceClass>>,
-}
-
-struct Route {
+/// The part of a way through a waypoint that does not depend on the client.
+pub(crate) struct Way {
     waypoint: Waypoint,
-    ports: TransportSet,
-    /// The pods as the waypoint sees them; `None` if no policy is for waypoints.
+    trust_domain: Arc<str>,
+    ports: AllowedTransports,
+    /// Those of them that the network allows from the waypoint to the servers.
+    open: AllowedTransports,
+    pods: Vec<EquivalenceClass>,
+    /// The servers as the waypoint sees them; `None` if no policy is for waypoints.
     fronts: Option<Vec<EquivalenceClass>>,
-}
-
-/// Whether the connections of a client pass waypoints.
-pub(crate) fn passes_waypoints(index: &Index, client: &Endpoint) -> bool {
-    client.as_pod().is_some_and(|pod| index.mesh_mode(pod) == Some(MeshMode::Ambient))
 }
 
 /// The client as the pods behind a waypoint see it.
@@ -52,76 +41,88 @@ pub fn at(waypoint: &Waypoint, server: &Endpoint) -> Endpoint {
     server
 }
 
-impl<'e> WaypointRoutes<'e> {
-    /// `None` if the mesh has no policies, or no workload has a waypoint.
-    pub(super) fn new(
-        reach: &'e Reachability,
-        index: &'e Index,
-        workloads: &'e [ClassifiedWorkload<'e>],
-    ) -> Option<Self> {
-        let policies = &reach.engine.cluster().policies;
-        let trust_domain = super::trust_domain(index, policies.values())?;
-        // In a comparison, the index may have the policies of the other side.
-        let has_waypoint_policies = policies
-            .values()
-            .flat_map(|policy| policy.conditions())
-            .any(|leaf| matches!(leaf, Condition::Waypoint(_) | Condition::WaypointService(_)));
-        let routes_to = |(_, classes): &ClassifiedWorkload<'_>| {
-            let pod = representatives(classes).find_map(Endpoint::as_pod);
-            let route = |(waypoint, ports): (Waypoint, TransportSet)| {
-                let fronts = has_waypoint_policies.then(|| {
-                    let fronts = representatives(classes).map(|pod| at(&waypoint, pod));
-                    reach.equivalence_classes(&fronts.collect::<Vec<_>>())
-                });
-                Route { waypoint, ports, fronts }
-            };
-            pod.into_iter().flat_map(|pod| index.waypoints(pod)).map(route).collect::<Vec<_>>()
-        };
-        let routes: Vec<Vec<Route>> = workloads.iter().map(routes_to).collect();
-        let is_passing = workloads.iter().map(|(_, classes)| {
-            representatives(classes).all(|client| passes_waypoints(index, client))
-        });
-        routes.iter().any(|own| !own.is_empty()).then(|| Self {
-            reach,
-            workloads,
-            trust_domain,
-            is_passing: is_passing.collect(),
-            routes,
-            proxied: HashMap::new(),
-        })
+/// The pods of a waypoint. Manifests have only its Gateway, so one with Istio's labels stands for
+/// them.
+pub(crate) fn pods_of(index: &Index, waypoint: &Waypoint) -> Vec<Endpoint> {
+    let (namespace, name) = waypoint.gateway.split_once('/').unwrap_or_default();
+    let (namespace, gateway) = (namespace.into(), ("gateway.networking.k8s.io/gateway-name", name));
+    let running = index.endpoints_with_labels(&namespace, Labels::from_iter([gateway]));
+    if !running.is_empty() {
+        return running;
     }
+    let labels = Labels::from_iter([
+        gateway,
+        ("gateway.istio.io/managed", "istio.io-mesh-controller"),
+        ("istio.io/dataplane-mode", "none"),
+    ]);
+    let pod = PodEndpoint { labels, ..index.pod_in(&namespace) };
+    vec![Endpoint::Pod(index.with_traits(pod, Some(name.into())))]
+}
 
-    /// Whether connections between the workloads with these numbers may pass a waypoint.
-    pub(super) fn is_between(&self, source: usize, destination: usize) -> bool {
-        self.is_passing[source] && !self.routes[destination].is_empty()
-    }
-
-    /// What is allowed on any way, if `direct` is allowed without a waypoint.
-    pub(super) fn allowed(
-        &mut self,
-        (source, destination): (usize, usize),
-        mut direct: AllowedTransports,
-    ) -> AllowedTransports {
-        let (clients, servers) = (&self.workloads[source].1, &self.workloads[destination].1);
-        let mut through = AllowedTransports::default();
-        for Route { waypoint, ports, fronts } in &self.routes[destination] {
-            let proxied = self.proxied.entry((source, waypoint.gateway.clone()));
-            let proxied = proxied.or_insert_with(|| {
-                let proxied = representatives(clients)
-                    .map(|client| behind(waypoint, self.trust_domain, client));
-                self.reach.equivalence_classes(&proxied.collect::<Vec<_>>())
-            });
-            let mut allowed = self.reach.allowed_between(proxied, servers);
-            if let Some(fronts) = fronts {
-                let at_waypoint = self.reach.allowed_between(clients, fronts);
-                allowed = allowed.combine(&at_waypoint, TransportSet::intersection);
+impl Reachability {
+    /// The ways through waypoints to `servers`.
+    pub(crate) fn ways_to(
+        &self,
+        index: &Index,
+        trust_domain: Option<&str>,
+        servers: &[EquivalenceClass],
+    ) -> Vec<Way> {
+        let waypoints =
+            representatives(servers).find_map(Endpoint::as_pod).map(|pod| index.waypoints(pod));
+        let way = |(waypoint, ports): (Waypoint, TransportSet)| {
+            let (ports, pods) = (
+                AllowedTransports::from(ports),
+                self.equivalence_classes(&pods_of(index, &waypoint)),
+            );
+            let fronts: Vec<_> = representatives(servers).map(|pod| at(&waypoint, pod)).collect();
+            Way {
+                open: self
+                    .allowed_by(&[Layer::Network], &pods, servers)
+                    .combine(&ports, TransportSet::intersection),
+                fronts: self.has_waypoint_policies.then(|| self.equivalence_classes(&fronts)),
+                trust_domain: trust_domain.unwrap_or(DEFAULT_TRUST_DOMAIN).into(),
+                waypoint,
+                ports,
+                pods,
             }
-            let ports = AllowedTransports::from(ports.clone());
-            allowed = allowed.combine(&ports, TransportSet::intersection);
-            through = through.combine(&allowed, TransportSet::union);
+        };
+        waypoints.into_iter().flatten().map(way).collect()
+    }
+
+    /// What is allowed directly or on one of the `ways` to the servers.
+    pub(crate) fn allowed_on_any_way(
+        &self,
+        [clients, servers]: [&[EquivalenceClass]; 2],
+        ways: &[Way],
+    ) -> AllowedTransports {
+        let (mut direct, mut through) =
+            (self.allowed_between(clients, servers), AllowedTransports::default());
+        for way in
+            ways.iter().filter(|_| clients.iter().all(|client| client.proxy == Proxy::Ztunnel))
+        {
+            let mut allowed = self
+                .allowed_by(&[Layer::Network], clients, &way.pods)
+                .combine(&way.open, TransportSet::intersection);
+            if let Some(fronts) = &way.fronts {
+                allowed = allowed.combine(
+                    &self.allowed_by(&[Layer::Mesh], clients, fronts),
+                    TransportSet::intersection,
+                );
+            }
+            if !allowed.is_empty() {
+                let proxied: Vec<_> = representatives(clients)
+                    .map(|client| behind(&way.waypoint, &way.trust_domain, client))
+                    .collect();
+                let at_pods =
+                    self.allowed_by(&[Layer::Mesh], &self.equivalence_classes(&proxied), servers);
+                through = through.combine(
+                    &allowed.combine(&at_pods, TransportSet::intersection),
+                    TransportSet::union,
+                );
+            }
             // The waypoint of a pod leaves no direct way.
-            if waypoint.service.is_none() {
-                direct = direct.combine(&ports, TransportSet::difference);
+            if way.waypoint.service.is_none() {
+                direct = direct.combine(&way.ports, TransportSet::difference);
             }
         }
         direct.combine(&through, TransportSet::union)

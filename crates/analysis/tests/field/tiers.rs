@@ -169,7 +169,7 @@ fn reads_published_policies() {
         let index = Index::of(objects.into_iter().filter(is_policy));
         policies += index.policies().count();
         let of_policies = read.iter().filter(|it| format!("{it:?}").contains("Policy"));
-        for Diagnostic { location: place, message } in of_policies.chain(index.diagnostics()) {
+        for Diagnostic { location: place, message, .. } in of_policies.chain(index.diagnostics()) {
             let object = place.rsplit_once(": ").map_or(&**place, |(object, _)| object);
             *told.entry((object.to_owned(), message.clone())).or_insert(0) += 1;
         }

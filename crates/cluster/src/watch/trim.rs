@@ -5,7 +5,7 @@
 //! channel. So the agent needs less memory, and never keeps a secret from an environment variable.
 //! Of Istio's own containers, the image and one setting stay.
 
-use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, ReplicaSet, StatefulSet};
+use k8s_openapi::api::apps::v1::{DaemonSet, DaemonSetStatus, Deployment, ReplicaSet, StatefulSet};
 use k8s_openapi::api::batch::v1::{CronJob, Job};
 use k8s_openapi::api::core::v1::{
     ConfigMap, Container, HTTPGetAction, Lifecycle, LifecycleHandler, Namespace, Node, NodeStatus,
@@ -17,7 +17,7 @@ use kube::Resource;
 use kube::core::PartialObjectMeta;
 use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_objects::Object;
-use netenf_objects::enforcer::{detection_fields, is_ztunnel_folder, runs_nowhere};
+use netenf_objects::enforcer::{detection_fields, is_ztunnel_folder};
 use netenf_objects::istio;
 use serde_json::json;
 
@@ -83,9 +83,13 @@ pub(super) fn stateful_set(object: StatefulSet) -> Object {
 /// policies.
 pub(super) fn daemon_set(object: DaemonSet) -> Object {
     let mut set = without_managed_fields(object);
-    if !runs_nowhere(&set) {
-        set.status = None;
-    }
+    set.status = set.status.filter(|status| status.observed_generation.is_some()).map(|status| {
+        DaemonSetStatus {
+            observed_generation: status.observed_generation,
+            desired_number_scheduled: status.desired_number_scheduled,
+            ..DaemonSetStatus::default()
+        }
+    });
     if let Some(spec) = &mut set.spec {
         let volumes = spec.template.spec.as_ref().and_then(|pod| pod.volumes.clone());
         let detection: Vec<_> = spec

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::{dynamic, hint, route};
 use crate::address::{self, Address};
 use crate::compiler::{Compiler, Host};
-use crate::document::{Document, repeats_template};
+use crate::document::Document;
 use crate::edge::{Confidence, Evidence, Rule};
 use crate::finding::{Finding, FindingKind};
 use crate::json::Fields as _;
@@ -122,7 +122,7 @@ pub(super) fn report_unread(compiler: &mut Compiler<'_, '_>) {
             setting::values(document)
         } else if super::is_used(inventory, document)
             || NAMING_KINDS.contains(&document.kind())
-            || repeats_template(&document.value)
+            || netenf_objects::object::repeats_template(&document.value)
         {
             continue;
         } else {

@@ -1,7 +1,7 @@
 //! Existing policies beside the declared connections.
 
 use netenf_derive::audit::audit;
-use netenf_policy::{Policies, Protocol};
+use netenf_policy::Protocol;
 use rstest::rstest;
 
 use crate::manifest::*;
@@ -43,7 +43,7 @@ fn differences_are_listed_once_at_their_widest_source(#[case] rule: &str, #[case
         ),
     ]);
     let found = with(&(web("X", "db:5432") + &DB), "", &CALICO, |it| {
-        let audit = audit(it, &Policies::new(&policies));
+        let audit = audit(it, &crate::evaluator(&policies));
         let blocked = audit.blocked.iter().map(|(edge, _)| format!("blocked {edge}"));
         let undeclared = audit.undeclared.iter().map(|it| {
             format!(

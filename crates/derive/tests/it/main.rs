@@ -17,3 +17,11 @@ mod proposals;
 mod reports;
 mod score;
 mod unrendered;
+
+/// The evaluator of these policies, without any other object.
+fn evaluator(
+    policies: &[netenf_policy::Policy],
+) -> netenf_analysis::expected_pods::ExpectedPods<'static> {
+    let policies: Vec<_> = policies.iter().cloned().map(Into::into).collect();
+    netenf_analysis::expected_pods::ExpectedPods::new(Box::leak(Box::default()), policies.leak())
+}

@@ -118,11 +118,11 @@ fn policies(manifests: &str) -> Vec<Value> {
 /// The edges that these policies deny, with the directions.
 fn denied(derivation: &Derivation<'_>, objects: &[Value]) -> Vec<Vec<Direction>> {
     let model = to_model(objects);
-    let policies = Policies::new(&model);
+    let policies = crate::evaluator(&model);
     derivation
         .edges
         .iter()
-        .map(|edge| denials(derivation, &policies, edge).unwrap())
+        .map(|edge| denials(derivation, &policies, edge, &mut [].into()).unwrap())
         .filter(|it| !it.is_empty())
         .collect()
 }
@@ -172,7 +172,7 @@ proptest! {
     fn the_policies_allow_the_edges_and_nothing_else(calls in calls()) {
         with(&application(&calls).concat(), "", &CALICO, |it| {
             let model = to_model(&objects(it, Language::NetworkPolicy));
-            let audit = audit(it, &Policies::new(&model));
+            let audit = audit(it, &crate::evaluator(&model));
             assert_eq!((audit.blocked, audit.undeclared, audit.unchecked), (vec![], vec![], vec![]));
         });
     }

@@ -3,7 +3,6 @@
 
 use netenf_derive::audit::audit;
 use netenf_derive::{Derivation, Hints, Language, Options, Symbol, UnknownClients};
-use netenf_policy::Policies;
 use rstest::rstest;
 
 use crate::cilium::peers;
@@ -121,7 +120,7 @@ fn accepted_hints_hide_no_port_without_a_client() {
 fn an_audit_of_the_own_policies_lists_only_the_gaps(#[case] name: &str, #[case] unchecked: usize) {
     check(name, &CALICO, |derivation| {
         let model = to_model(&objects(derivation, Language::NetworkPolicy));
-        let audit = audit(derivation, &Policies::new(&model));
+        let audit = audit(derivation, &crate::evaluator(&model));
         assert_eq!(
             (audit.blocked, audit.undeclared, audit.unchecked.len()),
             (vec![], vec![], unchecked)

@@ -9,7 +9,7 @@ use netenf_derive::{
     Derivation, Documents, EdgeEnd, Hints, Language, Options, Rule, Symbol, audit, derive,
 };
 use netenf_objects::object::Detail;
-use netenf_policy::{Policies, Policy};
+use netenf_policy::Policy;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -202,7 +202,7 @@ fn the_policies_of_every_set_allow_each_edge_that_is_not_uncovered() {
         let (model, policies) = (ours(&derivation), derivation.policies(Language::NetworkPolicy));
         let uncovered: Vec<_> =
             policies.iter().flat_map(|policy| &policy.uncovered).map(|item| item.edge).collect();
-        let audit = audit::audit(&derivation, &Policies::new(&model));
+        let audit = audit::audit(&derivation, &crate::evaluator(&model));
         let blocked = audit.blocked.iter().filter(|(edge, _)| !uncovered.contains(edge));
         assert_eq!(
             blocked.map(|(edge, _)| edge.to_string()).collect::<Vec<_>>(),

@@ -10,6 +10,7 @@ use netenf_policy::Protocol;
 use crate::config::Config;
 use crate::identity::{Workload, WorkloadSelector};
 use crate::observation::Direction;
+use crate::peer_type::PeerType;
 use crate::proposal::{
     Evidence, LimitKind, Peer, Proposal, Provenance, Reason, RulePeer, Uncovered,
 };
@@ -239,7 +240,7 @@ pub(super) fn build_uncovered(
     if details.addresses.len() > 1 {
         peer.addresses = details.addresses.iter().copied().take(MAX_ADDRESSES).collect();
     }
-    if peer.kind.as_deref() == Some("External") {
+    if PeerType::from(&peer.kind) == PeerType::External {
         let others = details.names.iter().filter(|name| !key.peer.names.contains(name));
         peer.names.extend(others.cloned());
     }

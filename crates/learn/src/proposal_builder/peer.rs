@@ -10,6 +10,7 @@ use crate::identity::{Identity, Workload};
 use crate::learner::Learner;
 use crate::name::without_search_domain;
 use crate::observation::Network;
+use crate::peer_type::PeerType;
 use crate::proposal::{ObservedEndpoint, Peer, RulePeer};
 use crate::proposal_builder::identity_group::IdentityGroups;
 
@@ -20,7 +21,7 @@ pub(super) fn describe<D: ClusterLookup>(
     id: u32,
 ) -> Peer {
     let mut peer = from_identity(&learner.identities[id as usize].identity);
-    if peer.kind.as_deref() == Some("External") {
+    if PeerType::from(&peer.kind) == PeerType::External {
         peer.names = dns_names(learner, groups, id, None);
     }
     peer

@@ -49,6 +49,10 @@ impl Index {
         let (kind, key) = (object.kind(), object_key(&object));
         self.istio.apply(key.clone(), &object);
         self.apply_for_languages(&object);
+        if let Object::DaemonSet(set) = &object {
+            self.node_counts
+                .insert(key.clone(), crate::enforcer::node_count(set).unwrap_or(usize::MAX));
+        }
         match object {
             Object::Pod(pod) => self.apply_pod(pod),
             Object::Service(service) => self.apply_service(service),
@@ -154,6 +158,9 @@ impl Index {
             | Kind::Job
             | Kind::CronJob
             | Kind::Other(_) => self.remove_workload(kind, key, at),
+        }
+        if *kind == Kind::DaemonSet {
+            self.node_counts.remove(key);
         }
         self.check_translation(kind, key);
     }

@@ -39,7 +39,11 @@ impl Index {
                 .map(|name| (name.clone(), self.namespace_labels(name)))
                 .collect(),
             pods: self.pods.iter().map(|(key, pod)| (key.clone(), pod.model(key))).collect(),
-            nodes: self.nodes().map(|node| (node.name.clone(), node.clone())).collect(),
+            nodes: self
+                .nodes
+                .iter()
+                .map(|(name, node)| (name.clone(), node.with_tunnels()))
+                .collect(),
             policies: self
                 .policies()
                 .map(|policy| (policy.object.clone(), policy.clone()))

@@ -42,6 +42,31 @@ impl Index {
         enforcer::detect_enforcer(self.detected_plugins.values().copied(), provider, backend)
     }
 
+    /// Takes what the user says about the cluster, whatever the objects so far show.
+    pub fn assume(&mut self, plugin: Option<Plugin>, cluster_domain: Option<&str>) {
+        self.languages.cluster_domain =
+            cluster_domain.map(|domain| domain.trim_matches('.').to_ascii_lowercase().into());
+        let Some(plugin) = plugin else { return };
+        self.detected_plugins.retain(|_, detected| match detected {
+            DetectedPlugin::Enforces(found) => found.name == plugin.name,
+            DetectedPlugin::Mesh(_) | DetectedPlugin::CiliumSettings(_) => true,
+            DetectedPlugin::NotEnforcing(_) | DetectedPlugin::Unclear => false,
+        });
+        if self.network_plugin().is_none() {
+            self.detected_plugins.insert(
+                (Kind::DaemonSet, ("kube-system".into(), "".into())),
+                DetectedPlugin::Enforces(plugin),
+            );
+        }
+        self.address_matching = enforcer::address_matching(&self.detected_plugins);
+        self.discard_translation();
+    }
+
+    /// The DNS domain of the cluster.
+    pub fn cluster_domain(&self) -> &str {
+        self.languages.cluster_domain.as_deref().unwrap_or("cluster.local")
+    }
+
     /// The network plugin that enforces NetworkPolicies, if one is found among the objects.
     pub fn network_plugin(&self) -> Option<Plugin> {
         self.network_plugins().next()
@@ -66,7 +91,8 @@ impl Index {
             let mut names = plugin.daemon_sets.iter();
             names.any(|name| self.has_workload(&Workload::new("kube-system", "DaemonSet", *name)))
         };
-        (runs(Plugin::AWS_VPC_CNI) && !runs(Plugin::CILIUM) && !runs(Plugin::CALICO))
+        let is_named = self.network_plugins().eq([Plugin::AWS_VPC_CNI]);
+        ((is_named || runs(Plugin::AWS_VPC_CNI)) && !runs(Plugin::CILIUM) && !runs(Plugin::CALICO))
             .then_some(Plugin::AWS_VPC_CNI)
     }
 

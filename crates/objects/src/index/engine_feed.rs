@@ -138,11 +138,11 @@ impl EngineFeed {
                 None => engine.delete_namespace(name),
             }
         } else if *kind == Kind::Node {
-            let node = self.index.nodes.get(name).map(|node| &node.model);
-            self.has_changed |=
-                engine.cluster().nodes.get(name) != node || ranges(&self.index) != ranges_before;
+            let node = self.index.nodes.get(name).map(super::IndexedNode::with_tunnels);
+            self.has_changed |= engine.cluster().nodes.get(name) != node.as_ref()
+                || ranges(&self.index) != ranges_before;
             match node {
-                Some(node) => engine.apply_node(node.clone()),
+                Some(node) => engine.apply_node(node),
                 None => engine.delete_node(name),
             }
         }

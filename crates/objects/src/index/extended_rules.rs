@@ -11,6 +11,7 @@ use netenf_policy::{Condition, ExtendedSupport, ExtendedTarget, Peer, Policy};
 
 use super::Index;
 use super::policy::IndexedPolicy;
+use crate::diagnostic::Effect;
 use crate::object::Diagnostic;
 use crate::translation::{self, Lookup as _};
 
@@ -18,7 +19,7 @@ impl Index {
     /// A policy as the network plugin evaluates it, with the places of the API server in the rules
     /// for it. `None` if the plugin ignores its kind.
     pub(super) fn adapt(&self, policy: &Arc<Policy>) -> Option<Arc<Policy>> {
-        let mut policy = self.within_mesh(self.translation().adapt(policy)?);
+        let mut policy = self.where_enforced(self.translation().adapt(policy)?);
         let api_server = ExtendedTarget::ApiServer.peer();
         if policy.all_peers().any(|peer| *peer == api_server) {
             let Policy { ingress, egress, .. } = Arc::make_mut(&mut policy);
@@ -64,7 +65,7 @@ pub(super) fn add_annotated_rules(
         let message = format!(
             "the annotation {EXTENDED_RULES_ANNOTATION} is not a list of rules: it allows nothing"
         );
-        diagnostics.push(Diagnostic { location: model.object.to_string(), message });
+        diagnostics.push(Diagnostic::of_policy(&model.object, None, Effect::Other, message));
         return None;
     };
     let without = Arc::new(model.clone());

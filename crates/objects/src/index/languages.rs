@@ -17,7 +17,7 @@ use super::apply::object_key;
 use super::{Index, NodeAddress, ObjectKey, Service, Target, is_written_by_us};
 use crate::enforcer::DetectedPlugin;
 use crate::mesh_settings::MeshSettings;
-use crate::object::{Diagnostic, Kind, Object, PolicyDocument, PolicyKind};
+use crate::object::{Kind, Object, PolicyDocument, PolicyKind};
 use crate::plugin::Plugin;
 use crate::translation::{
     CILIUM_SETTINGS, CiliumSettings, Family, Lookup, RunningPlugin, ServiceView, Topic,
@@ -36,6 +36,11 @@ pub(super) struct Languages {
     cilium_settings: CiliumSettings,
     pub(super) account_labels: BTreeMap<ObjectKey, Labels>,
     translation: OnceLock<Translation>,
+    /// The minor version of Cilium, if its image shows it.
+    cilium_version: Option<u32>,
+    pub(super) cluster_domain: Option<Arc<str>>,
+    /// The nodes on which the network plugin does not run.
+    pub(super) unenforced_nodes: OnceLock<std::collections::BTreeSet<Arc<str>>>,
 }
 
 impl Index {
@@ -126,18 +131,20 @@ impl Index {
             if *is_off {
                 return Translation::default();
             }
-            let mut translation =
-                Translation::new(&documents.values().collect::<Vec<_>>(), cilium_settings, self);
+            let mut translation = Translation::new(
+                &documents.values().collect::<Vec<_>>(),
+                (cilium_settings, self.languages.cilium_version),
+                self,
+            );
             let cluster_wide = self.policies().filter(|policy| policy.object.namespace.is_none());
             let ignored: Vec<_> =
                 cluster_wide.filter(|policy| translation.adapt(policy).is_none()).collect();
-            translation.output.diagnostics.extend(ignored.into_iter().map(|policy| {
-                Diagnostic {
-                    location: policy.object.to_string(),
-                    message: "decides nothing: Cilium does not enforce this kind with its settings"
-                        .to_owned(),
-                }
-            }));
+            for policy in ignored {
+                translation.output.report_ignored(
+                    &policy.object,
+                    "Cilium does not enforce this kind with its settings",
+                );
+            }
             translation
         })
     }
@@ -148,6 +155,19 @@ impl Index {
             _ if self.languages.is_off => return,
             Object::PolicyDocument(policy) if policy.kind.family() != Family::Kubernetes => {
                 (policy.kind, &policy.document)
+            }
+            Object::DaemonSet(set)
+                if set
+                    .metadata
+                    .name
+                    .as_deref()
+                    .is_some_and(|name| Plugin::CILIUM.daemon_sets.contains(&name)) =>
+            {
+                let version = crate::enforcer::cilium_minor_version(set);
+                if std::mem::replace(&mut self.languages.cilium_version, version) != version {
+                    self.discard_translation();
+                }
+                return;
             }
             Object::Other(document) => match PolicyKind::of_document(document) {
                 // The policy that an object of ours was written for is evaluated instead.
@@ -214,6 +234,7 @@ impl Index {
 
     /// Discards the translation if it depends on what an object has just changed.
     pub(super) fn check_translation(&mut self, kind: &Kind, (namespace, name): &ObjectKey) {
+        self.languages.unenforced_nodes.take();
         let topic = match kind {
             Kind::Service | Kind::EndpointSlice | Kind::Endpoints => Topic::Services(namespace),
             Kind::Namespace => Topic::Namespace(name),

@@ -47,7 +47,11 @@ impl Index {
         others
             .filter_map(|policy| self.adapt_indexed(policy))
             .chain(ours)
-            .chain(of_plugins.cloned())
+            .chain(of_plugins.cloned().map(|policy| match policy.tier.layer {
+                Layer::Network => self.where_enforced(policy),
+                // Their translation names the proxies that enforce them.
+                Layer::Mesh => policy,
+            }))
             .collect()
     }
 
@@ -93,10 +97,8 @@ impl Index {
                 && !policy.is_written_by_us
                 && names.contains(&object.key())
         });
-        let diagnostics = conflicting.map(|(object, _)| Diagnostic {
-            location: object.to_string(),
-            message: CONFLICT.to_owned(),
-        });
+        let diagnostics =
+            conflicting.map(|(object, _)| Diagnostic::new(object.to_string(), CONFLICT));
         diagnostics.collect()
     }
 

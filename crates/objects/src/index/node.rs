@@ -6,26 +6,53 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 use k8s_openapi::api::core::v1 as core;
-use netenf_policy::cluster;
+use netenf_learn::ClusterLookup as _;
+use netenf_policy::{Endpoint, cluster};
 
 use super::apply::remove_value;
 use super::{Index, IndexedNode, NodeAddress};
 use crate::label::labels;
+use crate::plugin::{TUNNELS, TunnelSource};
 
-/// Annotations in which network plugins store the addresses of a node's routers and tunnels.
-const NODE_ADDRESSES: [&str; 9] = [
+/// Annotations in which network plugins store the addresses of a node's routers.
+const NODE_ADDRESSES: [&str; 5] = [
     "network.cilium.io/ipv4-cilium-host",
     "network.cilium.io/ipv6-cilium-host",
     "io.cilium.network.ipv4-cilium-host",
     "io.cilium.network.ipv6-cilium-host",
-    "projectcalico.org/IPv4IPIPTunnelAddr",
-    "projectcalico.org/IPv4VXLANTunnelAddr",
-    "projectcalico.org/IPv4WireguardInterfaceAddr",
-    "projectcalico.org/IPv6VXLANTunnelAddr",
     "flannel.alpha.coreos.com/public-ip",
 ];
 
 impl Index {
+    /// What pods may see of a client. A node calls the pods of other nodes through its tunnel.
+    pub fn as_client_of_pods(&self, client: &Endpoint) -> Vec<Endpoint> {
+        if let Endpoint::Node { name, labels, addresses } = client
+            && let Some(node) = self
+                .nodes
+                .get(name)
+                .filter(|node| !addresses.is_empty() && !node.tunnel_sources.is_empty())
+        {
+            let at = |address: &IpAddr| Endpoint::Node {
+                name: name.clone(),
+                labels: labels.clone(),
+                addresses: vec![*address],
+            };
+            return node.tunnel_sources.iter().map(at).collect();
+        }
+        vec![client.clone()]
+    }
+
+    /// The addresses of the API server, and those of the tunnels of its nodes.
+    pub fn api_server_with_tunnels(&self) -> Vec<IpAddr> {
+        let addresses = self.api_server().map(|target| target.addresses).unwrap_or_default();
+        let nodes =
+            addresses.iter().filter_map(|address| self.nodes.get(self.node_at(*address)?.1));
+        let tunnels = nodes
+            .flat_map(|node| &node.tunnel_sources)
+            .filter(|address| !addresses.contains(address));
+        addresses.iter().chain(tunnels).copied().collect()
+    }
+
     pub(super) fn apply_node(&mut self, node: core::Node) {
         let name: Arc<str> = node.metadata.name.as_deref().unwrap_or_default().into();
         self.remove_node(&name);
@@ -66,6 +93,15 @@ impl Index {
 }
 
 impl IndexedNode {
+    /// The node for verdicts on packets, which may come from its tunnel.
+    pub(super) fn with_tunnels(&self) -> cluster::Node {
+        let mut node = self.model.clone();
+        node.addresses.extend(
+            self.tunnel_sources.iter().filter(|address| !self.model.addresses.contains(address)),
+        );
+        node
+    }
+
     fn read(name: Arc<str>, node: core::Node) -> Self {
         let addresses = node.status.iter().flat_map(|status| status.addresses.iter().flatten());
         let addresses: Vec<IpAddr> =
@@ -84,7 +120,30 @@ impl IndexedNode {
             .iter()
             .flat_map(|range| [Some(range.network()), range.hosts().next()].into_iter().flatten());
         claims.extend(likely.map(|address| (address, NodeAddress::Likely)));
+        let mut tunnel_sources = Vec::new();
+        for (key, source) in TUNNELS {
+            let Some(value) =
+                node.metadata.annotations.as_ref().and_then(|annotations| annotations.get(key))
+            else {
+                continue;
+            };
+            match (source, value.parse()) {
+                (TunnelSource::Annotated, Ok(address)) => {
+                    claims.push((address, NodeAddress::Router));
+                    tunnel_sources.extend([address].iter().chain(addresses.first()));
+                }
+                (TunnelSource::StartOfPodRange(values), _) if values.contains(&value.as_str()) => {
+                    tunnel_sources.extend(pod_ranges.iter().map(IpNet::network));
+                }
+                (TunnelSource::Annotated | TunnelSource::StartOfPodRange(_), _) => {}
+            }
+        }
         let labels = labels(node.metadata.labels.as_ref());
-        Self { model: cluster::Node { name, labels, addresses }, claims, pod_ranges }
+        Self {
+            model: cluster::Node { name, labels, addresses },
+            claims,
+            pod_ranges,
+            tunnel_sources,
+        }
     }
 }

@@ -19,6 +19,8 @@ impl Index {
     #[must_use]
     pub fn with_traits(&self, mut pod: PodEndpoint, account: Option<Arc<str>>) -> PodEndpoint {
         let translation = self.translation();
+        pod.traits.lacks_enforcer =
+            pod.node.as_ref().is_some_and(|node| self.unenforced_nodes().contains(node));
         if translation.output.policies.is_empty() && !translation.is_for_cilium() {
             // Network policies see the tunnels of a mesh.
             pod.traits.mesh =
@@ -33,6 +35,7 @@ impl Index {
             account,
             account_labels,
             mesh: self.mesh_mode(&pod),
+            lacks_enforcer: pod.traits.lacks_enforcer,
             ..PodTraits::default()
         };
         if !translation.output.restricting_own_node.is_empty() {

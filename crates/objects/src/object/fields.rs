@@ -139,11 +139,6 @@ pub(super) fn declared_fields(kind: &str) -> &'static Fields {
     }
 }
 
-/// Like [`declared_fields`], but only the metadata of a NetworkPolicy.
-pub(super) fn declared_fields_without_rules(kind: &str) -> &'static Fields {
-    if kind == "NetworkPolicy" { &METADATA_ONLY } else { declared_fields(kind) }
-}
-
 impl Fields {
     /// The part of the value of `key` that is read; `None` if none of it is.
     pub(super) fn of(&self, key: &str) -> Option<&Self> {

@@ -8,7 +8,7 @@ use std::io::{self, BufRead};
 
 use serde_json::Value;
 
-use super::{Object, add_kind, parse_document};
+use super::{Object, add_kind, may_declare, parse_document};
 use crate::diagnostic::Diagnostic;
 
 mod anchors;
@@ -41,8 +41,6 @@ pub enum Detail {
     Used,
     /// All fields that describe what runs: no status, and no schemas of CRDs.
     Declared,
-    /// The same, but only the metadata of NetworkPolicies.
-    DeclaredWithoutRules,
 }
 
 /// What a stream contains.
@@ -112,6 +110,7 @@ struct ObjectReader<'a> {
     detail: Detail,
     syntax: Syntax,
     sink: &'a mut dyn FnMut(RawEntry),
+    declare: Option<&'a mut dyn FnMut(Value)>,
     /// The kind and version of the items of the current List; `None` if its beginning was not
     /// read yet.
     item_type: Option<Value>,
@@ -133,7 +132,28 @@ pub fn read_objects(
     detail: Detail,
     sink: &mut dyn FnMut(Entry),
 ) -> io::Result<()> {
-    read_documents(location, reader, detail, &mut |entry| match entry {
+    read_documents(location, reader, detail, &mut |entry| give_type(location, entry, sink))
+}
+
+/// Like [`read_objects`] with [`Detail::Used`]. It also passes the objects that may declare
+/// connections to `declare`, with [`Detail::Declared`].
+pub fn read_with_declared(
+    location: &str,
+    reader: impl BufRead,
+    sink: &mut dyn FnMut(Entry),
+    declare: &mut dyn FnMut(Value),
+) -> io::Result<()> {
+    read(
+        location,
+        reader,
+        Detail::Used,
+        &mut |entry| give_type(location, entry, sink),
+        Some(declare),
+    )
+}
+
+fn give_type(location: &str, entry: RawEntry, sink: &mut dyn FnMut(Entry)) {
+    match entry {
         RawEntry::Document { line, value } => {
             parse_document(&format!("{location}, line {line}"), value, sink);
         }
@@ -143,15 +163,25 @@ pub fn read_objects(
             sink(Entry::Diagnostic(diagnostic));
         }
         RawEntry::Ignored(diagnostic) => sink(Entry::Diagnostic(diagnostic)),
-    })
+    }
 }
 
 /// Like [`read_objects`], for documents of any kind.
 pub fn read_documents(
     location: &str,
-    mut reader: impl BufRead,
+    reader: impl BufRead,
     detail: Detail,
     sink: &mut dyn FnMut(RawEntry),
+) -> io::Result<()> {
+    read(location, reader, detail, sink, None)
+}
+
+fn read<'a>(
+    location: &'a str,
+    mut reader: impl BufRead,
+    detail: Detail,
+    sink: &'a mut dyn FnMut(RawEntry),
+    declare: Option<&'a mut dyn FnMut(Value)>,
 ) -> io::Result<()> {
     let (mut line, mut unexpected) = (1, Vec::new());
     let syntax = find_syntax(&mut reader, &mut line, &mut unexpected)?;
@@ -165,6 +195,7 @@ pub fn read_documents(
         detail,
         syntax,
         sink,
+        declare,
         item_type: None,
         untyped: Vec::new(),
         anchors: Anchors::default(),
@@ -344,7 +375,7 @@ impl ObjectReader<'_> {
             Ok(object) if object.get("kind").is_none() && kind.is_none() => self.untyped.push(item),
             Ok(mut object) => {
                 add_kind(&mut object, kind, item_type.get("apiVersion"));
-                self.add(item.line, object);
+                self.add(&item, object);
             }
             Err(error) => self.report_broken(item.line + error.line - 1, error.message),
         }
@@ -368,7 +399,7 @@ impl ObjectReader<'_> {
             match self.parse_item(&item, kind) {
                 Ok(mut object) => {
                     add_kind(&mut object, kind, version);
-                    self.add(item.line, object);
+                    self.add(&item, object);
                 }
                 Err(error) => self.report_broken(item.line + error.line - 1, error.message),
             }
@@ -387,22 +418,30 @@ impl ObjectReader<'_> {
     fn report_untyped(&mut self) {
         self.item_type = None;
         for item in std::mem::take(&mut self.untyped) {
-            self.add(item.line, Value::Object(serde_json::Map::new()));
+            self.add(&item, Value::Object(serde_json::Map::new()));
         }
     }
 
     fn read(&mut self, document: &Part) {
         self.report_untyped();
         match value::parse(&document.text, self.syntax, self.detail, None) {
-            Ok(value) => self.add(document.line, value),
+            Ok(value) => self.add(document, value),
             Err(error) => self.report_broken(document.line + error.line - 1, error.message),
         }
     }
 
-    fn add(&mut self, line: usize, value: Value) {
+    fn add(&mut self, part: &Part, value: Value) {
+        if let Some(declare) = self.declare.as_mut().filter(|_| may_declare(&value)) {
+            // An item with an alias cannot be parsed alone, and was read whole.
+            let mut declared =
+                value::parse(&part.text, self.syntax, Detail::Declared, value["kind"].as_str())
+                    .unwrap_or_else(|_| value.clone());
+            add_kind(&mut declared, value["kind"].as_str(), value.get("apiVersion"));
+            declare(declared);
+        }
         self.has_objects |= value["kind"].as_str().is_some_and(|kind| !kind.is_empty());
         self.foreign += usize::from(!self.has_objects);
-        (self.sink)(RawEntry::Document { line, value });
+        (self.sink)(RawEntry::Document { line: part.line, value });
     }
 
     /// Reports a line that belongs to no object. Returns whether the text has no objects.
@@ -411,7 +450,7 @@ impl ObjectReader<'_> {
             self.report_broken(unexpected.line, unexpected.message);
         } else if !unexpected.message.is_empty() {
             let location = format!("{}, line {}", self.location, unexpected.line);
-            (self.sink)(RawEntry::Ignored(Diagnostic { location, message: unexpected.message }));
+            (self.sink)(RawEntry::Ignored(Diagnostic::new(location, unexpected.message)));
         }
         unexpected.is_fatal
     }
@@ -419,7 +458,7 @@ impl ObjectReader<'_> {
     /// Reports a text that may have been an object.
     fn report_broken(&mut self, line: usize, message: String) {
         let location = format!("{}, line {line}", self.location);
-        (self.sink)(RawEntry::Broken(Diagnostic { location, message }));
+        (self.sink)(RawEntry::Broken(Diagnostic::new(location, message)));
     }
 }
 

@@ -44,10 +44,14 @@ pub(super) fn find(document: &Value) -> Vec<String> {
 pub(super) fn diagnostic(location: &str, policy: &NetworkPolicy, path: &str) -> Diagnostic {
     let namespace = policy.metadata.namespace.as_deref().unwrap_or("default");
     let name = policy.metadata.name.as_deref().unwrap_or("?");
-    Diagnostic {
-        location: format!("{location}: NetworkPolicy {namespace}/{name}: {path}"),
-        message: "is not known: the API server drops it, so it has no effect".to_owned(),
-    }
+    let object = netenf_policy::PolicyObject::namespaced("NetworkPolicy", namespace, name);
+    let found = Diagnostic::of_policy(
+        &object,
+        Some(path),
+        crate::diagnostic::Effect::Other,
+        "is not known: the API server drops it, so it has no effect",
+    );
+    Diagnostic { location: format!("{location}: {}", found.location), ..found }
 }
 
 /// Collects the paths of fields that are in `written` and not in `known`; null counts as absent.

@@ -132,6 +132,9 @@ pub(super) fn adapt(policy: &Policy, settings: &Settings) -> Option<Policy> {
             Peer::Networks { blocks, except } => {
                 vec![peer::networks(blocks, except, action, settings)]
             }
+            Peer::Domains(patterns) if policy.object.namespace.is_some() => {
+                dns::of_companion(patterns, settings)
+            }
             other => vec![other],
         });
         rule.peers = peers.collect();

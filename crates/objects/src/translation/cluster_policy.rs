@@ -47,7 +47,7 @@ pub(super) fn cluster_network_policy(
 /// are kept. The API server refuses a misspelled field, so such an object is in a cluster only if
 /// the API is newer than this crate. Ignoring the policy would open what an administrator closed.
 fn translate(object: PolicyObject, document: &Value, schema: Schema) -> (Policy, Vec<Diagnostic>) {
-    let diagnostics = Diagnostics::new(object.to_string());
+    let diagnostics = Diagnostics::new(object.clone());
     let mut translator = Translator { schema, diagnostics, kept_rules: KeptRules::All };
     let spec = Field::of(document, "spec");
     translator.check_spec_and_name(&object, &spec);

@@ -30,7 +30,7 @@ pub fn extended_target(peer: &ExtendedPeer) -> Option<ExtendedTarget> {
 /// Adds extended rules to a translated NetworkPolicy, after its own. One that is not valid allows
 /// nothing, and is reported.
 pub fn add_extended_rules(policy: &mut Policy, rules: &[ExtendedRule]) -> Vec<Diagnostic> {
-    let mut diagnostics = Diagnostics::new(policy.object.to_string());
+    let mut diagnostics = Diagnostics::new(policy.object.clone());
     for (index, rule) in rules.iter().enumerate() {
         let target = extended_target(&rule.peer);
         let is_name = matches!(target, Some(ExtendedTarget::Name(_)));

@@ -1,8 +1,12 @@
 //! Fields of a document with their paths, and the problems that are found in them.
 
+use netenf_policy::PolicyObject;
 use serde_json::Value;
 
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, Effect};
+
+/// The problem of a member that a later version may know.
+pub(super) const UNKNOWN_MEMBER: &str = "is not known";
 
 /// A field of a document, with its path as the API writes it.
 pub(super) struct Field<'a> {
@@ -19,7 +23,7 @@ pub(super) struct Problem {
 
 /// The diagnostics of one object.
 pub(super) struct Diagnostics {
-    object: String,
+    object: PolicyObject,
     diagnostics: Vec<Diagnostic>,
 }
 
@@ -75,7 +79,7 @@ impl<'a> Field<'a> {
     /// A problem for each member that is not in `known`; an error if this is not an object.
     pub(super) fn unknown_members(&self, known: &[&str]) -> Result<Vec<Problem>, Problem> {
         let unknown = self.members()?.into_iter().filter(|(name, _)| !known.contains(name));
-        Ok(unknown.map(|(_, member)| member.problem("is not known")).collect())
+        Ok(unknown.map(|(_, member)| member.problem(UNKNOWN_MEMBER)).collect())
     }
 
     /// Fails if this is not an object, or has a member that is not in `known`.
@@ -122,16 +126,23 @@ impl<'a> Field<'a> {
 }
 
 impl Diagnostics {
-    /// No diagnostics yet for `object`, which is its kind, namespace and name.
-    pub(super) fn new(object: String) -> Self {
+    /// No diagnostics yet for `object`.
+    pub(super) fn new(object: PolicyObject) -> Self {
         Self { object, diagnostics: Vec::new() }
     }
 
     /// Adds a problem and its effect on verdicts.
     pub(super) fn report(&mut self, problem: &Problem, effect: &str) {
-        let location = format!("{}: {}", self.object, problem.path);
-        let message = format!("{}: {effect}", problem.what);
-        self.diagnostics.push(Diagnostic { location, message });
+        self.add(problem, Effect::Other, effect);
+    }
+
+    pub(super) fn add(&mut self, Problem { path, what }: &Problem, effect: Effect, text: &str) {
+        self.diagnostics.push(Diagnostic::of_policy(
+            &self.object,
+            Some(path),
+            effect,
+            format!("{what}: {text}"),
+        ));
     }
 
     pub(super) fn into_diagnostics(self) -> Vec<Diagnostic> {

@@ -39,7 +39,7 @@ impl Translation {
     /// Translates `documents` for the plugin that the cluster runs, or else that they are for.
     pub(crate) fn new(
         documents: &[&PolicyDocument],
-        settings: &CiliumSettings,
+        (settings, cilium_version): (&CiliumSettings, Option<u32>),
         cluster: &dyn Lookup,
     ) -> Self {
         let of = |family| -> Vec<&PolicyDocument> {
@@ -58,7 +58,8 @@ impl Translation {
             RunningPlugin::Cilium(namespace) => {
                 let any = settings.get("kube-system").or(settings.values().next());
                 let any = any.filter(|_| namespace.is_empty());
-                let settings = cilium::Settings::read(settings.get(namespace).or(any));
+                let mut settings = cilium::Settings::read(settings.get(namespace).or(any));
+                settings.minor_version = cilium_version;
                 translation.add_cilium(&of_cilium, settings, &lookup);
                 idle = of_calico;
             }
@@ -87,9 +88,9 @@ impl Translation {
             }
         }
         for document in idle.into_iter().filter(|document| document.kind.has_rules()) {
-            translation.output.report(
-                document,
-                "decides nothing: the network plugin of the cluster does not enforce this kind",
+            translation.output.report_ignored(
+                &document.object(),
+                "the network plugin of the cluster does not enforce this kind",
             );
         }
         mesh::translate(&of(Family::Istio), &lookup, &mut translation.output);

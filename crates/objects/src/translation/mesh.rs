@@ -49,7 +49,10 @@ pub(super) fn translate(documents: &[&PolicyDocument], lookup: &dyn Lookup, outp
             *revision != "default" && !revisions.is_empty() && !revisions.contains(*revision)
         };
         if let Some(revision) = labels.value(REVISION_LABEL).filter(is_absent) {
-            output.report(document, &format!("decides nothing: no istiod has the revision {revision:?} of its label {REVISION_LABEL}"));
+            output.report_ignored(
+                &document.object(),
+                &format!("no istiod has the revision {revision:?} of its label {REVISION_LABEL}"),
+            );
         } else if document.kind.name() == "AuthorizationPolicy" {
             authorizations.push(document);
         } else {

@@ -31,7 +31,7 @@ pub fn network_policy(
     let object = PolicyObject::namespaced(kind, namespace, name);
     let own_namespace = Namespaces::Named(namespace.into());
     let mut translator =
-        Translator { diagnostics: Diagnostics::new(object.to_string()), own_namespace };
+        Translator { diagnostics: Diagnostics::new(object.clone()), own_namespace };
     let pods = translator.subject(spec.pod_selector.as_ref());
     let isolates = translator.policy_types(spec);
     policy_types::check(spec, &mut translator.diagnostics);

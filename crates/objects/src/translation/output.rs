@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use netenf_policy::{Action, Condition, Peer, Policy, Port, Rule, RuleDetails};
 
-use super::field::{Field, Problem};
+use super::field::{Field, Problem, UNKNOWN_MEMBER};
 use super::{PolicyDocument, UnsupportedPolicy, condition};
-use crate::diagnostic::Diagnostic;
+use crate::diagnostic::{Diagnostic, Effect};
 
 /// The translated policies of all documents.
 #[derive(Debug, Default)]
@@ -28,7 +28,7 @@ pub(crate) struct Output {
 /// What was found in one document besides its rules.
 #[derive(Default)]
 pub(super) struct Findings {
-    reports: Vec<(Problem, &'static str)>,
+    reports: Vec<(Problem, Effect, &'static str)>,
     is_partial: bool,
     node_policies: Vec<(Condition, Policy)>,
     forward_policy: Option<(Condition, Arc<Policy>)>,
@@ -56,14 +56,22 @@ impl Output {
             }
             Err(problem) => {
                 // A later version of the enforcer may know the field.
-                let is_partial = problem.what == "is not known";
-                let reports = vec![(problem, "the object is refused, so it decides nothing")];
+                let is_partial = problem.what == UNKNOWN_MEMBER;
+                let reports = vec![(
+                    problem,
+                    Effect::NotEnforced,
+                    "the object is refused, so it decides nothing",
+                )];
                 findings = Findings { reports, is_partial, ..Findings::default() };
             }
         }
-        for (Problem { path, what }, effect) in findings.reports {
-            let location = format!("{}: {path}", document.object());
-            self.diagnostics.push(Diagnostic { location, message: format!("{what}: {effect}") });
+        for (Problem { path, what }, effect, text) in findings.reports {
+            self.diagnostics.push(Diagnostic::of_policy(
+                &document.object(),
+                Some(&path),
+                effect,
+                format!("{what}: {text}"),
+            ));
         }
         if findings.is_partial {
             self.unevaluated.push(UnsupportedPolicy::of(document));
@@ -71,15 +79,34 @@ impl Output {
     }
 
     pub(super) fn report(&mut self, document: &PolicyDocument, message: &str) {
-        let location = document.object().to_string();
-        self.diagnostics.push(Diagnostic { location, message: message.to_owned() });
+        self.diagnostics.push(Diagnostic::of_policy(
+            &document.object(),
+            None,
+            Effect::Other,
+            message,
+        ));
+    }
+
+    /// Reports why the enforcer ignores a policy.
+    pub(crate) fn report_ignored(&mut self, object: &netenf_policy::PolicyObject, cause: &str) {
+        self.diagnostics.push(Diagnostic::of_policy(
+            object,
+            None,
+            Effect::NotEnforced,
+            format!("decides nothing: {cause}"),
+        ));
     }
 }
 
 impl Findings {
     /// Reports a problem with its effect.
     pub(super) fn report(&mut self, problem: Problem, effect: &'static str) {
-        self.reports.push((problem, effect));
+        self.reports.push((problem, Effect::Other, effect));
+    }
+
+    /// Reports domain names whose lookups the enforcer does not see.
+    pub(super) fn report_idle_names(&mut self, problem: Problem) {
+        self.reports.push((problem, Effect::IdleNames, "the names match nothing"));
     }
 
     /// Reports a part that has an effect which is left out.

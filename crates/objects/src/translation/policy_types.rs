@@ -4,6 +4,7 @@ use k8s_openapi::api::networking::v1::NetworkPolicySpec;
 use netenf_policy::Direction;
 
 use super::field::{Diagnostics, Problem};
+use crate::diagnostic::Effect;
 
 /// Reports rules for a direction that the policy does not isolate, and a direction that it isolates
 /// only by default.
@@ -32,7 +33,7 @@ pub(super) fn check(spec: &NetworkPolicySpec, diagnostics: &mut Diagnostics) {
             what: format!("{what}, because policyTypes does not contain {name}"),
         };
         let fix = format!("add {name} to policyTypes, or remove this field");
-        diagnostics.report(&problem, &fix);
+        diagnostics.add(&problem, Effect::IdleRules, &fix);
     }
     if types.is_empty()
         && spec.ingress.is_none()

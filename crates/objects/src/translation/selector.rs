@@ -13,7 +13,8 @@ use crate::label::labels;
 /// Translates a label selector. A requirement that the API refuses becomes one that nothing meets.
 pub fn selector(selector: &LabelSelector) -> (Selector, Vec<Diagnostic>) {
     let (translated, problems) = translate("matchLabels and matchExpressions", selector);
-    let mut diagnostics = Diagnostics::new("selector".to_owned());
+    let mut diagnostics =
+        Diagnostics::new(netenf_policy::PolicyObject::cluster_wide("label", "selector"));
     for problem in problems {
         diagnostics.report(&problem, "the selector matches nothing");
     }

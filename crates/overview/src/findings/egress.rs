@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
 
+use netenf_analysis::connection::dns::{DnsVerdict, accepting};
 use netenf_learn::wording::pluralize;
 use netenf_policy::{
     DecisionReason, Direction, Endpoint, ExplainedDecision, Layer, Peer, PodEndpoint, Policy,
@@ -11,7 +12,7 @@ use netenf_policy::{
 
 use super::Audit;
 use crate::cluster::{Compiled, Verdict};
-use crate::dns::{Dns, accepting};
+use crate::lookups::{dns_rule, find_dns};
 use crate::report::{Check, Severity};
 use crate::rule::{self, Breadth, WrittenRule, has_dns_port};
 
@@ -39,7 +40,7 @@ fn stand_ins(audit: &Audit<'_>) -> Vec<Compiled> {
             policy.subject.only_namespace().filter(|name| cluster.in_namespace(name).is_empty())?;
         let labels = policy.subject.pods.labels.clone();
         let pod = PodEndpoint { labels, ..cluster.index.pod_in(&namespace.into()) };
-        Some(cluster.compile(Endpoint::Pod(cluster.index.with_traits(pod, None))))
+        Some(cluster.reach.prepare(Endpoint::Pod(cluster.index.with_traits(pod, None))))
     };
     let is_whole = cluster.input.completeness == crate::input::Completeness::Cluster;
     audit
@@ -51,7 +52,7 @@ fn stand_ins(audit: &Audit<'_>) -> Vec<Compiled> {
 
 fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
     let cluster = audit.cluster;
-    let dns = Dns::find(cluster);
+    let dns = find_dns(cluster);
     // A pod that stands in may have more labels, by which another policy allows DNS.
     let allowing = audit
         .policies()
@@ -60,12 +61,7 @@ fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
         allowing.map(|policy| policy.object.namespace.as_deref()).collect();
     let mut found: BTreeMap<PolicyObject, Vec<usize>> = BTreeMap::new();
     for (position, pod) in pods {
-        let selecting = || {
-            cluster
-                .engine()
-                .selecting(Direction::Egress, &pod.rules)
-                .filter(|policy| !policy.is_staged)
-        };
+        let selecting = || cluster.reach.in_force(Direction::Egress, pod);
         let mut allowing_some = selecting().filter(|policy| accepting(policy).next().is_some());
         let own = pod.endpoint.as_pod();
         let has_other = position.is_none()
@@ -74,14 +70,12 @@ fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
         if has_other || selecting().all(|policy| accepting(policy).next().is_none()) {
             continue;
         }
-        let denial =
-            dns.egress_denial(cluster, pod).filter(|denial| denial.other_servers.is_empty());
-        let object = match denial.map(|denial| denial.decision.reason) {
-            Some(DecisionReason::Rule(rule)) => Some(rule.policy.whole()),
-            Some(_) => allowing_some
+        let DnsVerdict::Denied(_, denial) = dns.egress(pod) else { continue };
+        let object = match denial.reason {
+            DecisionReason::Rule(rule) => Some(rule.policy.whole()),
+            _ => allowing_some
                 .find(|policy| policy.tier.isolates())
                 .map(|policy| policy.object.whole()),
-            None => None,
         };
         if let Some(object) = object {
             found.entry(object).or_default().extend(position);
@@ -108,18 +102,21 @@ fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
         let finding = audit.add((Check::NoDns, severity), &object, (message, fix));
         finding.workloads = workloads;
         if &*object.kind == "NetworkPolicy" {
-            finding.proposal = Some(dns.egress_rule(object.namespace.as_deref()));
+            finding.proposal = Some(dns_rule(&dns, object.namespace.as_deref()));
         }
     }
 }
 
 fn check_metadata(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
     let cluster = audit.cluster;
-    let server = cluster.compile(Endpoint::Address(METADATA));
+    let server = cluster.reach.prepare(Endpoint::Address(METADATA));
     let mut by_rule: BTreeMap<(PolicyObject, String), Vec<usize>> = BTreeMap::new();
     let mut by_namespace: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
     for (position, pod) in pods {
-        match (cluster.decide(Direction::Egress, (pod, &server), (Protocol::Tcp, 80)), *position) {
+        match (
+            cluster.reach.decide(Direction::Egress, (pod, &server), (Protocol::Tcp, 80)),
+            *position,
+        ) {
             (Verdict::Allowed(ExplainedDecision { reason: DecisionReason::Rule(rule), .. }), _) => {
                 let key = (rule.policy.clone(), rule::path(&rule, Direction::Egress));
                 by_rule.entry(key).or_default().extend(position);

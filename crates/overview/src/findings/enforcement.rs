@@ -6,9 +6,10 @@ use std::net::IpAddr;
 use netenf_api::{Backend, Mode};
 use netenf_learn::ClusterLookup as _;
 use netenf_objects::Enforcer;
+use netenf_objects::diagnostic::{Effect, Subject};
 use netenf_policy::{
-    Action, Direction, Endpoint, Entity, Layer, MeshMode, Peer, Policy, PolicyObject, Protocol,
-    Rule, Truth,
+    Action, Condition, Direction, Endpoint, Entity, Layer, MeshMode, Peer, Policy, PolicyObject,
+    Protocol, Rule, Truth,
 };
 use netenf_proposals::native_policy::unenforceable_targets;
 
@@ -26,17 +27,23 @@ type Denials<'a> = BTreeMap<(PolicyObject, Direction), Vec<&'a Rule>>;
 
 pub(super) fn check(audit: &mut Audit<'_>) {
     let (cluster, input) = (audit.cluster, audit.cluster.input);
-    for (object, why) in
-        input.idle.iter().filter(|(object, _)| input.reports(object.namespace.as_deref()))
+    for (Subject { object, field, effect }, why) in
+        input.idle.iter().filter(|(subject, _)| input.reports(subject.object.namespace.as_deref()))
     {
-        let fix = if why.contains("needs a rule with rules.dns") {
-            "allow the names under toPorts.rules.dns in an egress rule for the DNS pods"
-        } else if &*object.kind == "NetworkPolicy" {
-            "correct it"
-        } else {
-            "correct it, or write it in a kind that the cluster's network plugin enforces"
+        let fix = match effect {
+            Effect::IdleNames => {
+                "allow the names under toPorts.rules.dns in an egress rule for the DNS pods"
+            }
+            Effect::IdleRules | Effect::Other => "correct it",
+            Effect::NotEnforced => {
+                "correct it, or write it in a kind that the cluster's network plugin enforces"
+            }
         };
-        audit.add(NOT_ENFORCED, object, (why.clone(), fix.to_owned()));
+        audit.add(
+            NOT_ENFORCED,
+            object,
+            (format!("{} {why}", field.as_deref().unwrap_or("it")), fix.to_owned()),
+        );
     }
     for policy in audit.policies().filter(|policy| !policy.is_staged) {
         check_policy(audit, policy);
@@ -120,6 +127,18 @@ fn check_policy(audit: &mut Audit<'_>, policy: &Policy) {
         pods.all(|pod| cluster.index.mesh_mode(pod) == Some(MeshMode::Outside))
     };
     let (message, fix) = match (policy.tier.layer, cluster.no_enforcer) {
+        (Layer::Network, None)
+            if !cluster.index.unenforced_nodes().is_empty()
+                && cluster
+                    .pods(&policy.subject)
+                    .any(|(_, pod)| Condition::Enforced.evaluate(&pod.endpoint) == Truth::No)
+                && policy.object.namespace.is_some() =>
+        {
+            (
+                "it selects pods on nodes without the network plugin".to_owned(),
+                "run the plugin on all nodes, or move the pods",
+            )
+        }
         (Layer::Network, Some(why)) => (
             format!("nothing enforces it: {why}"),
             "turn on policies in the network plugin, or let netenf's node agents enforce them",

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use netenf_analysis::connection::dns::{DnsVerdict, accepting};
 use netenf_policy::{DecisionReason, Direction, PolicyObject};
 
 use super::Audit;
-use crate::dns::{Dns, accepting, uses_cluster_dns};
-use crate::lookups::{LookupVerdict, declared_lookups};
+use crate::lookups::{declared_lookups, find_dns, uses_cluster_dns};
 use crate::report::{Check, Severity};
 use crate::rule::has_dns_port;
 use crate::traffic::edges_with_known_client;
@@ -21,7 +21,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
 /// The policies of the DNS pods deny clients.
 fn check_servers(audit: &mut Audit<'_>) {
     let cluster = audit.cluster;
-    let dns = Dns::find(cluster);
+    let dns = find_dns(cluster);
     if cluster
         .pods(&dns.pods)
         .all(|(_, pod)| cluster.engine().selecting(Direction::Ingress, &pod.rules).next().is_none())
@@ -31,7 +31,7 @@ fn check_servers(audit: &mut Audit<'_>) {
     let declared: Vec<_> = edges_with_known_client(cluster).collect();
     let mut found: BTreeMap<PolicyObject, Vec<usize>> = BTreeMap::new();
     for lookup in declared_lookups(cluster, &dns, &declared) {
-        let LookupVerdict::Denied(Direction::Ingress, decision) = &lookup.verdict else { continue };
+        let DnsVerdict::Denied(Direction::Ingress, decision) = &lookup.verdict else { continue };
         let client = &cluster.members[lookup.client];
         let policy = match &decision.reason {
             DecisionReason::Rule(rule) => Some(&rule.policy),

@@ -70,13 +70,18 @@ fn blocked(
             }
             let (_, server) = direction.subject_and_peer(subject, peer);
             let written = rule.transports(server.endpoint.named_ports());
-            let transports = written.intersection(&cluster.allowed(direction, (subject, peer)));
-            if !transports.intersection(&cluster.allowed(opposite, (peer, subject))).is_empty() {
+            let transports =
+                written.intersection(&cluster.reach.allowed(direction, (subject, peer)));
+            if !transports
+                .intersection(&cluster.reach.allowed(opposite, (peer, subject)))
+                .is_empty()
+            {
                 return None;
             }
             let first = |protocol| Some((protocol, *transports.ports(protocol).next()?.start()));
             let port = Protocol::ALL.into_iter().find_map(first)?;
-            let Verdict::Denied(decision) = cluster.decide(opposite, (peer, subject), port) else {
+            let Verdict::Denied(decision) = cluster.reach.decide(opposite, (peer, subject), port)
+            else {
                 return None;
             };
             let reason = decision.reason.to_string();

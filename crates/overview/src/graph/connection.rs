@@ -7,13 +7,13 @@ use netenf_analysis::preflight::Host;
 use netenf_analysis::query::qualified_name;
 use netenf_api::Mode;
 use netenf_learn::proposal::Peer;
-use netenf_learn::{ClusterLookup as _, Timestamp};
+use netenf_learn::{ClusterLookup as _, PeerType, Timestamp};
 use netenf_policy::{DecisionReason, Direction, ExplainedDecision, Layer, Protocol};
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
 use crate::command::command;
-use crate::dns::is_cluster_lookup;
+use crate::lookups::is_cluster_lookup;
 use crate::report::{Connection, Decision, EdgeState};
 use crate::rule;
 use crate::traffic::{Link, Way, unknown_address};
@@ -118,7 +118,7 @@ pub(super) fn merge(known: &mut Vec<Connection>, new: Connection) {
 /// Whether it is DNS, a probe or the call of a sidecar, which nearly every workload has.
 pub(super) fn is_routine(cluster: &Cluster<'_>, link: &Link<'_>) -> bool {
     let edge = &link.edge;
-    let is_probe = edge.source.peer.kind.as_deref() == Some("Node")
+    let is_probe = PeerType::from(&edge.source.peer.kind) == PeerType::Node
         && edge.protocol == Protocol::Tcp
         && link.members[1].is_some_and(|server| {
             cluster.index.is_probe_port(&cluster.members[server].id, edge.port) == Some(true)
@@ -191,16 +191,19 @@ fn commands(cluster: &Cluster<'_>, link: &Link<'_>) -> Vec<String> {
         Some(command(&[verb, object, "-n", (*namespace)?], &[&input.store_flags]))
     });
     let mut commands: Vec<String> = allow.collect();
-    let end =
-        |peer: &Peer, member: Option<usize>| match (member, peer.kind.as_deref(), peer.address) {
-            (Some(member), ..) => Some(qualified_name(&cluster.members[member].id)),
-            (None, Some("ApiServer"), _) => Some("apiserver".to_owned()),
-            (None, ..) if !link.is_seen() => {
-                Some(peer.names.first().map_or("world", |name| name).to_owned())
-            }
-            (None, _, Some(std::net::IpAddr::V6(address))) => Some(format!("[{address}]")),
-            (None, _, address) => address.map(|address| address.to_string()),
-        };
+    let end = |peer: &Peer, member: Option<usize>| match (
+        member,
+        PeerType::from(&peer.kind),
+        peer.address,
+    ) {
+        (Some(member), ..) => Some(qualified_name(&cluster.members[member].id)),
+        (None, PeerType::ApiServer, _) => Some("apiserver".to_owned()),
+        (None, ..) if !link.is_seen() => {
+            Some(peer.names.first().map_or("world", |name| name).to_owned())
+        }
+        (None, _, Some(std::net::IpAddr::V6(address))) => Some(format!("[{address}]")),
+        (None, _, address) => address.map(|address| address.to_string()),
+    };
     let ends =
         end(&edge.source.peer, link.members[0]).zip(end(&edge.destination.peer, link.members[1]));
     if let Some((from, to)) = ends.filter(|_| commands.is_empty()) {
@@ -224,8 +227,8 @@ fn commands(cluster: &Cluster<'_>, link: &Link<'_>) -> Vec<String> {
 }
 
 fn addresses(peer: &Peer) -> Vec<String> {
-    match (peer.kind.as_deref(), &peer.name) {
-        (Some("Node"), Some(name)) => vec![name.to_string()],
+    match (PeerType::from(&peer.kind), &peer.name) {
+        (PeerType::Node, Some(name)) => vec![name.to_string()],
         _ if peer.addresses.is_empty() => peer.address.iter().map(ToString::to_string).collect(),
         _ => peer.addresses.iter().map(ToString::to_string).collect(),
     }

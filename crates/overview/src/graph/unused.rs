@@ -61,13 +61,13 @@ fn add_pairs(cluster: &Cluster<'_>, rule: &WrittenRule<'_>, pods: &PodSet, edges
 
 fn between(cluster: &Cluster<'_>, client: &Compiled, server: &Compiled) -> Option<Connection> {
     let sides = [(Direction::Egress, (client, server)), (Direction::Ingress, (server, client))];
-    let [egress, ingress] = sides.map(|(direction, ends)| cluster.allowed(direction, ends));
+    let [egress, ingress] = sides.map(|(direction, ends)| cluster.reach.allowed(direction, ends));
     let allowed = egress.intersection(&ingress);
     let port = Protocol::ALL
         .into_iter()
         .find_map(|protocol| Some((protocol, *allowed.ports(protocol).next()?.start())))?;
     let [egress, ingress] =
-        sides.map(|(direction, ends)| match cluster.decide(direction, ends, port) {
+        sides.map(|(direction, ends)| match cluster.reach.decide(direction, ends, port) {
             Verdict::Allowed(decision) => Some(connection::decision(&decision, direction)),
             Verdict::Denied(_) | Verdict::Unknown => None,
         });

@@ -10,8 +10,8 @@ use std::sync::Arc;
 
 use netenf_analysis::connection::UNUSUAL_PORT;
 use netenf_policy::{
-    DEFAULT_TRUST_DOMAIN, Decision, DecisionReason, Direction, Endpoint, Labels, Layer, MeshMode,
-    PodEndpoint, PodTraits, SubjectRules, Transport,
+    DEFAULT_TRUST_DOMAIN, DecisionReason, Direction, Endpoint, Labels, Layer, MeshMode,
+    PodEndpoint, PodTraits, SubjectRules,
 };
 
 use crate::cluster::{Cluster, Compiled, Verdict};
@@ -36,9 +36,11 @@ pub(super) struct Probes<'a> {
 
 impl<'a> Probes<'a> {
     pub(super) fn new(cluster: &'a Cluster<'a>) -> Self {
-        let strangers =
-            [unknown_pod(cluster, &"-".into()), cluster.compile(Endpoint::Address(PUBLIC_IPV4))];
-        let public_ipv6 = cluster.compile(Endpoint::Address(PUBLIC_IPV6));
+        let strangers = [
+            unknown_pod(cluster, &"-".into()),
+            cluster.reach.prepare(Endpoint::Address(PUBLIC_IPV4)),
+        ];
+        let public_ipv6 = cluster.reach.prepare(Endpoint::Address(PUBLIC_IPV6));
         Self { cluster, strangers, public_ipv6, leave_open: BTreeMap::new() }
     }
 
@@ -52,7 +54,7 @@ impl<'a> Probes<'a> {
         let verdicts = self
             .strangers
             .each_ref()
-            .map(|peer| cluster.decide(direction, (pod, peer), UNUSUAL_PORT));
+            .map(|peer| cluster.reach.decide(direction, (pod, peer), UNUSUAL_PORT));
         let is_enforced = cluster.no_enforcer.is_none()
             || in_force().any(|policy| policy.tier.layer == Layer::Mesh);
         let enforced = match &verdicts {
@@ -84,21 +86,15 @@ impl<'a> Probes<'a> {
         if !addresses.is_empty() && addresses.iter().all(IpAddr::is_ipv4) {
             return false;
         }
-        let verdict = self.cluster.decide(direction, (pod, &self.public_ipv6), UNUSUAL_PORT);
+        let verdict = self.cluster.reach.decide(direction, (pod, &self.public_ipv6), UNUSUAL_PORT);
         matches!(verdict, Verdict::Allowed(by) if matches!(by.reason, DecisionReason::Rule(_)))
     }
 
     /// Whether a pod of its namespace or a known one passes without any rule.
     fn is_open_to_a_pod(&mut self, direction: Direction, pod: &Compiled) -> bool {
         let cluster = self.cluster;
-        let passes = |peer: &Compiled| {
-            let (source, destination) = direction.subject_and_peer(&pod.rules, &peer.rules);
-            let rules = cluster.engine().between(direction, source, destination);
-            let transport = Transport::Port(UNUSUAL_PORT.0, UNUSUAL_PORT.1);
-            Layer::ALL
-                .into_iter()
-                .all(|layer| rules.decide(layer, transport, &[]) == Decision::Default)
-        };
+        let passes =
+            |peer: &Compiled| cluster.reach.passes_by_default(direction, (pod, peer), UNUSUAL_PORT);
         let neighbor = pod.endpoint.as_pod().map(|own| unknown_pod(cluster, &own.namespace));
         let rules = pod.rules.subject_rules(direction);
         let members = cluster.members.iter().filter(|member| !member.is_host_network);
@@ -122,5 +118,5 @@ fn unknown_pod(cluster: &Cluster<'_>, namespace: &Arc<str>) -> Compiled {
         },
         ..cluster.index.pod_in(namespace)
     };
-    cluster.compile(Endpoint::Pod(pod))
+    cluster.reach.prepare(Endpoint::Pod(pod))
 }

@@ -35,7 +35,7 @@ pub(crate) fn evaluate<'c>(
             let call = Call { clients, servers, transport, via: &via };
             let route = Route::new(context.index, context.trust_domain, call);
             let ((verdict, ports), has_detour) =
-                (route.verdict(cluster.reach())?, route.has_detour());
+                (route.verdict(&cluster.reach)?, route.has_detour());
             Some((verdict, Way { via, ports, has_detour }))
         });
     EdgeVerdict::strictest(verdicts)
@@ -58,7 +58,7 @@ pub(super) fn in_mesh<'c>(
         Call { clients, servers, transport: (edge.protocol, edge.port), via: &Via::Recording };
     Some(
         Route::new(cluster.index, cluster.input.context.trust_domain, call)
-            .verdict(cluster.reach())?
+            .verdict(&cluster.reach)?
             .0,
     )
 }
@@ -67,7 +67,7 @@ pub(super) fn in_mesh<'c>(
 pub(super) fn doubt_about_name(cluster: &Cluster<'_>, edge: &ObservedEdge) -> Option<Doubt> {
     let (servers, clients) = (&[domain_name(edge)?], &endpoints(cluster, &edge.source.peer)?);
     let call = Call { clients, servers, transport: (edge.protocol, edge.port), via: &Via::Address };
-    Route::new(cluster.index, None, call).denial(cluster.reach())?.doubt
+    Route::new(cluster.index, None, call).denial(&cluster.reach)?.doubt
 }
 
 /// Says that the client of a declared call cannot look up the name of its server.
@@ -82,7 +82,7 @@ pub(crate) fn refused_lookup(
     client.pods.iter().find_map(|pod| {
         lookup::refusal(
             cluster.index,
-            cluster.reach(),
+            &cluster.reach,
             [std::slice::from_ref(&pod.endpoint), server.as_slice()],
             names,
         )

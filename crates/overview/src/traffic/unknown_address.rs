@@ -3,6 +3,7 @@
 
 use netenf_analysis::monitor::SideVerdict;
 use netenf_learn::ClusterLookup as _;
+use netenf_learn::PeerType;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_policy::{Action, Condition, Direction, Peer, Transport};
 
@@ -19,10 +20,10 @@ pub(crate) fn candidates<'c>(
     (direction, side): (Direction, &SideVerdict),
 ) -> Vec<&'c Peer> {
     let (own, other) = direction.subject_and_peer(&edge.source.peer, &edge.destination.peer);
-    let is_api_server = other.kind.as_deref() == Some("ApiServer");
-    let has_address = match other.kind.as_deref() {
-        Some("ApiServer") => cluster.index.api_server().is_some(),
-        Some("Network") => false,
+    let is_api_server = PeerType::from(&other.kind) == PeerType::ApiServer;
+    let has_address = match PeerType::from(&other.kind) {
+        PeerType::ApiServer => cluster.index.api_server().is_some(),
+        PeerType::Network => false,
         _ => other.names.is_empty(),
     };
     let position = own.workload().and_then(|workload| cluster.position(&workload));

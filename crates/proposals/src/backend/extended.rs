@@ -8,6 +8,7 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use netenf_api::{
     Direction, Entity, ExtendedPeer, ExtendedRule, PeerRef, RemotePodSelector, RuleEvidence,
 };
+use netenf_learn::PeerType;
 use netenf_learn::domain::rule_names;
 use netenf_learn::name::{is_label, is_namespace_name};
 use netenf_objects::translation::{self, extended_target};
@@ -83,10 +84,12 @@ pub fn evidence_peer(target: &ExtendedTarget, seen: &PeerRef) -> PeerRef {
 /// The target of the extended rule whose evidence has this peer and selector; `None` for other rules.
 pub fn of_rule(peer: &PeerRef, selector: Option<&LabelSelector>) -> Option<ExtendedTarget> {
     let name = peer.name.as_deref()?;
-    match peer.kind.as_deref()? {
-        "External" => DomainPattern::parse(name).map(ExtendedTarget::Name),
-        "Entity" => ENTITIES.into_iter().find(|(_, own)| *own == name).map(|(entity, _)| entity),
-        "Remote" => Some(ExtendedTarget::RemotePods(RemotePods {
+    match PeerType::from(&peer.kind) {
+        PeerType::External => DomainPattern::parse(name).map(ExtendedTarget::Name),
+        PeerType::Entity => {
+            ENTITIES.into_iter().find(|(_, own)| *own == name).map(|(entity, _)| entity)
+        }
+        PeerType::Remote => Some(ExtendedTarget::RemotePods(RemotePods {
             cluster: name.split_once('/')?.0.into(),
             namespace: peer.namespace.as_deref()?.into(),
             pods: Some(translation::selector(selector?).0).filter(|pods| !pods.is_empty())?,
@@ -105,16 +108,16 @@ pub fn for_peer(peer: &PeerRef, selector: Option<&LabelSelector>) -> Vec<Extende
     if let Some(target) = of_rule(peer, selector) {
         return vec![target];
     }
-    match peer.kind.as_deref() {
-        Some("External") => {
+    match PeerType::from(&peer.kind) {
+        PeerType::External => {
             let names = rule_names(peer.names.iter().map(String::as_str));
             names.into_iter().map(ExtendedTarget::Name).collect()
         }
-        Some("ApiServer") => vec![ExtendedTarget::ApiServer],
-        Some("Node") if peer.name.as_deref().is_some_and(netenf_learn::is_own_node_address) => {
+        PeerType::ApiServer => vec![ExtendedTarget::ApiServer],
+        PeerType::Node if peer.name.as_deref().is_some_and(netenf_learn::is_own_node_address) => {
             vec![ExtendedTarget::OwnNode]
         }
-        Some("Node") => vec![ExtendedTarget::Nodes],
+        PeerType::Node => vec![ExtendedTarget::Nodes],
         _ => Vec::new(),
     }
 }

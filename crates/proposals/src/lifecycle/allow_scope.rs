@@ -5,6 +5,7 @@ use k8s_openapi::api::networking::v1::{IPBlock, NetworkPolicyPeer};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_api::PeerRef;
 use netenf_learn::PeerKind;
+use netenf_learn::PeerType;
 use netenf_policy::ExtendedTarget;
 
 use super::body;
@@ -73,8 +74,10 @@ pub(super) fn new_peers(
         AllowScope::Entity { selector } => {
             entity(candidate.selector.as_ref().or(selector.as_ref()), candidate)
         }
-        _ if candidate.peer.kind.as_deref() == Some("Entity") => Err(RefusalReason::IsEntity),
-        AllowScope::Peer { .. } if candidate.peer.kind.as_deref() == Some("Remote") => {
+        _ if PeerType::from(&candidate.peer.kind) == PeerType::Entity => {
+            Err(RefusalReason::IsEntity)
+        }
+        AllowScope::Peer { .. } if PeerType::from(&candidate.peer.kind) == PeerType::Remote => {
             Err(RefusalReason::IsEntity)
         }
         AllowScope::Addresses => addresses(candidate),
@@ -117,7 +120,7 @@ fn addresses(candidate: &Candidate) -> Result<Vec<NewPeer>, RefusalReason> {
 
 /// The observed addresses of the peer. A network has none, even if addresses in it are known.
 pub(super) fn seen_addresses(candidate: &Candidate) -> Vec<IpNet> {
-    if candidate.peer.kind.as_deref() == Some("Network") {
+    if PeerType::from(&candidate.peer.kind) == PeerType::Network {
         Vec::new()
     } else {
         address_blocks(&candidate.peer)
@@ -210,7 +213,10 @@ impl AllowScope {
             Ok(entry) if entry.is_node_port() => Self::NodePort(Vec::new()),
             Ok(entry)
                 if entry.needs_entity
-                    || matches!(entry.peer.kind.as_deref(), Some("Entity" | "Remote")) =>
+                    || matches!(
+                        PeerType::from(&entry.peer.kind),
+                        PeerType::Entity | PeerType::Remote
+                    ) =>
             {
                 Self::Entity { selector: None }
             }

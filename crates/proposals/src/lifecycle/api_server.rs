@@ -11,6 +11,7 @@ use std::net::IpAddr;
 use ipnet::IpNet;
 use k8s_openapi::api::networking::v1::{IPBlock, NetworkPolicyPeer};
 use netenf_api::{Direction, PeerRef, Protocol, Provenance, RuleEvidence};
+use netenf_learn::PeerType;
 
 use super::resource::Resource;
 use crate::backend::rule::{self, Addition, Rule};
@@ -121,7 +122,7 @@ fn is_rule_of(rule: &Rule, evidence: &RuleEvidence) -> bool {
 }
 
 fn address(rule: &RuleEvidence) -> Option<IpAddr> {
-    let is_api_server = rule.peer.kind.as_deref() == Some("ApiServer");
+    let is_api_server = PeerType::from(&rule.peer.kind) == PeerType::ApiServer;
     rule.peer.address.as_deref().filter(|_| is_api_server)?.parse().ok()
 }
 

@@ -5,6 +5,7 @@ use netenf_api::{
     DecidingPolicy, Direction, PeerRef, Protocol, UncoveredPeer, UncoveredReason, Violation,
     ViolationReason,
 };
+use netenf_learn::PeerType;
 use netenf_learn::mesh::Tunnel;
 
 use super::identifier;
@@ -118,7 +119,7 @@ impl Candidate {
 
     pub(super) fn is_node_port(&self) -> bool {
         self.origin == Origin::Uncovered(UncoveredReason::NodePort)
-            || self.peer.kind.as_deref() == Some("NodePort")
+            || PeerType::from(&self.peer.kind) == PeerType::NodePort
     }
 
     /// Whether the peer is a node, which some network plugins do not match by address.
@@ -126,7 +127,7 @@ impl Candidate {
         matches!(
             self.origin,
             Origin::Uncovered(UncoveredReason::Node | UncoveredReason::HostNetwork)
-        ) || matches!(self.peer.kind.as_deref(), Some("Node" | "ApiServer"))
+        ) || matches!(PeerType::from(&self.peer.kind), PeerType::Node | PeerType::ApiServer)
     }
 
     /// The port of the new rule, or why there can be no rule.

@@ -5,6 +5,7 @@ use netenf_api::{
     Violation, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal,
     WorkloadNetworkPolicyProposalStatus, WorkloadNetworkPolicyStatus,
 };
+use netenf_learn::PeerType;
 
 use super::peer::{has_pods, is_same_peer, violation_peer};
 use super::promote::{DenyAll, carried_metadata, set_mode};
@@ -164,14 +165,14 @@ fn add_refused(rules: &mut Vec<RuleEvidence>, acknowledged: &AcknowledgedViolati
 }
 
 fn reason(peer: &PeerRef) -> UncoveredReason {
-    match peer.kind.as_deref() {
-        Some("Node") if peer.namespace.is_some() => UncoveredReason::HostNetwork,
-        Some("Node") => UncoveredReason::Node,
-        Some("NodePort") => UncoveredReason::NodePort,
-        Some("Unmanaged") => UncoveredReason::Unmanaged,
-        Some("ApiServer") => UncoveredReason::ApiServer,
-        Some("Dns") => UncoveredReason::Dns,
-        Some("Entity") => UncoveredReason::NoSelector,
+    match PeerType::from(&peer.kind) {
+        PeerType::Node if peer.namespace.is_some() => UncoveredReason::HostNetwork,
+        PeerType::Node => UncoveredReason::Node,
+        PeerType::NodePort => UncoveredReason::NodePort,
+        PeerType::Unmanaged => UncoveredReason::Unmanaged,
+        PeerType::ApiServer => UncoveredReason::ApiServer,
+        PeerType::Dns => UncoveredReason::Dns,
+        PeerType::Entity => UncoveredReason::NoSelector,
         // A rule can name it, but it was seen after the rules were reviewed.
         _ if has_pods(peer) || peer.identity.is_some() => UncoveredReason::Late,
         _ if peer.address.is_some() => UncoveredReason::External,

@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 use netenf_api::{Direction, PeerRef, Provenance, RuleEvidence, Violation};
+use netenf_learn::PeerType;
 
 use crate::backend::extended;
 
@@ -57,7 +58,7 @@ pub fn address_blocks(peer: &PeerRef) -> Vec<IpNet> {
 
 /// Whether a person added the rule for `network`, a peer whose addresses no flow source reports.
 pub fn is_added_for_network(rule: &RuleEvidence, network: &PeerRef) -> bool {
-    matches!(network.kind.as_deref(), Some("Network" | "NodePort"))
+    matches!(PeerType::from(&network.kind), PeerType::Network | PeerType::NodePort)
         && rule.provenance == Provenance::Manual
         && !rule.refused
         && (is_same_peer(&rule.peer, network) || rule.notes.contains(&seen_note(network)))
@@ -67,12 +68,15 @@ pub fn is_added_for_network(rule: &RuleEvidence, network: &PeerRef) -> bool {
 /// namespace too.
 pub(crate) fn has_pods(peer: &PeerRef) -> bool {
     peer.namespace.is_some()
-        && !matches!(peer.kind.as_deref(), Some("NetworkSet" | "Node" | "Remote"))
+        && !matches!(
+            PeerType::from(&peer.kind),
+            PeerType::NetworkSet | PeerType::Node | PeerType::Remote
+        )
 }
 
 /// Whether the peer is Calico's `pvt`: some address of the [`private_blocks`].
 pub(super) fn is_private_network(peer: &PeerRef) -> bool {
-    (peer.kind.as_deref(), peer.name.as_deref()) == (Some("Network"), Some("pvt"))
+    (PeerType::from(&peer.kind), peer.name.as_deref()) == (PeerType::Network, Some("pvt"))
 }
 
 /// The private IPv4 networks (RFC 1918).

@@ -9,6 +9,7 @@ use ipnet::IpNet;
 use k8s_openapi::api::networking::v1::NetworkPolicyPort;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_api::{Direction, PeerRef, RuleEvidence};
+use netenf_learn::PeerType;
 use netenf_objects::translation;
 
 use super::peer::{address_blocks, is_same_peer};
@@ -273,7 +274,7 @@ fn is_in_block(cidr: &str, except: Option<&[String]>, peer: &PeerRef) -> bool {
     let addresses = address_blocks(peer);
     if addresses.is_empty() {
         // Sources do not always report the address of the API server.
-        return peer.kind.as_deref() == Some("ApiServer");
+        return PeerType::from(&peer.kind) == PeerType::ApiServer;
     }
     let excluded: Vec<IpNet> =
         except.unwrap_or_default().iter().filter_map(|range| range.parse().ok()).collect();

@@ -10,6 +10,7 @@ use netenf_api::{
     Direction, ExtendedRule, Provenance, RuleEvidence, TargetRef, UncoveredPeer,
     WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal, WorkloadNetworkPolicyProposalSpec,
 };
+use netenf_learn::PeerType;
 use netenf_learn::name::short_hash;
 
 use super::after_promotion::uncovered_rule;
@@ -192,7 +193,7 @@ fn is_only_declared(entry: &RuleEvidence, declared: &Declared) -> bool {
     match entry.provenance {
         Provenance::Declared | Provenance::Hint => true,
         Provenance::Infrastructure => {
-            entry.peer.kind.as_deref() != Some("Dns")
+            PeerType::from(&entry.peer.kind) != PeerType::Dns
                 && declared.uncovered.iter().all(|item| item.peer.kind != entry.peer.kind)
         }
         Provenance::Observed | Provenance::Inferred | Provenance::Manual => false,

@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use netenf_api::{PeerRef, Provenance, RuleEvidence, Suggestion, UncoveredPeer, UncoveredReason};
+use netenf_learn::PeerType;
 use netenf_learn::proposal::{LimitKind, Proposal, RulePeer};
 use netenf_learn::wording::pluralize;
 use netenf_policy::Endpoint;
@@ -233,9 +234,9 @@ pub(super) fn remove_named_addresses(rules: &[RuleEvidence], uncovered: &mut Vec
     let of_rules = rules
         .iter()
         .filter(|rule| !rule.refused)
-        .map(|rule| (&rule.peer, (rule.port, rule.protocol), &rule.last_seen));
+        .map(|rule| (&rule.peer, (rule.port, rule.protocol), &rule.first_seen));
     let of_items =
-        uncovered.iter().map(|item| (&item.peer, (item.port, item.protocol), &item.last_seen));
+        uncovered.iter().map(|item| (&item.peer, (item.port, item.protocol), &item.first_seen));
     let named: Vec<_> =
         of_rules.chain(of_items).filter(|(peer, ..)| !peer.names.is_empty()).collect();
     let has_name = |item: &&UncoveredPeer| {
@@ -244,10 +245,10 @@ pub(super) fn remove_named_addresses(rules: &[RuleEvidence], uncovered: &mut Vec
         else {
             return false;
         };
-        named.iter().any(|&(peer, port, last_seen)| {
+        named.iter().any(|&(peer, port, first_seen)| {
             let has_address =
                 peer.address.as_ref() == Some(address) || peer.addresses.contains(address);
-            has_address && port == (item.port, item.protocol) && *last_seen > item.last_seen
+            has_address && port == (item.port, item.protocol) && *first_seen > item.last_seen
         })
     };
     let ids: Vec<String> = uncovered.iter().filter(has_name).map(|item| item.id.clone()).collect();
@@ -281,7 +282,7 @@ fn is_allowed(body: &PolicyBody, item: &UncoveredPeer) -> bool {
 }
 
 fn endpoints(item: &UncoveredPeer) -> Vec<Endpoint> {
-    if item.peer.kind.as_deref() == Some("Remote") {
+    if PeerType::from(&item.peer.kind) == PeerType::Remote {
         return Vec::new();
     }
     if let (Some(namespace), Some(selector)) = (&item.peer.namespace, &item.selector) {

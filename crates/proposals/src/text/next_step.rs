@@ -4,6 +4,7 @@ use std::fmt;
 
 use netenf_api::{Direction, PeerRef, UncoveredPeer, UncoveredReason};
 use netenf_learn::PeerKind;
+use netenf_learn::PeerType;
 
 use crate::backend::extended;
 use crate::convert::port_protocol;
@@ -91,11 +92,11 @@ impl NextStep {
                 ..allow(pods_advice(item.reason), "")
             };
         }
-        if peer.kind.as_deref() != Some("Network") && !address_blocks(peer).is_empty() {
+        if PeerType::from(&peer.kind) != PeerType::Network && !address_blocks(peer).is_empty() {
             return allow(address_advice(item.reason), "");
         }
-        match (peer.kind.as_deref(), peer.name.as_deref()) {
-            (Some("Network"), Some("pub")) => {
+        match (PeerType::from(&peer.kind), peer.name.as_deref()) {
+            (PeerType::Network, Some("pub")) => {
                 allow("the source hides the address, so allow all public ones", " --any")
             }
             _ => allow(
@@ -144,14 +145,17 @@ fn required_change(object: &Resource, item: &UncoveredPeer) -> Option<String> {
         return Some(format!("its port is not known: add a rule with the port to {rules}"));
     }
     if item.extended_peer.is_none()
-        && item.notes.iter().any(|note| note.contains("Cilium") && note.contains("by address"))
+        && item
+            .notes
+            .iter()
+            .any(|note| netenf_learn::proposal::UNMATCHED_NOTES.contains(&note.as_str()))
     {
         return Some(
             "no address matches it: if it is needed, allow it in a policy of the network plugin"
                 .to_owned(),
         );
     }
-    if item.peer.kind.as_deref() == Some("Remote") && item.selector.is_none() {
+    if PeerType::from(&item.peer.kind) == PeerType::Remote && item.selector.is_none() {
         return Some(
             "its labels are not known: add a rule with remotePods to spec.extendedRules".to_owned(),
         );

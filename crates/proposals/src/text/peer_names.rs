@@ -5,6 +5,7 @@ use k8s_openapi::api::networking::v1::{IPBlock, NetworkPolicyPeer, NetworkPolicy
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use netenf_api::{PeerRef, RuleEvidence};
+use netenf_learn::PeerType;
 use netenf_policy::ExtendedTarget;
 
 use crate::backend::extended;
@@ -73,7 +74,8 @@ fn workload_names(rule: &RuleWithEvidence<'_>) -> Option<String> {
     }
     // External peers and probes have no name but their address, which the rule shows.
     let is_named = |one: &&&RuleEvidence| {
-        !matches!(one.peer.kind.as_deref(), Some("External" | "Probe") | None)
+        one.peer.kind.is_some()
+            && !matches!(PeerType::from(&one.peer.kind), PeerType::External | PeerType::Probe)
     };
     let mut names: Vec<String> =
         all.iter().filter(is_named).map(|one| super::peer(&one.peer)).collect();

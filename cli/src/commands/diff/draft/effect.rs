@@ -1,11 +1,8 @@
 //! The effect of a draft as text, Markdown and JSON.
 
-use std::collections::BTreeSet;
-
-use netenf_analysis::reachability::ReachabilityChange;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
+use netenf_overview::draft::Effect;
 use netenf_overview::what_if::{Declared, Denial};
-use netenf_policy::PolicyObject;
 use netenf_proposals::render;
 use serde_json::{Value, json};
 
@@ -13,18 +10,9 @@ use crate::commands::diff::connectivity;
 use crate::error::CommandError;
 use crate::output::{self, Table};
 
-/// The effect of a draft.
-pub(super) struct Effect<'a> {
-    /// The number of all recorded connections.
-    pub(super) recorded: u64,
-    /// The recorded connections that are allowed now, and would not be.
-    pub(super) denied: Vec<(&'a ObservedEdge, Denial)>,
-    /// The same of those that are only declared.
-    pub(super) declared: Vec<(Declared, Denial)>,
-    /// The pairs between which more would be allowed.
-    pub(super) allowed: Vec<ReachabilityChange>,
-    /// The changed policies with HTTP rules, whose content is not compared.
-    pub(super) http_policies: BTreeSet<PolicyObject>,
+/// The effect of a draft, for output.
+pub(super) struct Report {
+    pub(super) effect: Effect,
     /// Why the effect may be incomplete. Markdown and JSON have them, since these are passed on
     /// without standard error.
     pub(super) warnings: Vec<String>,
@@ -37,14 +25,7 @@ struct Section {
     summary: String,
 }
 
-impl Effect<'_> {
-    pub(super) fn is_empty(&self) -> bool {
-        self.denied.is_empty()
-            && self.declared.is_empty()
-            && self.allowed.is_empty()
-            && self.http_policies.is_empty()
-    }
-
+impl Report {
     pub(super) fn text(&self) -> String {
         let section = |Section { titles, rows, summary }| {
             let mut table = Table::new(&titles);
@@ -55,7 +36,11 @@ impl Effect<'_> {
         };
         let denied: String = self.sections().map(section).collect();
         let requests = self.requests_summary(output::escaped).unwrap_or_default();
-        format!("{denied}{}{}{requests}", connectivity::text(&self.allowed), self.allowed_summary())
+        format!(
+            "{denied}{}{}{requests}",
+            connectivity::text(&self.effect.allowed),
+            self.allowed_summary()
+        )
     }
 
     pub(super) fn markdown(&self) -> String {
@@ -76,8 +61,8 @@ impl Effect<'_> {
             }
         }
         parts.push(self.allowed_summary());
-        if !self.allowed.is_empty() {
-            parts.push(connectivity::markdown(&self.allowed));
+        if !self.effect.allowed.is_empty() {
+            parts.push(connectivity::markdown(&self.effect.allowed));
         }
         parts.extend(self.requests_summary(netenf_overview::markdown_text));
         parts.join("\n")
@@ -96,18 +81,18 @@ impl Effect<'_> {
             item[key] = value;
             item
         };
-        let denied = self.denied.iter().map(|(edge, denial)| {
+        let denied = self.effect.denied.iter().map(|(edge, denial)| {
             item(edge, &edge.destination.peer, denial, ("count", json!(edge.count)))
         });
-        let declared = self.declared.iter().map(|(Declared { edge, place, .. }, denial)| {
+        let declared = self.effect.declared.iter().map(|(Declared { edge, place, .. }, denial)| {
             item(edge, &declared_peer(&edge.destination), denial, ("declaredBy", json!(place)))
         });
         output::json(&json!({
-            "recorded": self.recorded,
+            "recorded": self.effect.recorded,
             "denied": denied.collect::<Vec<Value>>(),
             "declared": declared.collect::<Vec<Value>>(),
-            "allowed": self.allowed.iter().map(connectivity::change_json).collect::<Vec<Value>>(),
-            "httpPolicies": self.http_policies.iter().map(ToString::to_string).collect::<Vec<_>>(),
+            "allowed": self.effect.allowed.iter().map(connectivity::change_json).collect::<Vec<Value>>(),
+            "httpPolicies": self.effect.http_policies.iter().map(ToString::to_string).collect::<Vec<_>>(),
             "leftOut": left_out,
             "warnings": self.warnings,
         }))
@@ -115,14 +100,15 @@ impl Effect<'_> {
 
     fn sections(&self) -> impl Iterator<Item = Section> {
         let count = |is_certain: bool| -> u64 {
-            let found = self.denied.iter().filter(|(_, denial)| denial.is_certain == is_certain);
+            let found =
+                self.effect.denied.iter().filter(|(_, denial)| denial.is_certain == is_certain);
             found.map(|(edge, _)| edge.count).sum()
         };
         let unknown = match count(false) {
             0 => String::new(),
             count => format!(", and {count} more may be"),
         };
-        let rows = self.denied.iter().map(|(edge, denial)| {
+        let rows = self.effect.denied.iter().map(|(edge, denial)| {
             row(edge, &edge.destination.peer, edge.count.to_string(), denial)
         });
         let recorded = Section {
@@ -131,10 +117,10 @@ impl Effect<'_> {
             summary: format!(
                 "recorded connections that would be denied: {} of {}{unknown}\n",
                 count(true),
-                self.recorded
+                self.effect.recorded
             ),
         };
-        let rows = self.declared.iter().map(|(Declared { edge, place, .. }, denial)| {
+        let rows = self.effect.declared.iter().map(|(Declared { edge, place, .. }, denial)| {
             row(edge, &declared_peer(&edge.destination), place.clone(), denial)
         });
         let declared = Section {
@@ -142,7 +128,7 @@ impl Effect<'_> {
             rows: rows.collect(),
             summary: format!(
                 "declared connections that were not recorded and would or may be denied: {}\n",
-                self.declared.len()
+                self.effect.declared.len()
             ),
         };
         std::iter::once(recorded).chain(Some(declared).filter(|section| !section.rows.is_empty()))
@@ -150,13 +136,13 @@ impl Effect<'_> {
 
     fn requests_summary(&self, escape: fn(&str) -> String) -> Option<String> {
         let names: Vec<String> =
-            self.http_policies.iter().map(|object| escape(&object.to_string())).collect();
+            self.effect.http_policies.iter().map(|object| escape(&object.to_string())).collect();
         let summary = "changed policies with HTTP rules, which may allow more or fewer requests";
         (!names.is_empty()).then(|| format!("{summary}: {}\n", names.join(", ")))
     }
 
     fn allowed_summary(&self) -> String {
-        format!("pairs that would be newly allowed: {}\n", self.allowed.len())
+        format!("pairs that would be newly allowed: {}\n", self.effect.allowed.len())
     }
 }
 

@@ -7,17 +7,18 @@ use std::sync::Arc;
 
 use netenf_analysis::suggestion::similar_names;
 use netenf_api::Mode;
+use netenf_derive::declared::Declarations;
 use netenf_learn::Timestamp;
 use netenf_objects::index::is_written_by_us;
 use netenf_objects::object::{Diagnostic, PolicyDocument};
 use netenf_objects::{Index, Object};
+use netenf_overview::draft::Drafted;
 use netenf_policy::{Endpoint, PodEndpoint, PolicyObject};
 use serde_json::Value;
 
 use super::{Inventory, repeated};
 use crate::error::CommandError;
 use crate::wiring::cluster_state::ClusterObjects;
-use crate::wiring::declared::Declarations;
 use crate::wiring::object_source::origin;
 
 /// kubectl's short names of the kinds of policies.
@@ -44,20 +45,6 @@ pub(crate) struct Draft {
     /// Policy to try deleting, such as networkpolicy/db or shop/cnp/web (repeatable)
     #[arg(long, value_name = "[NAMESPACE/]KIND/NAME")]
     delete: Vec<String>,
-}
-
-/// What is known about a draft after it was applied.
-pub(crate) struct Drafted {
-    /// The deleted policies, and those of Cilium, Calico and Istio whose rules differ now.
-    pub(crate) changed: BTreeSet<PolicyObject>,
-    /// All policies that it has or deletes.
-    pub(crate) objects: BTreeSet<PolicyObject>,
-    /// Those of Cilium with a new or changed rule that requires mutual authentication.
-    pub(crate) authenticating: Vec<PolicyObject>,
-    /// A pod of each namespace whose labels it changes, before and after.
-    pub(crate) relabeled: Vec<[Endpoint; 2]>,
-    /// Whether one of its policies is not evaluated as it is written.
-    pub(crate) has_fault: bool,
 }
 
 impl Draft {
@@ -100,7 +87,7 @@ impl Inventory {
         objects.declarations = Some(Declarations::new(namespace));
         objects.origins = Some(Vec::new());
         objects.read(&draft.draft, "--draft", namespace)?;
-        self.notes.extend(repeated(objects.origins.iter().flatten()));
+        self.notes.extend(repeated(&objects.policies));
         if objects.declarations.as_ref().is_some_and(Declarations::has_workloads_or_services) {
             let text = "left out: the connections that the draft's own workloads declare, and its changes of Services and container ports; derive --against compares those";
             self.notes.push(text.to_owned());
@@ -132,9 +119,8 @@ impl Inventory {
         }
         let given: BTreeSet<_> =
             objects.policies.iter().filter_map(origin).map(|(object, _)| object).collect();
-        let names: BTreeSet<String> = given.iter().map(ToString::to_string).collect();
         let is_of_draft =
-            |problem: &Diagnostic| problem.location.split(": ").any(|part| names.contains(part));
+            |problem: &Diagnostic| problem.object().is_some_and(|object| given.contains(object));
         // The faults of the replaced versions are gone.
         sources.diagnostics.retain(|problem| !is_of_draft(problem));
         sources.diagnostics.append(&mut objects.diagnostics);

@@ -60,6 +60,10 @@ status:
   - id: uc0y8j7
     peer:
       kind: ApiServer
+      address: "10.0.0.2"
+      addresses:
+      - "10.0.0.2"
+      - "10.0.0.3"
     port: 10250
     extendedPeer:
       entity: ApiServer

@@ -19,6 +19,7 @@ use crate::label::looks_generated;
 use crate::learner::Learner;
 use crate::mesh::Tunnel;
 use crate::observation::{Direction, Network};
+use crate::peer_type::PeerType;
 use crate::proposal::{FIRST_EPHEMERAL_PORT, Peer, Provenance, RulePeer, summarize_workloads};
 use crate::proposal_builder::draft::{Draft, RulePort, TrafficDetails, UncoveredKey};
 use crate::proposal_builder::identity_group::IdentityGroups;
@@ -224,7 +225,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         mut details: TrafficDetails,
     ) -> (UncoveredKey, TrafficDetails) {
         let identity = side.peer;
-        if peer.kind.as_deref() == Some("External") {
+        if PeerType::from(&peer.kind) == PeerType::External {
             details.addresses.extend(peer.address);
             if let Some(first) = peer.names.first().cloned() {
                 details.names.extend(peer.names);

@@ -20,9 +20,8 @@ use crate::resolve::is_link_local;
 const METADATA_NOTE: &str = "cloud metadata: hands out credentials";
 
 /// Why addresses do not help on Cilium.
-const NODE_NOTE: &str = "Cilium matches no node by address";
-const HOST_NOTE: &str =
-    "the address belongs to the pod's own node, which Cilium does not match by address";
+const NODE_NOTE: &str = crate::proposal::UNMATCHED_NOTES[0];
+const HOST_NOTE: &str = crate::proposal::UNMATCHED_NOTES[1];
 const INGRESS_NOTE: &str = "no NetworkPolicy selects the proxy of Cilium's Ingress and Gateway API";
 
 /// The rules that can allow a peer.

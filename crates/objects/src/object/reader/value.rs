@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 use serde_saphyr::{DefaultMessageFormatter, MessageFormatter as _};
 
-use super::super::fields::{Fields, declared_fields, declared_fields_without_rules, used_fields};
+use super::super::fields::{Fields, declared_fields, used_fields};
 use super::{Detail, Syntax, block};
 
 /// How many values aliases can repeat in a text of any length. A longer one can have more.
@@ -56,7 +56,6 @@ pub(super) fn parse(
                 Detail::All => &Fields::All,
                 Detail::Used => used_fields(kind(), text),
                 Detail::Declared => declared_fields(kind()),
-                Detail::DeclaredWithoutRules => declared_fields_without_rules(kind()),
             };
             parse_block(text, fields).map_or_else(|| parse_yaml(text), Ok)
         }
@@ -78,7 +77,6 @@ fn parse_json(text: &[u8], detail: Detail, list_kind: Option<&str>) -> Result<Va
         Detail::All => &Fields::All,
         Detail::Used => used_fields(&kind(), text),
         Detail::Declared => declared_fields(&kind()),
-        Detail::DeclaredWithoutRules => declared_fields_without_rules(&kind()),
     };
     let mut json = serde_json::Deserializer::from_slice(text);
     let value = UsedValue(fields).deserialize(&mut json);

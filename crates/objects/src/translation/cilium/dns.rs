@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use netenf_learn::Timestamp;
 use netenf_learn::wording::list_some;
-use netenf_policy::dns::DomainName;
+use netenf_policy::dns::{DomainName, DomainPattern};
 use netenf_policy::{Condition, Endpoint, NameGlob, Peer, Truth};
 
 use super::peer::Peers;
@@ -29,8 +29,10 @@ impl DnsRules {
     pub(super) fn add(&mut self, document: &PolicyDocument, settings: &Settings) {
         let namespace = document.object().namespace;
         for spec in specs(document).unwrap_or_default() {
-            let mut globs: Vec<NameGlob> =
-                entries(&spec).iter().filter_map(|entry| glob(entry).ok()).collect();
+            let mut globs: Vec<NameGlob> = entries(&spec)
+                .iter()
+                .filter_map(|entry| Some(settings.pattern(glob(entry).ok()?)))
+                .collect();
             globs.sort();
             if globs.iter().any(NameGlob::matches_all) {
                 globs = NameGlob::parse("*").into_iter().collect();
@@ -106,7 +108,10 @@ pub(super) fn names(
     translator: &mut Translator<'_>,
     items: &[Field<'_>],
 ) -> Result<Vec<Peers>, Problem> {
-    let globs = items.iter().map(glob).collect::<Result<Vec<_>, _>>()?;
+    let globs = items
+        .iter()
+        .map(|item| Ok(translator.context.settings.pattern(glob(item)?)))
+        .collect::<Result<Vec<_>, Problem>>()?;
     let any_of = |globs: &[NameGlob]| Condition::any(globs.iter().cloned().map(Condition::Name));
     if translator.nodes.is_some() {
         let unknown = translator.findings.unknown(items[0].problem("has names for nodes"));
@@ -144,11 +149,11 @@ pub(super) fn names(
     if alternatives.is_empty() {
         let problem =
             items[0].problem("needs a rule with rules.dns for the DNS pods, and no policy has one");
-        translator.findings.report(problem, "the names match nothing");
+        translator.findings.report_idle_names(problem);
     } else if let Some((item, _)) = unlisted.first() {
         let names = list_some(unlisted.iter().map(|(_, glob)| glob), 3);
         let problem = item.problem(format!("needs a rule with rules.dns for {names}"));
-        translator.findings.report(problem, "the names match nothing");
+        translator.findings.report_idle_names(problem);
     }
     Ok(alternatives)
 }
@@ -164,6 +169,21 @@ pub(super) fn glob(item: &Field<'_>) -> Result<NameGlob, Problem> {
     glob.filter(|_| !name.contains('*')).ok_or_else(|| {
         item.problem("is longer than 255 characters, or has one that names cannot have")
     })
+}
+
+/// The names of one of our policies, as Cilium reads them in its companion.
+pub(super) fn of_companion(patterns: Vec<DomainPattern>, settings: &Settings) -> Vec<Peer> {
+    let peer = |pattern: DomainPattern| {
+        let written = NameGlob::parse(&format!("*{pattern}")).filter(|_| pattern.is_wildcard);
+        let read = written
+            .clone()
+            .map(|glob| settings.pattern(glob))
+            .filter(|read| Some(read) != written.as_ref());
+        read.map_or(Peer::Domains(vec![pattern]), |glob| {
+            Peer::Matching(Condition::Name(glob).into())
+        })
+    };
+    patterns.into_iter().filter(|_| settings.has_proxy()).map(peer).collect()
 }
 
 fn plain(globs: &[NameGlob]) -> Vec<Peer> {

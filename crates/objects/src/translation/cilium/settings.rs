@@ -18,6 +18,7 @@ const DEFAULT_FILTER: &str = "io.kubernetes.pod.namespace io.cilium.k8s.namespac
 #[derive(Debug)]
 pub(in crate::translation) struct Settings {
     data: Option<BTreeMap<String, String>>,
+    pub(in crate::translation) minor_version: Option<u32>,
     filter: Vec<FilterEntry>,
     /// Whether only the labels that an entry names are kept.
     is_allow_list: bool,
@@ -49,8 +50,13 @@ enum Ending {
 impl Settings {
     pub(in crate::translation) fn read(data: Option<&BTreeMap<String, String>>) -> Self {
         let filter = DEFAULT_FILTER.split(' ').filter_map(FilterEntry::parse).collect();
-        let mut settings =
-            Self { data: data.cloned(), filter, is_allow_list: false, unread: Vec::new() };
+        let mut settings = Self {
+            data: data.cloned(),
+            minor_version: None,
+            filter,
+            is_allow_list: false,
+            unread: Vec::new(),
+        };
         let added = data.and_then(|data| data.get("labels")).map_or("", String::as_str);
         for text in added.split([' ', ',', '\n']).filter(|text| !text.is_empty()) {
             match FilterEntry::parse(text.strip_prefix("k8s:").unwrap_or(text)) {
@@ -76,7 +82,7 @@ impl Settings {
         unread
             .chain(is_off)
             .chain(is_audited)
-            .map(|message| Diagnostic { location: "ConfigMap cilium-config".to_owned(), message })
+            .map(|message| Diagnostic::new("ConfigMap cilium-config", message))
     }
 
     /// Whether a switch that is off by default is on; `None` without the `ConfigMap`.
@@ -110,6 +116,15 @@ impl Settings {
 
     pub(super) fn has_optional_isolation(&self) -> bool {
         self.value("enable-non-default-deny-policies") != Some("false")
+    }
+
+    /// A pattern as this version reads it. Before 1.19, `**.` matches one label like `*.`.
+    pub(super) fn pattern(&self, glob: netenf_policy::NameGlob) -> netenf_policy::NameGlob {
+        let is_old = self.minor_version.is_some_and(|minor| minor < 19);
+        is_old
+            .then(|| netenf_policy::NameGlob::parse(&glob.to_string().replace("**.", "*.")))
+            .flatten()
+            .unwrap_or(glob)
     }
 
     pub(super) fn has_proxy(&self) -> bool {

@@ -262,7 +262,13 @@ fn check_closed(kind: Kind, direction: Direction, rule: &Value, path: &str, what
         let diagnostics: Vec<_> =
             diagnostics.into_iter().filter(|it| it.message.ends_with(effect)).collect();
         let location = format!("{kind} default: spec.{name}[0].{path}");
-        assert_eq!(diagnostics, [Diagnostic { location, message: format!("{what}: {effect}") }]);
+        assert_eq!(
+            diagnostics
+                .into_iter()
+                .map(|found| (found.location, found.message))
+                .collect::<Vec<_>>(),
+            [(location, format!("{what}: {effect}"))]
+        );
     }
 }
 
@@ -281,8 +287,8 @@ fn a_rule_without_a_known_action_denies_everything(
     assert_eq!(policy.egress.as_ref().unwrap()[0].effect(), RuleEffect::DeniesAll);
     let location = format!("ClusterNetworkPolicy default: spec.egress{path}");
     assert_eq!(
-        diagnostics,
-        [Diagnostic { location, message: format!("{what}: the rule denies everything") }]
+        diagnostics.into_iter().map(|found| (found.location, found.message)).collect::<Vec<_>>(),
+        [(location, format!("{what}: the rule denies everything"))]
     );
 }
 
@@ -342,7 +348,16 @@ fn keeps_only_denials_if_the_subject_tier_or_priority_is_unknown(
     };
     let location = format!("ClusterNetworkPolicy default: spec.{path}");
     let message = format!("{what}: {effect}, and only rules that deny are kept");
-    assert_eq!((policy, diagnostics), (expected, vec![Diagnostic { location, message }]));
+    assert_eq!(
+        (
+            policy,
+            diagnostics
+                .into_iter()
+                .map(|found| (found.location, found.message))
+                .collect::<Vec<_>>()
+        ),
+        (expected, vec![(location, message)])
+    );
 }
 
 #[rstest]
@@ -368,7 +383,10 @@ fn reports_problems_that_close_no_rule(
     spec[field] = value;
     let (policy, diagnostics) = translated(ClusterNetworkPolicy, &spec);
     let location = format!("ClusterNetworkPolicy default: {path}");
-    assert_eq!(diagnostics, [Diagnostic { location, message: message.to_owned() }]);
+    assert_eq!(
+        diagnostics.into_iter().map(|found| (found.location, found.message)).collect::<Vec<_>>(),
+        [(location, message.to_owned())]
+    );
     let rules = policy.ingress.iter().chain(&policy.egress).flatten();
     assert!(rules.clone().all(|rule| rule.effect() == RuleEffect::AsWritten));
 }
@@ -381,7 +399,10 @@ fn reports_a_baseline_policy_with_a_wrong_name() {
     let (_, diagnostics) = PolicyDocument { kind, document }.translate().unwrap();
     let location = "BaselineAdminNetworkPolicy mine: metadata.name".to_owned();
     let message = "is not \"default\", which the API refuses: the policy is evaluated anyway";
-    assert_eq!(diagnostics, [Diagnostic { location, message: message.to_owned() }]);
+    assert_eq!(
+        diagnostics.into_iter().map(|found| (found.location, found.message)).collect::<Vec<_>>(),
+        [(location, message.to_owned())]
+    );
 }
 
 /// v1alpha1 requires both selectors of `pods`, and its Baseline tier has no Pass action.

@@ -70,7 +70,10 @@ fn reports_what_the_api_refuses_and_matches_nothing(
 ) {
     let (policy, diagnostics) = translated(&with_rule(&rule));
     let location = format!("NetworkPolicy shop/p: spec.egress[0].{path}");
-    assert_eq!(diagnostics, [Diagnostic { location, message: message.to_owned() }]);
+    assert_eq!(
+        diagnostics.into_iter().map(|found| (found.location, found.message)).collect::<Vec<_>>(),
+        [(location, message.to_owned())]
+    );
     let endpoints =
         [pod("shop", &[("app", "db")]), Endpoint::Address("203.0.113.7".parse().unwrap())];
     for endpoint in endpoints {

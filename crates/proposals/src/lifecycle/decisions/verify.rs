@@ -3,6 +3,7 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{PeerRef, Provenance, RuleEvidence};
+use netenf_learn::PeerType;
 
 use super::{Decisions, find_rule};
 use crate::lifecycle::candidate;
@@ -59,7 +60,7 @@ impl Decisions {
             rule.example = known.and_then(|known| known.example.clone());
         }
         // The agent moves the rules that have such evidence to the addresses of the API server.
-        let is_api_server = |peer: &PeerRef| peer.kind.as_deref() == Some("ApiServer");
+        let is_api_server = |peer: &PeerRef| PeerType::from(&peer.kind) == PeerType::ApiServer;
         let is_invented = rule.provenance == Provenance::Infrastructure
             && is_api_server(&rule.peer)
             && !candidate::list(object).iter().any(|entry| {

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use netenf_analysis::suggestion::similar_names;
+use netenf_learn::wording::list_some;
 use netenf_objects::index::is_written_by_us;
 use netenf_objects::translation::{PolicyKind, UnsupportedPolicy};
 use netenf_objects::{Diagnostic, Object};
 use netenf_policy::{Layer, Policy};
 use serde_json::Value;
 
-use crate::output::list_some;
+use crate::suggestion::similar_names;
 
 /// The kinds of objects that control pods, and do not affect what policies decide.
 const CONTROLLERS: [&str; 7] = [
@@ -25,16 +25,16 @@ const CONTROLLERS: [&str; 7] = [
 
 /// A policy that is not evaluated.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct IgnoredPolicy {
+pub struct IgnoredPolicy {
     /// Its kind, namespace and name.
-    pub(super) object: String,
+    pub object: String,
     /// Whether it should be evaluated but cannot be read, so that the result may be wrong.
-    pub(super) is_unreadable: bool,
+    pub is_unreadable: bool,
 }
 
 impl IgnoredPolicy {
     /// A policy of which a part is not evaluated. Its diagnostics say which.
-    pub(super) fn in_part(policy: &UnsupportedPolicy) -> Self {
+    pub fn in_part(policy: &UnsupportedPolicy) -> Self {
         Self { object: policy.to_string(), is_unreadable: false }
     }
 }
@@ -42,7 +42,7 @@ impl IgnoredPolicy {
 /// Finds the ignored policies. Those of unsupported kinds get one diagnostic per kind, before all
 /// others; unreadable objects have their own already. An object that was written for one of `ours`
 /// is not ignored, because that one is evaluated.
-pub(super) fn find_ignored(
+pub fn find_ignored(
     objects: &[Object],
     ours: &[Arc<Policy>],
     diagnostics: &mut Vec<Diagnostic>,
@@ -75,9 +75,8 @@ pub(super) fn find_ignored(
             _ => {}
         }
     }
-    let messages = names.into_iter().map(|((kind, message), names)| Diagnostic {
-        location: format!("{kind} {}", list_some(names, 3)),
-        message,
+    let messages = names.into_iter().map(|((kind, message), names)| {
+        Diagnostic::new(format!("{kind} {}", list_some(names, 3)), message)
     });
     // Only the first diagnostics are printed, and no answer is right without these.
     diagnostics.splice(0..0, messages);

@@ -7,19 +7,21 @@ use netenf_analysis::connection::restricted_probes;
 use netenf_analysis::endpoint::{EndpointPattern, endpoint_name};
 use netenf_analysis::preflight::{DeclaredConnection, Host, control_plane_calls};
 use netenf_analysis::query::qualified_name;
-use netenf_derive::{
-    Derivation, Document, Documents, Edge, EdgeEnd, Options, Origin, Plugin, Rule, Symbol, Unknown,
-};
+use netenf_analysis::unchecked::{UncheckedConnection, UncheckedKind};
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
-use netenf_objects::object::{Detail, RawEntry, read_documents, take_items};
+use netenf_objects::object::{may_declare, take_items};
 use netenf_policy::dns::DomainName;
-use netenf_policy::{Direction, Endpoint, NamedPort, PodEndpoint, Protocol, TransportSet};
+use netenf_policy::{Direction, Endpoint, NamedPort, PodEndpoint, Protocol};
 use serde_json::Value;
+
+use crate::{
+    Derivation, Document, Documents, Edge, EdgeEnd, Options, Origin, Plugin, Rule, Symbol, Unknown,
+};
 
 /// The objects that may declare connections.
 #[derive(Debug)]
-pub(super) struct Declarations {
+pub struct Declarations {
     documents: Documents,
     /// The namespace of objects without one.
     namespace: Arc<str>,
@@ -27,58 +29,23 @@ pub(super) struct Declarations {
 
 /// What objects declare.
 #[derive(Debug, Default)]
-pub(super) struct Declared {
-    pub(super) connections: Vec<DeclaredConnection>,
+pub struct Declared {
+    /// The connections that can be evaluated.
+    pub connections: Vec<DeclaredConnection>,
     /// The workloads that operators will create for custom resources, each with a pod.
-    pub(super) operands: Vec<(Workload, PodEndpoint)>,
-    pub(super) unchecked: Vec<UncheckedConnection>,
-}
-
-/// Why a connection has no verdict.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum UncheckedKind {
-    /// Its port or one of its ends is not known.
-    Incomplete,
-    /// It may not exist: a hint, or an address in a Secret or `ConfigMap` that was not read.
-    Guess,
-    /// A mesh's proxy makes it, so only network policies apply.
-    Mesh,
-}
-
-/// A declared connection that has no verdict.
-#[derive(Debug)]
-pub(crate) struct UncheckedConnection {
-    pub(crate) kind: UncheckedKind,
-    /// Its known end.
-    pub(crate) workload: Workload,
-    /// Its direction at that end.
-    pub(crate) direction: Direction,
-    /// The ports that it may use.
-    pub(crate) ports: TransportSet,
-    /// Endpoints that stand for the other end, if there are any.
-    pub(crate) stand_ins: Vec<Endpoint>,
-    /// Its ends and its port, as `derive` prints them.
-    pub(crate) text: String,
-    /// What a person can do if it may be denied.
-    pub(crate) fix: &'static str,
+    pub operands: Vec<(Workload, PodEndpoint)>,
+    /// The others.
+    pub unchecked: Vec<UncheckedConnection>,
 }
 
 impl Declarations {
-    pub(super) fn new(namespace: Option<&str>) -> Self {
+    /// No objects yet. Those without a namespace belong to `namespace`.
+    pub fn new(namespace: Option<&str>) -> Self {
         Self { documents: Documents::default(), namespace: namespace.unwrap_or("default").into() }
     }
 
-    /// Adds the objects of a text. Its problems are reported when it is read for the index.
-    pub(super) fn read(&mut self, text: &[u8]) {
-        let _ = read_documents("", text, Detail::DeclaredWithoutRules, &mut |entry| {
-            if let RawEntry::Document { value, .. } = entry {
-                self.add(value);
-            }
-        });
-    }
-
     /// Whether an object is a Service, or has a pod or the template of one.
-    pub(super) fn has_workloads_or_services(&self) -> bool {
+    pub fn has_workloads_or_services(&self) -> bool {
         self.documents.objects.iter().any(|document| {
             let spec = &document.value["spec"];
             document.value["kind"] == "Service"
@@ -86,12 +53,13 @@ impl Declarations {
         })
     }
 
-    pub(super) fn into_connections(self) -> Vec<DeclaredConnection> {
+    /// All connections, including those of further replicas.
+    pub fn into_connections(self) -> Vec<DeclaredConnection> {
         self.derive(&Index::default(), |_| true).connections
     }
 
     /// The connections of today's pods, and the workloads of operators that are not in `index` yet.
-    pub(super) fn into_declared(self, index: &Index) -> Declared {
+    pub fn into_declared(self, index: &Index) -> Declared {
         self.derive(index, |edge| !edge.is_for_more_replicas())
     }
 
@@ -102,7 +70,7 @@ impl Declarations {
             cluster_domain: String::new(),
             ..Options::default()
         };
-        let Ok(derivation) = netenf_derive::derive(&self.documents, &[], &options) else {
+        let Ok(derivation) = crate::derive(&self.documents, &[], &options) else {
             return Declared::default();
         };
         let operands = derivation.workloads.values().filter(|workload| {
@@ -111,7 +79,7 @@ impl Declarations {
                 && index.selected_by(&workload.id.namespace, &workload.selector).is_empty()
         });
         let operands = operands.map(|workload| {
-            let named = |(name, port): &(String, netenf_derive::Port)| NamedPort {
+            let named = |(name, port): &(String, crate::Port)| NamedPort {
                 name: name.as_str().into(),
                 protocol: port.protocol,
                 number: port.first,
@@ -154,26 +122,11 @@ impl Declarations {
     }
 
     /// Adds an object or a list, except what only repeats its owner's template: most of a cluster.
-    fn add(&mut self, mut value: Value) {
+    pub fn add(&mut self, mut value: Value) {
         if let Some(items) = take_items(&mut value) {
             return items.into_iter().for_each(|item| self.add(item));
         }
-        let is_made_from_template =
-            matches!(value["kind"].as_str(), Some("Pod" | "ReplicaSet" | "Job"))
-                && matches!(
-                    value["metadata"]["ownerReferences"][0]["kind"].as_str(),
-                    Some(
-                        "CronJob"
-                            | "DaemonSet"
-                            | "Deployment"
-                            | "Job"
-                            | "ReplicaSet"
-                            | "StatefulSet"
-                    )
-                );
-        // A policy gives only hints, and finding them costs more than all the rest.
-        let is_policy = value["kind"] == "NetworkPolicy";
-        if !is_made_from_template && !is_policy && value["metadata"]["name"].is_string() {
+        if may_declare(&value) && value["metadata"]["name"].is_string() {
             let namespace = value["metadata"]["namespace"].as_str();
             let namespace = namespace.map_or_else(|| self.namespace.clone(), Arc::from);
             self.documents.objects.push(Document { file: "".into(), line: 0, namespace, value });
@@ -186,7 +139,7 @@ fn probes(index: &Index, workload: &Workload) -> impl Iterator<Item = UncheckedC
         kind: UncheckedKind::Mesh,
         workload: workload.clone(),
         direction: Direction::Ingress,
-        ports: netenf_derive::audit::to_set(Some(netenf_derive::Port::tcp(port))),
+        ports: crate::audit::to_set(Some(crate::Port::tcp(port))),
         text: format!("{} -> {} {port}/TCP", endpoint_name(&client), qualified_name(workload)),
         stand_ins: vec![client],
         fix: "in Istio's ambient mode the kubelet's probes have this address, so allow it",
@@ -213,7 +166,7 @@ fn unchecked_connections(
     edge: &Edge,
     kind: UncheckedKind,
 ) -> Vec<UncheckedConnection> {
-    let mut ports = netenf_derive::audit::to_set(edge.port);
+    let mut ports = crate::audit::to_set(edge.port);
     let fix = match edge.port {
         _ if kind == UncheckedKind::Mesh => "Istio needs it, so allow this port",
         _ if kind == UncheckedKind::Guess => "this is a guess; see kubectl netenf derive --explain",
@@ -235,7 +188,7 @@ fn unchecked_connections(
         let stand_ins = if *peer == EdgeEnd::Symbol(Symbol::WebhookClients) {
             vec![Endpoint::api_server()]
         } else {
-            netenf_derive::audit::endpoints(derivation, peer).unwrap_or_default()
+            crate::audit::endpoints(derivation, peer).unwrap_or_default()
         };
         let (workload, ports, text) = (workload.clone(), ports.clone(), edge.to_string());
         Some(UncheckedConnection { kind, workload, direction, ports, stand_ins, text, fix })

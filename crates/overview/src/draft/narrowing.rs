@@ -5,22 +5,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use netenf_analysis::reachability::{Reachability, waypoint};
+use netenf_analysis::unchecked::{UncheckedConnection, UncheckedKind};
 use netenf_learn::Workload;
-use netenf_objects::Index;
 use netenf_policy::{
     Action, Condition, Direction, Endpoint, Layer, Peer, PodSet, Policy, Selector, TransportSet,
     Waypoint,
 };
 
+use super::Drafted;
 use super::rule_chain::RuleChain;
 use super::scope::selecting_policies;
-use crate::wiring::declared::{UncheckedConnection, UncheckedKind};
-use crate::wiring::policies::overview::{Drafted, Inventory};
+use crate::input::Input;
 
 /// The policies and the known ends of the connections, before or after a draft.
-pub(super) struct Snapshot<'a> {
-    policies: &'a [Arc<Policy>],
-    reach: &'a Reachability,
+pub(super) struct Snapshot {
+    pub(super) policies: Vec<Arc<Policy>>,
+    pub(super) reach: Reachability,
     /// The same without the mesh's policies.
     network_reach: OnceCell<Reachability>,
     pods: BTreeMap<Workload, Vec<Pod>>,
@@ -36,7 +36,7 @@ struct Pod {
 /// A warning for each connection that may be denied. The snapshots are before and after the draft.
 pub(super) fn warnings(
     connections: &[&UncheckedConnection],
-    snapshots: [&Snapshot<'_>; 2],
+    snapshots: [&Snapshot; 2],
     drafted: &Drafted,
 ) -> BTreeSet<String> {
     let warning = |connection: &UncheckedConnection| {
@@ -52,25 +52,31 @@ pub(super) fn warnings(
     connections.iter().copied().filter_map(warning).collect()
 }
 
-impl<'a> Snapshot<'a> {
-    pub(super) fn new(
-        inventory: &Inventory,
-        policies: &'a [Arc<Policy>],
-        reach: &'a Reachability,
-        index: &Index,
-        workloads: &[(Workload, Vec<Endpoint>)],
-    ) -> Self {
-        let connections = inventory.unchecked_connections();
+impl Snapshot {
+    pub(super) fn new(input: &Input<'_>, workloads: &[(Workload, Vec<Endpoint>)]) -> Self {
+        let (connections, index) = (input.unchecked, input.context.index);
+        let policies: Vec<_> =
+            input.policies.iter().filter(|policy| !policy.is_staged).cloned().collect();
         let ends: BTreeSet<_> = connections.iter().map(|connection| &connection.workload).collect();
         let pod = |endpoint: &Endpoint| Pod {
             waypoints: endpoint.as_pod().map(|pod| index.waypoints(pod)).unwrap_or_default(),
             endpoint: endpoint.clone(),
         };
-        let operands = inventory.operands();
+        let operands: Vec<_> = input
+            .operands
+            .iter()
+            .cloned()
+            .map(|(workload, pod)| (workload, vec![Endpoint::Pod(pod)]))
+            .collect();
         let known =
             operands.iter().chain(workloads).filter(|(workload, _)| ends.contains(workload));
         let pods = known.map(|(workload, pods)| (workload.clone(), pods.iter().map(pod).collect()));
-        Self { policies, reach, network_reach: OnceCell::new(), pods: pods.collect() }
+        Self {
+            reach: Reachability::new(&policies),
+            policies,
+            network_reach: OnceCell::new(),
+            pods: pods.collect(),
+        }
     }
 
     fn chain(
@@ -78,9 +84,9 @@ impl<'a> Snapshot<'a> {
         connection: &UncheckedConnection,
         pod: &Endpoint,
         layer: Layer,
-    ) -> RuleChain<'a> {
+    ) -> RuleChain<'_> {
         let applies = connection.kind != UncheckedKind::Mesh || layer == Layer::Network;
-        let policies = if applies { self.policies } else { &[] };
+        let policies = if applies { &self.policies[..] } else { &[] };
         let selecting = selecting_policies(policies, pod, layer, connection.direction);
         RuleChain::new(selecting, pod, connection)
     }
@@ -106,7 +112,7 @@ impl<'a> Snapshot<'a> {
                     self.policies.iter().filter(|policy| policy.tier.layer == Layer::Network);
                 Reachability::new(&network.cloned().collect::<Vec<_>>())
             }),
-            UncheckedKind::Incomplete | UncheckedKind::Guess => self.reach,
+            UncheckedKind::Incomplete | UncheckedKind::Guess => &self.reach,
         };
         let allowed = match connection.direction {
             Direction::Ingress => reach.allowed_transports(&connection.stand_ins, &pods),
@@ -127,10 +133,7 @@ impl Pod {
     }
 }
 
-fn may_deny(
-    connection: &UncheckedConnection,
-    snapshots @ [before, after]: [&Snapshot<'_>; 2],
-) -> bool {
+fn may_deny(connection: &UncheckedConnection, snapshots @ [before, after]: [&Snapshot; 2]) -> bool {
     let [Some(old), Some(new)] = snapshots.map(|side| side.pods.get(&connection.workload)) else {
         return false;
     };
@@ -151,7 +154,7 @@ fn may_deny(
 /// Whether some peer may lose the ports of `connection` at a pod or its waypoints.
 fn may_lose_a_peer(
     connection: &UncheckedConnection,
-    [before, after]: [&Snapshot<'_>; 2],
+    [before, after]: [&Snapshot; 2],
     [old, new]: [&Pod; 2],
 ) -> bool {
     let waypoints = new.waypoints_for(connection);

@@ -2,13 +2,13 @@
 
 use std::sync::LazyLock;
 
-use netenf_overview::containment::{covers_peer, covers_ports};
+use netenf_analysis::unchecked::UncheckedConnection;
 use netenf_policy::{
     Action, Condition, Direction, Endpoint, Entity, NamedPort, Peer, Policy, Port, PortMatch,
     PortRange, Rule, Tier, TransportSet, Truth,
 };
 
-use crate::wiring::declared::UncheckedConnection;
+use crate::containment::{covers_peer, covers_ports};
 
 /// What follows the last tier.
 static ACCEPT_ALL: LazyLock<Rule> = LazyLock::new(|| Rule::accept(None, None));

@@ -6,31 +6,29 @@ use std::sync::Arc;
 
 use netenf_analysis::reachability::trust_domain;
 use netenf_learn::Workload;
-use netenf_objects::Index;
-use netenf_overview::containment::{covers_peer, covers_ports};
 use netenf_policy::{
     Action, Condition, DEFAULT_TRUST_DOMAIN, Direction, Endpoint, Layer, Peer, Policy, Principal,
     Rule, Truth,
 };
 
-use super::effect::Effect;
 use super::scope::{Scope, selecting_policies};
-use crate::output;
-use crate::wiring::policies::overview::Drafted;
+use super::{Drafted, Effect};
+use crate::containment::{covers_peer, covers_ports};
+use crate::input::Input;
 
 /// A rule that accepts, and one of its peers.
 type AllowedPeer<'a> = (&'a Rule, &'a Peer);
 
 /// The warnings for a draft that turns the first of `policies` into the second.
 pub(super) fn warnings(
-    index: &Index,
+    input: &Input<'_>,
     drafted: &Drafted,
     scope: &Scope<'_>,
-    effect: &Effect<'_>,
+    effect: &Effect,
     policies: [&[Arc<Policy>]; 2],
     workloads: &[(Workload, Vec<Endpoint>)],
 ) -> BTreeSet<String> {
-    let mut found = BTreeSet::new();
+    let (index, mut found) = (input.context.index, BTreeSet::new());
     let old_domain = trust_domain(index, policies[0]).unwrap_or(DEFAULT_TRUST_DOMAIN);
     if let Some(domain) = trust_domain(index, policies[1])
         && index.trust_domain().is_none()
@@ -55,7 +53,7 @@ pub(super) fn warnings(
         let of_draft = |policy: &&Arc<Policy>| drafted.objects.contains(&policy.object.whole());
         for policy in policies[1].iter().filter(of_draft) {
             found.extend(uncompared_peers(policy, policies, scope, workloads).into_iter().map(|peer| {
-                let text = output::peers(&Rule::accept(Some(vec![peer.clone()]), None)).concat();
+                let text = (input.describe)(peer);
                 format!(
                     "{} may allow more for a peer that is not compared: {text}; review its rule",
                     policy.object

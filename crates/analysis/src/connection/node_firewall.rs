@@ -7,16 +7,16 @@ use std::sync::Arc;
 use netenf_objects::Index;
 use netenf_policy::{Direction, Doubt, Endpoint, PodEndpoint, Protocol, Truth};
 
-use crate::connection::{Call, Route, Via, doubt_about};
+use super::{Call, Route, Via, doubt_about};
 use crate::reachability::{Answer, Reachability, in_direction};
 
-/// The denial of a connection by the firewall of a node among its ends, a certain one first. Only
-/// the direction that is returned with it is explained.
-pub(super) fn denial(
+/// Adds the firewalls of the nodes at the ends of a connection to its answer.
+pub(crate) fn apply(
     index: &Index,
+    answer: Answer,
     (sources, destinations): (&[Endpoint], &[Endpoint]),
     transport: (Protocol, u16),
-) -> Option<(Direction, Answer)> {
+) -> Answer {
     let denials = Direction::BOTH.into_iter().flat_map(|direction| {
         let (subjects, peers) = direction.subject_and_peer(sources, destinations);
         subjects.iter().filter_map(move |subject| {
@@ -28,7 +28,15 @@ pub(super) fn denial(
             Some((direction, denial?))
         })
     });
-    denials.min_by_key(|(_, answer)| answer.doubt.is_some())
+    let Some((direction, mut denial)) = denials.min_by_key(|(_, denial)| denial.doubt.is_some())
+    else {
+        return answer;
+    };
+    match direction {
+        Direction::Egress => denial.explanation.ingress.clone_from(&answer.explanation.ingress),
+        Direction::Ingress => denial.explanation.egress.clone_from(&answer.explanation.egress),
+    }
+    answer.stricter(denial)
 }
 
 /// The denial by the node of a pod. It is never certain: the objects do not show the node's routes.

@@ -1,0 +1,53 @@
+//! The flags that describe a cluster, which all commands with `--cluster-state` share.
+
+use std::path::PathBuf;
+
+use clap::ArgGroup;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use netenf_objects::Plugin;
+
+use super::renderer::RenderArgs;
+
+/// The heading of these flags in the help.
+pub(super) const HEADING: &str = "Objects";
+
+/// The objects of a cluster, and what they may not show.
+#[derive(Debug, Clone, Default, clap::Args)]
+pub(crate) struct StateArgs {
+    /// File or folder with the cluster's objects; - is standard input (repeatable)
+    #[arg(long, value_name = "PLACE", help_heading = HEADING)]
+    pub(crate) cluster_state: Vec<PathBuf>,
+    #[command(flatten)]
+    pub(super) rendered: RenderArgs,
+    /// The network plugin that enforces the policies; by default it is found among the objects
+    #[arg(long, value_name = "NAME", ignore_case = true, value_parser = plugin_parser(), help_heading = HEADING)]
+    pub(crate) enforcer: Option<Plugin>,
+    /// DNS domain of the cluster; by default cluster.local
+    #[arg(long, value_name = "DOMAIN", help_heading = HEADING)]
+    pub(super) cluster_domain: Option<String>,
+}
+
+/// Parses the value of `--enforcer`.
+pub(super) fn plugin_parser() -> impl TypedValueParser<Value = Plugin> {
+    PossibleValuesParser::new(Plugin::names()).try_map(|name| Plugin::named(&name).ok_or("unknown"))
+}
+
+impl StateArgs {
+    /// A group by which these flags need another one.
+    pub(crate) fn requiring(other: &'static str) -> ArgGroup {
+        let flags = ["cluster_state", "kustomize", "chart", "enforcer", "cluster_domain"];
+        ArgGroup::new("objects").multiple(true).args(flags).requires(other)
+    }
+
+    pub(crate) fn has_files(&self) -> bool {
+        !self.cluster_state.is_empty() || !self.rendered.is_empty()
+    }
+
+    /// The flags besides `--cluster-state`, for a suggested command.
+    pub(super) fn other_flags(&self) -> Vec<String> {
+        let enforcer = self.enforcer.map(|plugin| format!("--enforcer={}", plugin.name));
+        let domain =
+            self.cluster_domain.as_ref().map(|domain| format!("--cluster-domain={domain}"));
+        self.rendered.flags().into_iter().chain(enforcer).chain(domain).collect()
+    }
+}

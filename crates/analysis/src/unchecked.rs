@@ -1,0 +1,34 @@
+//! Declared connections of which too little is known for a verdict.
+
+use netenf_learn::Workload;
+use netenf_policy::{Direction, Endpoint, TransportSet};
+
+/// Why a connection has no verdict.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum UncheckedKind {
+    /// Its port or one of its ends is not known.
+    Incomplete,
+    /// It may not exist: a hint, or an address in a Secret or `ConfigMap` that was not read.
+    Guess,
+    /// A mesh's proxy makes it, so only network policies apply.
+    Mesh,
+}
+
+/// A declared connection that has no verdict.
+#[derive(Debug)]
+pub struct UncheckedConnection {
+    /// Why it has none.
+    pub kind: UncheckedKind,
+    /// Its known end.
+    pub workload: Workload,
+    /// Its direction at that end.
+    pub direction: Direction,
+    /// The ports that it may use.
+    pub ports: TransportSet,
+    /// Endpoints that stand for the other end, if there are any.
+    pub stand_ins: Vec<Endpoint>,
+    /// Its ends and its port, as `derive` prints them.
+    pub text: String,
+    /// What a person can do if it may be denied.
+    pub fix: &'static str,
+}

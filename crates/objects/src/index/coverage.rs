@@ -1,0 +1,75 @@
+//! A policy is enforced only for the pods that are in the mesh, or on a node with the network plugin.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use netenf_api::Backend;
+use netenf_learn::ClusterLookup as _;
+use netenf_policy::{Condition, Layer, MeshMode, Policy, Truth};
+
+use super::Index;
+use crate::enforcer::{DetectedPlugin, Enforcer};
+
+impl Index {
+    /// What enforces `policy` for all of its pods, in a cluster with this `enforcer`.
+    pub fn enforcer_of(&self, policy: &Policy, enforcer: Enforcer) -> Enforcer {
+        let why = match policy.tier.layer {
+            Layer::Mesh => "it selects pods outside the mesh",
+            Layer::Network => "it selects pods on nodes without the network plugin",
+        };
+        self.coverage(policy).map_or(enforcer, |_| Enforcer::Absent { why })
+    }
+
+    /// The nodes on which the network plugin does not run. During a rollout, or if some of its pods
+    /// are not among the objects, none is known.
+    pub fn unenforced_nodes(&self) -> &BTreeSet<Arc<str>> {
+        self.languages.unenforced_nodes.get_or_init(|| {
+            let plugins = self
+                .detected_plugins
+                .iter()
+                .filter(|(_, plugin)| matches!(plugin, DetectedPlugin::Enforces(_)));
+            let wanted = plugins
+                .map(|((_, key), _)| self.node_counts.get(key).copied().unwrap_or(usize::MAX))
+                .max();
+            let Some(wanted) = wanted.filter(|wanted| *wanted < self.nodes.len()) else {
+                return BTreeSet::new();
+            };
+            let covered: BTreeSet<_> =
+                self.plugin_pods().filter_map(|pod| pod.node.as_ref()).collect();
+            self.nodes
+                .keys()
+                .filter(|node| covered.len() >= wanted && !covered.contains(node))
+                .cloned()
+                .collect()
+        })
+    }
+
+    /// The policy for those of its pods that it is enforced for.
+    pub(super) fn where_enforced(&self, mut policy: Arc<Policy>) -> Arc<Policy> {
+        if let Some(coverage) = self.coverage(&policy) {
+            let conditions = policy.condition.as_deref().cloned().into_iter().chain([coverage]);
+            Arc::make_mut(&mut policy).condition = Some(Condition::all(conditions).into());
+        }
+        policy
+    }
+
+    /// Whether the objects show a mesh, so that its labels would be among them too.
+    pub(super) fn has_mesh(&self) -> bool {
+        matches!(self.enforcer(None, Backend::Istio), Enforcer::Present { .. })
+    }
+
+    /// The pods for which the policy is enforced; `None` if these are all that it selects.
+    fn coverage(&self, policy: &Policy) -> Option<Condition> {
+        let coverage = match policy.tier.layer {
+            Layer::Mesh => self.has_mesh().then(|| Condition::Mesh(MeshMode::Outside).negated())?,
+            Layer::Network => self.unenforced_nodes().first().map(|_| Condition::Enforced)?,
+        };
+        let Some(namespace) = &policy.object.namespace else { return Some(coverage) };
+        let workloads = self.selected_by(namespace, &policy.subject.pods);
+        let endpoints =
+            workloads.iter().filter_map(|workload| self.endpoints_of(workload)).flatten();
+        let mut running =
+            endpoints.filter(|endpoint| endpoint.as_pod().is_some_and(|pod| pod.name.is_some()));
+        running.any(|pod| coverage.evaluate(&pod) == Truth::No).then_some(coverage)
+    }
+}

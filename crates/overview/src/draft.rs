@@ -1,0 +1,140 @@
+//! What a change of policies would deny and newly allow.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use netenf_analysis::reachability::{self, ReachabilityChange, ReachabilitySnapshot};
+use netenf_analysis::unchecked::UncheckedKind;
+use netenf_learn::Workload;
+use netenf_learn::proposal::ObservedEdge;
+use netenf_policy::{Endpoint, PolicyObject};
+
+use crate::input::Input;
+use crate::what_if::{self, Declared, Denial, Outcome, Outcomes};
+
+mod narrowing;
+mod rule_chain;
+mod scope;
+mod unchecked;
+
+use narrowing::Snapshot;
+use scope::Scope;
+
+/// What is known about a draft after it was applied.
+#[derive(Debug)]
+pub struct Drafted {
+    /// The deleted policies, and those of Cilium, Calico and Istio whose rules differ now.
+    pub changed: BTreeSet<PolicyObject>,
+    /// All policies that it has or deletes.
+    pub objects: BTreeSet<PolicyObject>,
+    /// Those of Cilium with a new or changed rule that requires mutual authentication.
+    pub authenticating: Vec<PolicyObject>,
+    /// A pod of each namespace whose labels it changes, before and after.
+    pub relabeled: Vec<[Endpoint; 2]>,
+    /// Whether one of its policies is not evaluated as it is written.
+    pub has_fault: bool,
+}
+
+/// The state before a draft.
+pub struct Before {
+    workloads: Vec<(Workload, Vec<Endpoint>)>,
+    outcomes: Outcomes,
+    snapshot: Snapshot,
+}
+
+/// The effect of a draft.
+#[derive(Debug)]
+pub struct Effect {
+    /// The number of all recorded connections.
+    pub recorded: u64,
+    /// The recorded connections that are allowed now, and would not be.
+    pub denied: Vec<(ObservedEdge, Denial)>,
+    /// The same of those that are only declared.
+    pub declared: Vec<(Declared, Denial)>,
+    /// The pairs between which more would be allowed.
+    pub allowed: Vec<ReachabilityChange>,
+    /// The changed policies with HTTP rules, whose content is not compared.
+    pub http_policies: BTreeSet<PolicyObject>,
+    /// The changes whose effect is not known, in words. They keep the draft from passing.
+    pub doubts: BTreeSet<String>,
+    /// The same for connections that may not exist. They do not.
+    pub guesses: BTreeSet<String>,
+    /// The policies of the draft that select no workload.
+    pub idle: BTreeSet<PolicyObject>,
+    /// Whether a policy in force differs.
+    pub changes_policies: bool,
+    /// Whether a changed policy selects a workload, or the pods of one change.
+    pub has_workloads: bool,
+}
+
+impl Before {
+    /// Evaluates the connections.
+    pub fn new(input: &Input<'_>) -> Self {
+        let workloads = input.context.workloads_with_endpoints();
+        Self {
+            outcomes: what_if::evaluate(input),
+            snapshot: Snapshot::new(input, &workloads),
+            workloads,
+        }
+    }
+
+    /// Compares it with the state after the draft.
+    pub fn compare(self, input: &Input<'_>, drafted: &Drafted) -> Effect {
+        let (Self { workloads: mut old, outcomes, snapshot: before }, index) =
+            (self, input.context.index);
+        let new: BTreeMap<_, _> =
+            old.iter().cloned().chain(input.context.workloads_with_endpoints()).collect();
+        let new = Vec::from_iter(new);
+        // Pods that the draft adds are no effect of its policies.
+        let known: BTreeSet<Workload> = old.iter().map(|(workload, _)| workload.clone()).collect();
+        old.extend(new.iter().filter(|(workload, _)| !known.contains(workload)).cloned());
+        let after = Snapshot::new(input, &new);
+        let policies = [&before.policies[..], &after.policies];
+        let scope = Scope::new(index, policies, [&old, &new]);
+        let Outcomes { recorded, declared } = what_if::evaluate(input);
+        let denied = input.edges.iter().zip(outcomes.recorded.iter().zip(recorded)).filter_map(
+            |(edge, (before, after))| {
+                after.new_denial(before, &drafted.changed).map(|denial| (edge.clone(), denial))
+            },
+        );
+        let declared = declared.into_iter().filter_map(|(position, declared)| {
+            // A recorded connection is listed only if it has hops, which a draft can add.
+            let allowed = Outcome::default();
+            let before = outcomes.declared.get(&position).map_or(&allowed, |old| &old.outcome);
+            declared.outcome.new_denial(before, &drafted.changed).map(|denial| (declared, denial))
+        });
+        let with_requests =
+            policies.into_iter().flatten().filter(|policy| policy.has_request_rules());
+        let (guesses, needed): (Vec<_>, Vec<_>) =
+            input.unchecked.iter().partition(|connection| connection.kind == UncheckedKind::Guess);
+        let mut effect = Effect {
+            recorded: input.edges.iter().map(|edge| edge.count).sum(),
+            denied: denied.collect(),
+            declared: declared.collect(),
+            allowed: reachability::newly_allowed(
+                ReachabilitySnapshot { reach: &before.reach, index, workloads: &old },
+                ReachabilitySnapshot { reach: &after.reach, index, workloads: &new },
+                |workload| scope.may_allow_more.contains(workload),
+            ),
+            http_policies: &drafted.changed
+                & &with_requests.map(|policy| policy.object.whole()).collect(),
+            doubts: narrowing::warnings(&needed, [&before, &after], drafted),
+            guesses: narrowing::warnings(&guesses, [&before, &after], drafted),
+            // Other policies may change with the draft, such as those that Calico evaluates after it.
+            idle: &scope.selecting_nothing & &drafted.objects,
+            changes_policies: scope.changes_policies,
+            has_workloads: scope.has_workloads,
+        };
+        effect.doubts.extend(unchecked::warnings(input, drafted, &scope, &effect, policies, &new));
+        effect
+    }
+}
+
+impl Effect {
+    /// Whether no change of a connection is known.
+    pub fn is_empty(&self) -> bool {
+        self.denied.is_empty()
+            && self.declared.is_empty()
+            && self.allowed.is_empty()
+            && self.http_policies.is_empty()
+    }
+}
