@@ -14,7 +14,8 @@ use crate::reachability::Reachability;
 /// Without DNS, an egress policy breaks every client that uses names.
 pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
     let egress = input.object.direction() == Some(Direction::Egress);
-    let policy = network_policy(input.object).filter(|_| egress)?;
+    let policy = network_policy(input.object)
+        .filter(|policy| egress && !is_only_for_hosts(input, policy))?;
     if is_allowed_alone(input, &policy) || is_allowed_by_others(input, &policy) {
         return Some(item(CheckName::Dns, CheckResult::Pass, "DNS is allowed".to_owned()));
     }
@@ -33,6 +34,18 @@ pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
     Some(failure(CheckName::Dns, message, format!("{next}, or accept with --accept dns")))
 }
 
+/// No policy applies to the pods on the network of a node.
+fn is_only_for_hosts(input: &PreflightInput<'_>, policy: &Policy) -> bool {
+    let namespace = Arc::from(policy.object.key().0);
+    let selected = input
+        .index
+        .workload_labels(&namespace)
+        .filter(|(_, labels)| policy.subject.pods.matches(labels));
+    let endpoints: Vec<Endpoint> =
+        selected.filter_map(|(workload, _)| input.index.endpoints_of(workload)).flatten().collect();
+    !endpoints.is_empty() && endpoints.iter().all(|endpoint| endpoint.as_pod().is_none())
+}
+
 fn is_allowed_alone(input: &PreflightInput<'_>, policy: &Policy) -> bool {
     let mut for_all = policy.clone();
     for_all.subject.pods = Selector::default();
@@ -46,10 +59,6 @@ fn is_allowed_by_others(input: &PreflightInput<'_>, policy: &Policy) -> bool {
     let workloads = index.selected_by(&policy.object.key().0.into(), &policy.subject.pods);
     let mut clients: Vec<Endpoint> =
         workloads.iter().filter_map(|workload| index.endpoints_of(workload)).flatten().collect();
-    // No policy applies to the pods on the network of a node.
-    if !clients.is_empty() && clients.iter().all(|client| client.as_pod().is_none()) {
-        return true;
-    }
     clients.retain(|client| policy.selects(client));
     let mut policies = index.policies_with([&Arc::new(policy.clone())]);
     policies.retain(|policy| clients.iter().any(|client| policy.selects(client)));
