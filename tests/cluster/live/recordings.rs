@@ -37,6 +37,13 @@ fn calico_gives_rules_violations_and_a_gap_for_its_restart() {
         "calico",
         &provider_with_tls("calico", &goldmane.address(), &pki.client()),
     );
+    // The recorded pod lacks the state of its container.
+    let start_calico = |seconds| {
+        let status = json!({"containerStatuses": [{"name": "calico-node", "state": {"running": {"startedAt": time(seconds)}}}]});
+        Api::of(&replay.plane)
+            .set_status("/api/v1/namespaces/calico-system/pods/calico-node-4z5rh", &status);
+    };
+    start_calico(-3600);
     let expected = [
         "allow <- shop/deployment/consumer 5672/TCP 1x",
         "uncovered <- other/deployment/stranger 9999/TCP",
@@ -44,9 +51,6 @@ fn calico_gives_rules_violations_and_a_gap_for_its_restart() {
     let diff = replay.await_output("diff -n shop", &expected);
     assert!(!diff.contains("allow <- other/"), "{diff}");
 
-    let status = json!({"containerStatuses": [{"name": "calico-node", "state": {"running": {"startedAt": time(0)}}}]});
-    Api::of(&replay.plane)
-        .set_status("/api/v1/namespaces/calico-system/pods/calico-node-4z5rh", &status);
     let accepted = "--accept window,quiet,declared,traffic,source --accept-uncovered all";
     replay.await_output(
         &format!("promote statefulset-db-ingress -n shop --protect {accepted}"),
@@ -57,6 +61,8 @@ fn calico_gives_rules_violations_and_a_gap_for_its_restart() {
         "violations -n shop",
         &["7001/TCP ingress protect no-rule", "7002/TCP ingress protect no-rule"],
     );
+    start_calico(0);
+    goldmane.roll_over(&Window::new(window_start(2), &windows("calico/flows").concat()).unwrap());
     replay.await_output("status -n shop", &["gaps 1", "node-1"]);
 }
 
