@@ -20,6 +20,8 @@ logs=$(realpath -m "${CARGO_TARGET_DIR:-target}/test-logs")
 # Every call of cargo selects all packages and a test or an example. Other selections enable other features, and compile
 # the libraries again.
 workspace=(--locked --workspace)
+# The same commit gets the same result. Another seed tries other cases.
+export PROPTEST_RNG_SEED=${PROPTEST_RNG_SEED:-1}
 
 fail() {
   echo "error: $1" >&2

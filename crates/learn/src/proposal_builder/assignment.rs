@@ -224,10 +224,9 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
             return Assignment::Unassigned(reason, None);
         }
         match (traffic.reason, self.rules_for_peer(side, traffic.port)) {
-            // The rule for DNS does not depend on answers.
-            (Some(Reason::Unanswered) | None, rules @ PeerRules::Dns(_)) | (None, rules) => {
-                Assignment::Draft(rules)
-            }
+            // The rule for DNS depends neither on answers nor on who opened the connection.
+            (Some(Reason::Unanswered | Reason::Ambiguous) | None, rules @ PeerRules::Dns(_))
+            | (None, rules) => Assignment::Draft(rules),
             (Some(reason), _) => Assignment::Draft(PeerRules::Uncovered(reason, None)),
         }
     }
