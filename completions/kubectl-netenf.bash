@@ -3395,7 +3395,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__export)
-            opts="-l -k -n -A -s -v -h --selector --direction --form --assume-protect --cluster-state --kustomize --chart --release --chart-version --values --set --enforcer --cluster-domain --output-dir --into --dns-proxy --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
+            opts="-l -f -k -n -A -s -v -h --selector --direction --form --assume-protect --cluster-state --kustomize --chart --release --chart-version --values --set --enforcer --cluster-domain --output-dir --into --dns-proxy --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3418,6 +3418,10 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --cluster-state)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -f)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -5273,7 +5277,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__learn)
-            opts="-k -w -o -n -A -s -v -h --input-file --provider --strict --cluster-state --kustomize --chart --release --chart-version --values --set --enforcer --cluster-domain --backend --compat --ignore-labels --selector-labels --watch --for --exclude-namespace --exclude-workload --subjects --external --peer-scope --max-rules --max-ports --ambient-probe-prefix --fresh --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
+            opts="-f -k -w -o -n -A -s -v -h --input-file --provider --strict --cluster-state --kustomize --chart --release --chart-version --values --set --enforcer --cluster-domain --backend --compat --ignore-labels --selector-labels --watch --for --exclude-namespace --exclude-workload --subjects --external --peer-scope --max-rules --max-ports --ambient-probe-prefix --fresh --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5288,6 +5292,10 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --cluster-state)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -f)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6204,7 +6212,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__promote)
-            opts="-l -k -y -o -n -A -s -v -h --selector --direction --all --monitor --protect --cluster-state --kustomize --chart --release --chart-version --values --set --enforcer --cluster-domain --min-window --quiet-period --accept --all-checks --accept-uncovered --deny-all --skip-monitor --revert-after --gitops --yes --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
+            opts="-l -f -k -y -o -n -A -s -v -h --selector --direction --all --monitor --protect --cluster-state --kustomize --chart --release --chart-version --values --set --enforcer --cluster-domain --min-window --quiet-period --accept --all-checks --accept-uncovered --deny-all --skip-monitor --revert-after --gitops --yes --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6223,6 +6231,10 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --cluster-state)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -f)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -7832,7 +7844,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__violations)
-            opts="-l -k -w -o -n -A -s -v -h --selector --direction --input-file --provider --strict --cluster-state --kustomize --chart --release --chart-version --values --set --enforcer --cluster-domain --backend --compat --ignore-labels --selector-labels --since --from --to --acknowledged --exit-code --watch --watch-only --no-headers --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
+            opts="-l -f -k -w -o -n -A -s -v -h --selector --direction --input-file --provider --strict --cluster-state --kustomize --chart --release --chart-version --values --set --enforcer --cluster-domain --backend --compat --ignore-labels --selector-labels --since --from --to --acknowledged --exit-code --watch --watch-only --no-headers --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -7859,6 +7871,10 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --cluster-state)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -f)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;

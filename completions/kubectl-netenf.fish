@@ -240,7 +240,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l 
 calico\t'Calico: Goldmane'
 istio\t'Istio ambient: ztunnel'
 netenf\t'The agent: flows -o json on a cluster, or node --output'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s f -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
@@ -812,7 +812,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s f -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
@@ -995,7 +995,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations
 calico\t'Calico: Goldmane'
 istio\t'Istio ambient: ztunnel'
 netenf\t'The agent: flows -o json on a cluster, or node --output'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -s f -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
@@ -1127,7 +1127,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l
 egress\t'Out of the workload'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l form -d 'Kind of objects to export' -r -f -a "native\t'NetworkPolicy and AuthorizationPolicy, which the cluster enforces'
 wnp\t'WorkloadNetworkPolicy, which the agent enforces'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s f -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r

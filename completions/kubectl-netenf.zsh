@@ -195,6 +195,7 @@ _arguments "${_arguments_options[@]}" : \
 calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
 netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
+'*-f+[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -776,6 +777,7 @@ _arguments "${_arguments_options[@]}" : \
 '()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
+'*-f+[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -955,6 +957,7 @@ egress\:"Out of the workload"))' \
 calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
 netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
+'*-f+[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -1088,6 +1091,7 @@ _arguments "${_arguments_options[@]}" : \
 egress\:"Out of the workload"))' \
 '--form=[Kind of objects to export]:FORM:((native\:"NetworkPolicy and AuthorizationPolicy, which the cluster enforces"
 wnp\:"WorkloadNetworkPolicy, which the agent enforces"))' \
+'*-f+[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \

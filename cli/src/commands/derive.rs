@@ -231,7 +231,7 @@ impl Args {
             return audit::run(
                 global,
                 live.filter(|_| place.as_os_str() == CLUSTER),
-                place,
+                (place, self.input.state_args()),
                 (derivation, inputs),
                 (self.fail_on, is_json),
             );

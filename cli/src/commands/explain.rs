@@ -147,7 +147,7 @@ fn explain(
 ) -> Result<Explained, CommandError> {
     let endpoints = context.endpoints_of(&workload)?;
     let in_mesh = |policies: &Reachability, mode| {
-        let applying = policies.applying(Layer::Mesh, Direction::Ingress, &endpoints).policies;
+        let applying = policies.applying_in_mesh(context.index, &endpoints);
         applying.into_iter().map(move |applying| MeshRules { applying, mode })
     };
     let istio =

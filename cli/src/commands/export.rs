@@ -64,6 +64,7 @@ const DNS_PROXY: &str = "netenf-dns-proxy";
 
   # Print WorkloadNetworkPolicies, which the agent enforces
   kubectl netenf export --form wnp --dir policies")]
+#[command(mut_args = crate::wiring::StateArgs::with_filename)]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,

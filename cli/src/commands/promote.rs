@@ -39,6 +39,7 @@ mod preflight_table;
   # Protect a workload, and accept that uncovered connections are denied
   kubectl netenf promote sts/db -n shop --protect --accept-uncovered all --dir policies")]
 #[command(group = StateArgs::requiring("protect"))]
+#[command(mut_args = crate::wiring::StateArgs::with_filename)]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
@@ -161,6 +162,7 @@ impl Args {
                 .iter()
                 .map(|path| path.display().to_string())
                 .collect(),
+            object_flags: self.state.other_flags(),
             reviewed: Vec::new(),
         }
     }

@@ -44,6 +44,7 @@ mod watch;
 
   # For CI: exit with 1 if there were violations in the last 24 hours
   kubectl netenf violations --since 24h --exit-code --dir policies")]
+#[command(mut_args = crate::wiring::StateArgs::with_filename)]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,

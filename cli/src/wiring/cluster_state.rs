@@ -5,9 +5,11 @@ use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use netenf_api::Backend;
 use netenf_client::{Connection, ListedResource};
 use netenf_derive::declared::Declarations;
 use netenf_input::Input;
+use netenf_objects::enforcer::Enforcer;
 use netenf_objects::object::{Detail, Entry, read_objects, read_with_declared};
 use netenf_objects::translation::UnsupportedPolicy;
 use netenf_objects::translation::{CILIUM_SETTINGS, PolicyDocument, PolicyKind, Scope};
@@ -83,6 +85,14 @@ impl ClusterObjects {
         self.policies_of_state = self.policies.len();
         self.read(files, "--filename", namespace)?;
         self.render(&state.rendered, namespace)?;
+        if let (Some(plugin), Enforcer::Absent { why }) =
+            (state.enforcer, self.index.enforcer(None, Backend::Kubernetes))
+        {
+            self.diagnostics.push(Diagnostic::new(
+                "--enforcer",
+                format!("{} is taken to enforce the policies, although {why}", plugin.title),
+            ));
+        }
         self.index.assume(state.enforcer, state.cluster_domain.as_deref());
         Ok(())
     }

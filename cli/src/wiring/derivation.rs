@@ -135,6 +135,12 @@ impl DeriveArgs {
         netenf_derive::derive(&inputs.manifests, &inputs.cluster.objects, &options)
     }
 
+    /// What the flags say about the cluster.
+    pub(crate) fn state_args(&self) -> super::StateArgs {
+        let cluster_domain = Some(self.cluster_domain.clone());
+        super::StateArgs { enforcer: self.enforcer, cluster_domain, ..super::StateArgs::default() }
+    }
+
     fn options(&self) -> Options {
         let bindings = [
             (Symbol::Dns, &self.dns),

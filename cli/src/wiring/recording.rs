@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use clap::ValueEnum;
+use netenf_analysis::denied_traffic::monitored_policies;
 use netenf_analysis::preflight::RecordedTime;
+use netenf_analysis::violation_list::all_denials;
 use netenf_api::Backend;
 use netenf_flows::{Item, Location, Record, Replay, Summary};
 use netenf_learn::label::{KeyPattern, LabelRules};
@@ -71,12 +73,12 @@ enum CompatName {
 // === impl Recording ===
 
 impl Recording {
-    /// Adds the connections of `input` to `state`, and returns the index. `unread` gets what is left out.
+    /// Adds the connections and denials of `input` to `state`, and returns the index.
     pub(super) fn add_to(
         input: &FlowInput,
         state: &mut super::learned_state::LearnedState,
         index: Index,
-        unread: &mut Vec<String>,
+        stored: &[netenf_store::Stored],
     ) -> Result<Index, CommandError> {
         let (recording, index) =
             (Self { input: input.clone(), ..Self::default() }, Arc::new(index));
@@ -84,11 +86,13 @@ impl Recording {
             let ReadRecording { mut learner, summary, recorded } =
                 recording.learn(None, &index, Ok)?;
             learner.close_connections();
-            let learned = learner.result();
+            let mut learned = learner.result();
+            state.denied_by_others.extend(all_denials(
+                &monitored_policies(stored),
+                &mut learned,
+                &index,
+            ));
             super::recording_report::report_funnel(&learned.funnel, &summary);
-            if learned.funnel.skipped.contains_key("Denied") {
-                unread.push("the denied flows of --input-file: list them with kubectl netenf violations, or learn them into a folder".to_owned());
-            }
             state.add(&learned, &recorded);
         }
         Arc::into_inner(index).ok_or_else(|| CommandError::failed("the objects are in use"))

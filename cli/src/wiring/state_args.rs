@@ -39,12 +39,17 @@ impl StateArgs {
         ArgGroup::new("objects").multiple(true).args(flags).requires(other)
     }
 
+    /// Gives `--cluster-state` the names of `-f`, in a command that tries no objects against others.
+    pub(crate) fn with_filename(flag: clap::Arg) -> clap::Arg {
+        if flag.get_id() == "cluster_state" { flag.short('f').alias("filename") } else { flag }
+    }
+
     pub(crate) fn has_files(&self) -> bool {
         !self.cluster_state.is_empty() || !self.rendered.is_empty()
     }
 
     /// The flags besides `--cluster-state`, for a suggested command.
-    pub(super) fn other_flags(&self) -> Vec<String> {
+    pub(crate) fn other_flags(&self) -> Vec<String> {
         let enforcer = self.enforcer.map(|plugin| format!("--enforcer={}", plugin.name));
         let domain =
             self.cluster_domain.as_ref().map(|domain| format!("--cluster-domain={domain}"));

@@ -74,7 +74,7 @@ fn agrees_with_cilium_on_generated_clusters() {
     assert!((connections / 5..connections * 4 / 5).contains(&denied) && refused > 0);
 }
 
-/// Only `check` evaluates the firewall of nodes, so its whole answers are compared.
+/// The firewall of nodes is outside the engine, so whole answers of `check` are compared.
 #[test]
 fn check_agrees_with_cilium_on_the_firewall_of_nodes() {
     let mut oracle = Oracle::start();

@@ -495,7 +495,7 @@ fn ignores_only_network_policies_that_the_agent_created() {
         format!("{check}\n{last}\n{}", promote.stderr.lines().next().unwrap())
     };
     insta::assert_snapshot!(traffic("owned.yaml"), @"
-    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 58, listed as uncovered: 0  FAIL  (kubectl netenf diff --against-traffic deployment-web-egress -n shop --cluster-state owned.yaml lists them; accept with --accept traffic)
+    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 58, listed as uncovered: 0  FAIL  (kubectl netenf diff --against-traffic deployment-web-egress -n shop --cluster-state owned.yaml --dir policies lists them; accept with --accept traffic)
     recorded connections that would be denied: 58 of 126, listed as uncovered: 0
     error: not promoted: 4 checks failed (deployment-web-egress)
     ");

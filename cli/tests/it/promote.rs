@@ -502,7 +502,7 @@ fn selectors_must_match_the_present_pods() {
     PREFLIGHT  statefulset-web-egress  window 0s < 24h                                 accepted
     PREFLIGHT  statefulset-web-egress  new rules in the last 1h: 1                     accepted
     PREFLIGHT  statefulset-web-egress  uncovered: 0                                    pass
-    PREFLIGHT  statefulset-web-egress  recorded connections that would be denied: 1, listed as uncovered: 0  FAIL  (promote statefulset-worker-egress -n shop together with it, which allows some of them; kubectl netenf diff --against-traffic statefulset-web-egress -n shop --cluster-state shared.yaml lists them; accept with --accept traffic)
+    PREFLIGHT  statefulset-web-egress  recorded connections that would be denied: 1, listed as uncovered: 0  FAIL  (promote statefulset-worker-egress -n shop together with it, which allows some of them; kubectl netenf diff --against-traffic statefulset-web-egress -n shop --cluster-state shared.yaml --dir policies lists them; accept with --accept traffic)
     PREFLIGHT  statefulset-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
     PREFLIGHT  statefulset-web-egress  DNS is not allowed, so name lookups would fail  accepted
     PREFLIGHT  statefulset-web-egress  workloads whose pods the selectors miss: 1      FAIL  (correct the selectors, learn again with the current pods, or accept with --accept selectors)

@@ -13,16 +13,18 @@ use std::sync::Arc;
 use netenf_learn::mesh::AMBIENT_PROBES;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
-use netenf_policy::{DecisionReason, Doubt, Endpoint, ExplainedDecision, Protocol, Waypoint};
+use netenf_policy::{
+    DecisionReason, Direction, Doubt, Endpoint, ExplainedDecision, Layer, Protocol, Waypoint,
+};
 
 use crate::hop::{Ports, Proxy};
-use crate::monitor::EdgeVerdict;
+use crate::monitor::{EdgeVerdict, SideVerdict};
 use crate::reachability::{Answer, Reachability};
 
 pub mod bypass;
 pub mod dns;
 pub mod lookup;
-pub(crate) mod node_firewall;
+mod node_firewall;
 mod route;
 pub(crate) mod sidecar;
 mod unknown_address;
@@ -68,6 +70,8 @@ pub enum Via {
     },
     /// As it was recorded: the network sees these very endpoints and this port.
     Recording,
+    /// As a mesh recorded it: these very endpoints, with the port inside the tunnel.
+    MeshRecording,
 }
 
 /// The hops of a call.
@@ -77,6 +81,7 @@ pub struct Route<'a> {
     paths: Vec<Vec<Hop<'a>>>,
     /// The waypoint that some clients pass.
     pub(crate) waypoint: Option<Waypoint>,
+    firewalls: Option<node_firewall::NodeFirewalls<'a>>,
 }
 
 /// Connections that policies decide about.
@@ -135,12 +140,20 @@ impl Route<'_> {
         let of_path = |hops: &Vec<Hop<'_>>| {
             hops.iter().filter_map(|hop| hop.evaluate(reach)).reduce(Answer::then)
         };
-        self.paths.iter().filter_map(of_path).reduce(Answer::plus)
+        let answer = self.paths.iter().filter_map(of_path).reduce(Answer::plus)?;
+        let Some((direction, mut denial)) = self.denial_by_nodes(reach) else {
+            return Some(answer);
+        };
+        match direction {
+            Direction::Egress => denial.explanation.ingress.clone_from(&answer.explanation.ingress),
+            Direction::Ingress => denial.explanation.egress.clone_from(&answer.explanation.egress),
+        }
+        Some(answer.stricter(denial))
     }
 
     /// The answer if it denies a pair, or may. A call that works is not explained, which is faster.
     pub fn denial(&self, reach: &Reachability) -> Option<Answer> {
-        if self.hops().all(|hop| hop.is_allowed(reach)) {
+        if self.hops().all(|hop| hop.is_allowed(reach)) && self.denial_by_nodes(reach).is_none() {
             return None;
         }
         self.evaluate(reach).filter(|answer| answer.denied > 0)
@@ -158,7 +171,42 @@ impl Route<'_> {
                 Some((verdict, ports.clone()))
             })
         });
-        EdgeVerdict::strictest(verdicts)
+        let by_nodes =
+            self.denial_by_nodes(reach).map(|(_, Answer { explanation, doubt, ports, .. })| {
+                let [egress, ingress] = [explanation.egress, explanation.ingress].map(|decision| {
+                    (!decision.is_allowed).then_some(SideVerdict {
+                        decision,
+                        layer: Layer::Network,
+                        is_staged: false,
+                    })
+                });
+                (EdgeVerdict { egress, ingress, doubt, matching: Vec::new() }, ports)
+            });
+        EdgeVerdict::strictest(verdicts.chain(by_nodes))
+    }
+
+    /// The verdict on a connection that took one of `routes`. It is unknown if they differ.
+    pub fn verdict_of_any(
+        routes: impl Iterator<Item = Self>,
+        reach: &Reachability,
+    ) -> Option<EdgeVerdict<'_>> {
+        let verdicts: Vec<_> = routes.filter_map(|route| route.verdict(reach)).collect();
+        let may_work = verdicts.iter().any(|(verdict, _)| !verdict.is_denied());
+        let (mut verdict, _) = EdgeVerdict::strictest(verdicts.into_iter())?;
+        let doubt = verdict.denials().filter(|(_, side)| may_work && !side.is_staged).find_map(
+            |(_, side)| {
+                doubt_about(
+                    &side.decision,
+                    "only some of the workloads with this identity are allowed",
+                )
+            },
+        );
+        verdict.doubt = verdict.doubt.or(doubt);
+        Some(verdict)
+    }
+
+    fn denial_by_nodes(&self, reach: &Reachability) -> Option<(Direction, Answer)> {
+        self.firewalls.as_ref()?.denial(reach)
     }
 
     fn hops(&self) -> impl Iterator<Item = &Hop<'_>> {

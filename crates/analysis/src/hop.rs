@@ -1,13 +1,17 @@
-//! The ports that policies see of one hop of a connection.
+//! The ports and addresses that policies see of one hop of a connection.
 //!
 //! A mesh sends connections between its pods to a port of its own. The network plugin sees only that
 //! port, and the mesh sees the one of the application.
 
 use std::fmt;
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use netenf_learn::mesh::{Tunnel, linkerd_namespace};
-use netenf_policy::{Direction, Endpoint, Layer, MeshMode, Protocol};
+use netenf_learn::proposal::Peer;
+use netenf_learn::{ClusterLookup as _, PeerType, Workload};
+use netenf_objects::Index;
+use netenf_policy::{Direction, Endpoint, Layer, MeshMode, PodEndpoint, Protocol};
 
 /// The ports that every version of Linkerd sends through its proxy's port, unless it is configured
 /// otherwise (Linkerd's documentation, "TCP Proxying and Protocol Detection").
@@ -134,4 +138,51 @@ impl Proxy {
             Self::Linkerd => (server == Self::Linkerd).then_some(Tunnel::Linkerd),
         }
     }
+}
+
+/// For a client that a mesh recorded by its identity, the pods of each workload that it may have been.
+pub fn tunnelled_clients(index: &Index, client: &Peer) -> Vec<Vec<Endpoint>> {
+    let (PeerType::ServiceAccount, Some(namespace), Some(account)) =
+        (PeerType::from(&client.kind), &client.namespace, &client.name)
+    else {
+        return Vec::new();
+    };
+    let pods_of = |workload: &Workload| {
+        let endpoints = index.endpoints_of(workload)?;
+        let pods = endpoints
+            .iter()
+            .filter(|pod| matches!(Proxy::of(pod), Proxy::Ztunnel | Proxy::Waypoint))
+            .filter_map(Endpoint::as_pod);
+        let pods: Vec<_> = pods
+            .map(|pod| {
+                Endpoint::Pod(PodEndpoint {
+                    identity: client.identity.clone(),
+                    name: None,
+                    ..pod.clone()
+                })
+            })
+            .collect();
+        (!pods.is_empty()).then_some(pods)
+    };
+    index.workloads_of_account(namespace, account).iter().filter_map(pods_of).collect()
+}
+
+/// The endpoint with its addresses of one family; `None` if all are of the other.
+pub(crate) fn with_family(endpoint: &Endpoint, is_family: fn(&IpAddr) -> bool) -> Option<Endpoint> {
+    let own = |addresses: &[IpAddr]| {
+        let own: Vec<IpAddr> = addresses.iter().copied().filter(is_family).collect();
+        (addresses.is_empty() || !own.is_empty()).then_some(own)
+    };
+    Some(match endpoint {
+        Endpoint::Pod(pod) => {
+            Endpoint::Pod(PodEndpoint { addresses: own(&pod.addresses)?, ..pod.clone() })
+        }
+        Endpoint::Node { name, labels, addresses } => Endpoint::Node {
+            name: name.clone(),
+            labels: labels.clone(),
+            addresses: own(addresses)?,
+        },
+        Endpoint::Address(address) => Endpoint::Address(*own(&[*address])?.first()?),
+        Endpoint::DomainName(_) | Endpoint::Foreign(_) | Endpoint::Unknown => endpoint.clone(),
+    })
 }

@@ -26,7 +26,7 @@ mod violation;
 
 pub use comparison::{Comparison, DenyingPolicy, compare_with_source, describe_edge};
 pub use compiled::Monitor;
-pub use denial_by_others::denials_by_others;
+pub use denial_by_others::{denials_by_others, reported_denial};
 use in_force::InForce;
 use traffic::TrafficEvaluator;
 pub use traffic::{DenialCause, EdgeVerdict, SideVerdict};

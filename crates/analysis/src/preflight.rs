@@ -86,6 +86,8 @@ pub struct PreflightInput<'a> {
     pub dns: Option<&'a DnsTarget>,
     /// The values of `--cluster-state`, which hints repeat.
     pub cluster_state: &'a [String],
+    /// The other flags that hints repeat, each quoted and after a space.
+    pub other_flags: &'a str,
     /// Whether an agent learned the traffic, so that hints do not ask for recordings.
     pub is_live: bool,
     /// The enforcer of the cluster, which a folder alone does not show.

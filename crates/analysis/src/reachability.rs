@@ -67,6 +67,8 @@ pub struct Reachability {
     has_conditions: bool,
     /// In a comparison, the index may have the policies of the other side.
     has_waypoint_policies: bool,
+    /// The directions in which the firewalls of nodes decide beside these policies.
+    pub(crate) node_firewalls: Vec<Direction>,
 }
 
 /// A workload with its endpoints in groups that policies treat alike.
@@ -112,7 +114,15 @@ impl Reachability {
     /// Compiles the rules of one direction.
     pub(crate) fn of_direction(policies: &[Arc<Policy>], direction: Direction) -> Self {
         let policies = policies.iter().filter_map(|policy| in_direction(policy, direction));
-        Self::of_engine(Arc::new(Engine::of_policies(policies)))
+        Self {
+            node_firewalls: vec![direction],
+            ..Self::of_engine(Arc::new(Engine::of_policies(policies)))
+        }
+    }
+
+    /// The same policies, which then decide alone.
+    pub(crate) fn without_node_firewalls(self) -> Self {
+        Self { node_firewalls: Vec::new(), ..self }
     }
 
     /// The policies that a monitor has compiled.
@@ -142,6 +152,7 @@ impl Reachability {
                 })
             }),
             engine,
+            node_firewalls: Direction::BOTH.to_vec(),
             domains: DomainCache::default(),
             world: address_range::split_at_blocks(&blocks),
             names_ipv6: blocks.iter().any(|block| block.addr().is_ipv6()),

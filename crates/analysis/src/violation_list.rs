@@ -136,6 +136,23 @@ pub fn denials_by_others(
     (monitor::merge_violations(attributed), warnings.collect())
 }
 
+/// All denials that the source reports. Those that `policies` should not cause are listed once more,
+/// as their violations.
+pub fn all_denials(
+    policies: &[MonitoredPolicy],
+    learned: &mut LearningResult,
+    index: &Index,
+) -> Vec<Violation> {
+    if learned.denials.is_empty() {
+        return Vec::new();
+    }
+    let (ours, _) = evaluate(policies, learned, index);
+    let unexpected = ours.into_values().flatten().filter(Violation::is_unexpected);
+    monitor::merge_violations(
+        unexpected.chain(learned.denials.iter().filter_map(monitor::reported_denial)).collect(),
+    )
+}
+
 /// The policy that denied the connections, as `KIND/NAMESPACE/NAME`.
 pub fn deciding_policy(violation: &Violation) -> String {
     let by = violation.decided_by.as_ref();

@@ -150,6 +150,8 @@ pub(crate) fn verdicts<'c>(
             let mut verdict = others.next()?;
             if host.is_some() && !verdict.is_denied() {
                 verdict.doubt = call::doubt_about_name(cluster, edge);
+            } else if let Some(of_pods) = call::of_identity(cluster, edge) {
+                verdict = of_pods;
             } else if verdict.doubt.is_some() {
                 verdict = call::in_mesh(cluster, edge).unwrap_or(verdict);
             }

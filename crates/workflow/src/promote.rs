@@ -16,6 +16,7 @@ use netenf_proposals::lifecycle::{
     self, DenyAll, Refusal, RefusalReason, Resource, Selection, Stored, Verb, is_id_match,
 };
 use netenf_proposals::text::pluralize;
+use netenf_proposals::text::shell_word;
 
 use crate::message::{Level, RequestError, UserMessage, field_warnings};
 use crate::plan::{Plan, UndoCommands};
@@ -40,6 +41,8 @@ pub struct PromoteRequest {
     pub revert_after: Option<i64>,
     /// The values of `--cluster-state`, which hints repeat.
     pub cluster_state: Vec<String>,
+    /// The other flags about objects, such as `--enforcer`.
+    pub object_flags: Vec<String>,
     /// The objects as the user saw them in the review. Accepted checks do not cover violations that
     /// came later.
     pub reviewed: Vec<Resource>,
@@ -204,6 +207,8 @@ impl PromoteRequest {
             denied_by.entry(traffic.policy.clone()).or_default().push(traffic);
         }
         let dns = index.dns();
+        let object_flags = self.object_flags.iter().map(|word| format!(" {}", shell_word(word)));
+        let other_flags: String = object_flags.chain([store.flags()]).collect();
         let outlook = Outlook::new(store.objects(), &policies, index, (edges, &traffic.declared));
         for Promotion { object, policy, checks, .. } in promotions {
             let key = policy.key();
@@ -218,6 +223,7 @@ impl PromoteRequest {
                 index,
                 dns: dns.as_ref(),
                 cluster_state: &self.cluster_state,
+                other_flags: &other_flags,
                 is_live: store.is_cluster(),
                 enforcer: index.enforcer(None, object.backend()),
                 reach: reach.as_ref(),

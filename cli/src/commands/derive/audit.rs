@@ -13,6 +13,7 @@ use super::explain;
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped_line, pluralize, print, report};
+use crate::wiring::StateArgs;
 use crate::wiring::cluster_state::report_diagnostics;
 use crate::wiring::derivation::{Inputs, lacks_objects};
 use crate::wiring::policies::PolicyInput;
@@ -34,13 +35,12 @@ pub(super) enum FailOn {
 pub(super) fn run(
     global: &GlobalArgs,
     cluster: Option<&GlobalArgs>,
-    place: &Path,
+    (place, state): (&Path, StateArgs),
     (derivation, inputs): (&Derivation<'_>, &Inputs),
     (fail_on, is_json): (FailOn, bool),
 ) -> Result<Exit, CommandError> {
     let referenced = inputs.referenced_objects();
-    let mut input = PolicyInput::default();
-    input.state.enforcer = derivation.options.enforcer.filter(|plugin| *plugin != ANY_ENFORCER);
+    let mut input = PolicyInput { state, ..PolicyInput::default() };
     let policies = match cluster {
         Some(cluster) => input.read_beside(cluster, referenced)?,
         None => {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use netenf_overview::draft::Before;
+use netenf_policy::Origin;
 use netenf_policy::PolicyObject;
 
 use super::{Args, Format};
@@ -86,6 +87,6 @@ impl Args {
 }
 
 fn selects_nothing(object: &PolicyObject) -> String {
-    let mesh = if &*object.kind == "AuthorizationPolicy" { " in the mesh" } else { "" };
+    let mesh = if object.origin() == Origin::AuthorizationPolicy { " in the mesh" } else { "" };
     format!("{object} selects no known workload{mesh}; check its selector and namespace, or add -n")
 }

@@ -118,7 +118,8 @@ impl Inventory {
             Some(_) | None => {
                 let mut state =
                     session.as_ref().map(Session::state).transpose()?.unwrap_or_default();
-                let index = Recording::add_to(flows, &mut state, index, &mut unread)?;
+                let stored = session.as_ref().map_or(&[][..], |session| &session.listing().objects);
+                let index = Recording::add_to(flows, &mut state, index, stored)?;
                 notes.extend(cluster.map(|_| {
                     "left out: the traffic that the agent saw, which --input-file replaces"
                         .to_owned()

@@ -76,8 +76,11 @@ impl Session {
 
 impl Session {
     /// The cluster's objects, or what a folder remembers of its enforcer.
-    fn enforcement(&self) -> Result<Index, CommandError> {
-        Ok(match self.cluster() {
+    fn enforcement(&self) -> Result<&Index, CommandError> {
+        if let Some(index) = self.enforcement.get() {
+            return Ok(index);
+        }
+        let index = match self.cluster() {
             Some(store) => {
                 let listed =
                     self.listing.objects.first().map(|stored| stored.object.key().namespace);
@@ -89,7 +92,8 @@ impl Session {
                 )?
             }
             None => self.state()?.with_enforcement(Index::default()),
-        })
+        };
+        Ok(self.enforcement.get_or_init(|| index))
     }
 }
 

@@ -53,7 +53,8 @@ fn the_commands_agree() {
         vec((select(&PEERS[..]), select(&PORTS[..])), 1..4),
     );
     let (mut runner, mut differences, mut working) = (TestRunner::deterministic(), Vec::new(), 0);
-    for _ in 0..60 {
+    let cases = std::env::var("PROPTEST_CASES").map_or(60, |number| number.parse().unwrap());
+    for _ in 0..cases {
         let (cluster, enforcer, is_egress, has_dns, rules) =
             strategy.new_tree(&mut runner).unwrap().current();
         let (app, direction, key) =
@@ -79,19 +80,10 @@ fn the_commands_agree() {
         let fields = json!({"to": "api.shop.svc.cluster.local:80", "port": is_direct.then_some(8080), "flags": format!("--enforcer {enforcer}")});
         let answers = Case { environment, fields }.answers();
         working += usize::from(answers[0].1 == "works");
-        // Two commands may be too strict, but never too lenient: `derive` does not read the addresses
-        // of pods, and the preflight wants the tunnel's port for each peer as it is written.
-        let may_be_stricter = |command| match command {
-            "against" => rules.contains("ipBlock"),
-            "preflight" => cluster == "waypoint-hop",
-            _ => false,
-        };
-        if answers.iter().any(|&(command, answer)| {
-            answer != answers[0].1 && !(answer == "fails" && may_be_stricter(command))
-        }) {
+        if answers.iter().any(|(_, answer)| *answer != answers[0].1) {
             differences.push(format!("{cluster} {enforcer} {rules}: {answers:?}"));
         }
     }
     assert!(differences.is_empty(), "{}", differences.join("\n"));
-    assert!((10..=50).contains(&working), "{working} calls work");
+    assert!((cases / 6..=cases * 5 / 6).contains(&working), "{working} calls work");
 }

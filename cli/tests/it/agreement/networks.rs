@@ -6,7 +6,7 @@ use serde_json::json;
 use super::Case;
 use crate::environment::Environment;
 
-fn case(name: &str, edit: impl Fn(String) -> String, ingress: &str) -> Case {
+pub(super) fn case(name: &str, edit: impl Fn(String) -> String, ingress: &str) -> Case {
     let environment = Environment::with_testdata(&format!("agreement/{name}"));
     environment.write("objects.yaml", edit(environment.read("objects.yaml")));
     environment.write("policy.yaml", format!(
@@ -66,9 +66,112 @@ fn a_node_calls_with_the_address_of_its_tunnel(
     let node =
         format!("{{name: n1, annotations: {{flannel.alpha.coreos.com/backend-type: {backend}}}}}");
     let rule = format!("{{from: [{{ipBlock: {{cidr: {block}}}}}]}}");
-    assert_all(
-        &case("host-network-client", |objects| objects.replace("{name: n1}", &node), &rule),
-        right,
+    let case = case("host-network-client", |objects| objects.replace("{name: n1}", &node), &rule);
+    assert_all(&case, right);
+    let explained = case.json("explain shop/sts/api -f policy.yaml");
+    assert_eq!(
+        explained["items"][0]["ingress"]["peers"].to_string().contains("n1"),
+        right == "works",
+        "{explained}"
+    );
+}
+
+#[rstest]
+#[case::both("'fd03::20'", "fd00::/64", "works")]
+#[case::only_the_tunnel("'fd03::20'", "fd01::/64", "fails")]
+#[case::service_without_ipv6("", "fd01::/64", "works")]
+fn a_family_without_a_tunnel_has_the_address_of_the_node(
+    #[case] service: &str,
+    #[case] block: &str,
+    #[case] right: &str,
+) {
+    let edit = |objects: String| {
+        objects
+            .replace(
+                "{name: n1}",
+                "{name: n1, annotations: {projectcalico.org/IPv4IPIPTunnelAddr: 10.244.1.1}}",
+            )
+            .replace(
+                "address: 10.0.0.1}",
+                "address: 10.0.0.1}, {type: InternalIP, address: 'fd00::1'}",
+            )
+            .replace(
+                "clusterIP: 10.96.0.20",
+                &format!("clusterIP: 10.96.0.20, clusterIPs: [10.96.0.20, {service}]"),
+            )
+            .replace("podIP: 10.244.2.10", "podIPs: [{ip: 10.244.2.10}, {ip: 'fd02::20'}]")
+    };
+    let rule = json!({"from": [{"ipBlock": {"cidr": "10.0.0.0/8"}}, {"ipBlock": {"cidr": block}}]});
+    let mut case = case("host-network-client", edit, &rule.to_string());
+    // `explain` lists the way to the pod, not to its Service.
+    case.fields["port"].take();
+    assert_all(&case, right);
+}
+
+#[rstest]
+#[case::tunnel("web", 15008, false, "works")]
+#[case::inner_port("web", 8080, false, "fails")]
+#[case::another_client("db", 15008, false, "fails")]
+#[case::shared_account("web", 15008, true, "unknown")]
+fn a_recorded_identity_stands_for_its_pods(
+    #[case] app: &str,
+    #[case] port: u16,
+    #[case] is_shared: bool,
+    #[case] right: &str,
+) {
+    let edit = |objects: String| {
+        let of_web =
+            objects.lines().filter(|line| is_shared && line.contains("serviceAccountName: web"));
+        let twin = of_web
+            .collect::<Vec<_>>()
+            .join("\n")
+            .replace("web", "job")
+            .replace("Name: job", "Name: web")
+            .replace("1.10", "1.99");
+        (objects + &twin).replace("http://api.shop.svc.cluster.local", "")
+    };
+    let rule = json!({"from": [{"podSelector": {"matchLabels": {"app": app}}}], "ports": [{"port": port}]});
+    let case = case("ambient-app-port", edit, &rule.to_string());
+    case.environment.write("flows.jsonl", concat!(
+        "2026-09-01T08:00:00.000000Z\tinfo\taccess\tconnection complete\tsrc.addr=10.244.1.10:43000 ",
+        r#"src.workload="web-0" src.namespace="shop" src.identity="spiffe://cluster.local/ns/shop/sa/web" "#,
+        r#"dst.addr=10.244.2.10:15008 dst.hbone_addr=10.244.2.10:8080 dst.workload="api-0" dst.namespace="shop" "#,
+        r#"dst.identity="spiffe://cluster.local/ns/shop/sa/default" direction="inbound" bytes_sent=9 bytes_recv=9 duration="2ms""#,
+    ));
+    let recording = "--input-file flows.jsonl";
+    assert_eq!([case.map(recording), case.draft(recording)], [right; 2]);
+    // With a policy of the mesh, `learn` compares the flows with the policies.
+    case.environment.write("mesh.yaml", "{apiVersion: security.istio.io/v1, kind: AuthorizationPolicy, metadata: {name: all, namespace: shop}, spec: {rules: [{}]}}");
+    let run = case.environment.run(&format!("learn {recording} --dir learned --cluster-state objects.yaml --cluster-state policy.yaml --cluster-state mesh.yaml"));
+    assert_eq!(run.stderr.contains("policies of the cluster deny"), right == "fails", "{run}");
+}
+
+#[rstest]
+#[case("api.shop.svc", true)]
+#[case("api.shop.svc.corp.example.", true)]
+#[case("api.shop.svc.other.example", false)]
+#[case("api.shop.svc.cluster.local", false)]
+fn only_names_in_the_given_domain_are_services(#[case] name: &str, #[case] is_service: bool) {
+    let case = case("control-allowed", |objects| objects, "");
+    let output = case.json(&format!(
+        "check --from shop/sts/web --to {name}:80 -f policy.yaml --cluster-domain corp.example"
+    ));
+    assert_eq!(output["verdict"] == "deny", is_service, "{output}");
+}
+
+#[rstest]
+#[case("kube-flannel-ds", true)]
+#[case("calico-node", false)]
+fn a_given_enforcer_that_the_objects_contradict_is_reported(
+    #[case] plugin: &str,
+    #[case] warns: bool,
+) {
+    let case = case("control-allowed", |objects| objects.replace("calico-node", plugin), "");
+    let run = case.environment.run("explain shop/sts/api -f objects.yaml --enforcer calico");
+    assert_eq!(
+        run.stderr.contains("Calico is taken to enforce the policies, although"),
+        warns,
+        "{run}"
     );
 }
 
@@ -115,7 +218,7 @@ fn the_policy_for_the_dns_proxy_is_refused_where_it_would_isolate(
     assert_eq!((run.code, run.stdout.is_empty()), (code, code == 1), "{run}");
 }
 
-fn on_cilium(tag: &str, setting: &str) -> Case {
+pub(super) fn on_cilium(tag: &str, setting: &str) -> Case {
     let edit = |objects: String| {
         objects
             .replace("image: calico-node", &format!("image: 'cilium/cilium:{tag}'"))

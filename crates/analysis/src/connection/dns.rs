@@ -138,6 +138,13 @@ impl<'a> Dns<'a> {
         }
     }
 
+    /// Whether an ingress policy selects a server.
+    pub(crate) fn is_restricted(&self) -> bool {
+        self.servers
+            .iter()
+            .any(|(server, _)| self.reach.in_force(Direction::Ingress, server).next().is_some())
+    }
+
     /// What the policies of the pod and those of the servers decide.
     pub fn evaluate(&self, pod: &Compiled) -> DnsVerdict {
         let egress = self.egress(pod);

@@ -10,33 +10,36 @@ use netenf_policy::{Direction, Doubt, Endpoint, PodEndpoint, Protocol, Truth};
 use super::{Call, Route, Via, doubt_about};
 use crate::reachability::{Answer, Reachability, in_direction};
 
-/// Adds the firewalls of the nodes at the ends of a connection to its answer.
-pub(crate) fn apply(
-    index: &Index,
-    answer: Answer,
-    (sources, destinations): (&[Endpoint], &[Endpoint]),
-    transport: (Protocol, u16),
-) -> Answer {
-    let denials = Direction::BOTH.into_iter().flat_map(|direction| {
-        let (subjects, peers) = direction.subject_and_peer(sources, destinations);
-        subjects.iter().filter_map(move |subject| {
-            let denial = if let Endpoint::Node { .. } = subject {
-                denial_by(index, direction, (subject, peers), transport)
-            } else {
-                denial_on_forward(index, direction, (subject, peers), transport)
-            };
-            Some((direction, denial?))
-        })
-    });
-    let Some((direction, mut denial)) = denials.min_by_key(|(_, denial)| denial.doubt.is_some())
-    else {
-        return answer;
-    };
-    match direction {
-        Direction::Egress => denial.explanation.ingress.clone_from(&answer.explanation.ingress),
-        Direction::Ingress => denial.explanation.egress.clone_from(&answer.explanation.egress),
+/// The firewalls at the ends of a call.
+#[derive(Debug)]
+pub(super) struct NodeFirewalls<'a> {
+    index: &'a Index,
+    call: Call<'a>,
+}
+
+impl<'a> NodeFirewalls<'a> {
+    /// `None` if the cluster has no policy for nodes.
+    pub(super) fn of(index: &'a Index, call: Call<'a>) -> Option<Self> {
+        let is_empty = index.node_policies().is_empty() && index.forward_policies().is_empty();
+        (!is_empty).then_some(Self { index, call })
     }
-    answer.stricter(denial)
+
+    /// The most certain denial, with its direction.
+    pub(super) fn denial(&self, reach: &Reachability) -> Option<(Direction, Answer)> {
+        let Call { clients, servers, transport, .. } = self.call;
+        let denials = reach.node_firewalls.iter().flat_map(|&direction| {
+            let (subjects, peers) = direction.subject_and_peer(clients, servers);
+            subjects.iter().filter_map(move |subject| {
+                let denial = if let Endpoint::Node { .. } = subject {
+                    denial_by(self.index, direction, (subject, peers), transport)
+                } else {
+                    denial_on_forward(self.index, direction, (subject, peers), transport)
+                };
+                Some((direction, denial?))
+            })
+        });
+        denials.min_by_key(|(_, denial)| denial.doubt.is_some())
+    }
 }
 
 /// The denial by the node of a pod. It is never certain: the objects do not show the node's routes.
@@ -59,7 +62,7 @@ fn denial_on_forward(
     let peers: Vec<Endpoint> = peers.iter().filter(is_remote).cloned().collect();
     let (sources, destinations) = direction.subject_and_peer(std::slice::from_ref(pod), &peers);
     let reach = Reachability::of_direction(&policies, direction);
-    let answer = check(index, &reach, [sources, destinations], transport)?;
+    let answer = check(index, reach, [sources, destinations], transport)?;
     let (side, _) =
         direction.subject_and_peer(&answer.explanation.egress, &answer.explanation.ingress);
     let doubt =
@@ -95,8 +98,7 @@ fn denial_by(
         [Endpoint::Pod(PodEndpoint { node: node.node().cloned(), ..PodEndpoint::default() })];
     let (sources, destinations) = direction.subject_and_peer(&stand_in[..], &peers[..]);
     let [with_certain, with_possible] = [certain, possible].map(|policies| {
-        let answer =
-            check(index, &Reachability::new(&policies), [sources, destinations], transport);
+        let answer = check(index, Reachability::new(&policies), [sources, destinations], transport);
         answer.filter(|answer| answer.denied > 0)
     });
     let mut answer = match (with_certain, with_possible) {
@@ -111,10 +113,10 @@ fn denial_by(
 
 fn check(
     index: &Index,
-    reach: &Reachability,
+    reach: Reachability,
     [clients, servers]: [&[Endpoint]; 2],
     transport: (Protocol, u16),
 ) -> Option<Answer> {
     Route::new(index, None, Call { clients, servers, transport, via: &Via::Recording })
-        .evaluate(reach)
+        .evaluate(&reach.without_node_firewalls())
 }

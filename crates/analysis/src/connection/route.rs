@@ -2,14 +2,16 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 
 use netenf_learn::mesh::Tunnel;
 use netenf_objects::{Index, Plugin};
 use netenf_policy::{DEFAULT_TRUST_DOMAIN, Endpoint, PodEndpoint, Protocol, Waypoint};
 
+use super::node_firewall::NodeFirewalls;
 use super::unknown_address::Name;
 use super::{Call, Hop, Route, Via};
-use crate::hop::{Detour, LINKERD_OPAQUE_PORTS, Ports, Proxy};
+use crate::hop::{Detour, LINKERD_OPAQUE_PORTS, Ports, Proxy, with_family};
 use crate::reachability::waypoint::{at, behind, pods_of};
 
 const LINKERD_DOUBT: &str = "recent versions of Linkerd send all ports to 4143, and older ones only opaque ports; allow both";
@@ -32,7 +34,8 @@ impl<'a> Route<'a> {
     pub fn new(index: &'a Index, trust_domain: Option<&'a str>, call: Call<'a>) -> Self {
         let plugin = index.network_plugin().unwrap_or(Plugin::OTHER);
         let trust_domain = trust_domain.unwrap_or(DEFAULT_TRUST_DOMAIN);
-        let (router, mut route) = (Router { index, call, plugin, trust_domain }, Self::default());
+        let router = Router { index, call, plugin, trust_domain };
+        let mut route = Self { firewalls: NodeFirewalls::of(index, call), ..Self::default() };
         let server_groups = by_proxy(call.servers);
         for clients in &by_proxy(call.clients) {
             for servers in &server_groups {
@@ -55,6 +58,9 @@ impl<'a> Router<'a> {
         let (protocol, port) = self.call.transport;
         let plain = Ports::from(self.call.transport);
         let mut hop = Hop::new(clients.clone(), servers.clone(), plain.clone());
+        if let Some(servers) = self.in_family_of_service(servers) {
+            hop.servers = servers.into();
+        }
         let is_from_node = clients.iter().any(|client| matches!(client, Endpoint::Node { .. }));
         if is_from_node
             && *self.call.via != Via::Recording
@@ -67,8 +73,8 @@ impl<'a> Router<'a> {
         let is_proxied = protocol == Protocol::Tcp && *client != Proxy::None;
         let tunnel = client.tunnel_to(*server).filter(|tunnel| is_proxied && tunnel.carries(port));
         match (self.call.via, tunnel) {
-            (Via::Recording, _) | (Via::Address, None) => {}
-            (Via::Address | Via::Service { .. }, Some(tunnel)) => {
+            (Via::Recording, _) | (Via::Address | Via::MeshRecording, None) => {}
+            (Via::Address | Via::MeshRecording | Via::Service { .. }, Some(tunnel)) => {
                 hop.ports = plain.on_network(Some(tunnel.port()), Some(Detour::Tunnel(tunnel)));
                 if tunnel == Tunnel::Linkerd && !LINKERD_OPAQUE_PORTS.contains(&port) {
                     hop.alternative = Some((plain, LINKERD_DOUBT));
@@ -83,6 +89,16 @@ impl<'a> Router<'a> {
             }
         }
         hop
+    }
+
+    /// Dual-stack servers as a Service with one address family reaches them.
+    fn in_family_of_service(&self, servers: &[Endpoint]) -> Option<Vec<Endpoint>> {
+        let Via::Service { name, .. } = self.call.via else { return None };
+        let pod =
+            servers.iter().filter_map(Endpoint::as_pod).find(|pod| pod.addresses.len() > 1)?;
+        let [address] = self.index.service_addresses(&pod.namespace, name)[..] else { return None };
+        let is_family = if address.is_ipv4() { IpAddr::is_ipv4 } else { IpAddr::is_ipv6 };
+        Some(servers.iter().filter_map(|server| with_family(server, is_family)).collect())
     }
 
     /// The hop of the clients that a Service may send to themselves. Without their names, they are
@@ -115,6 +131,7 @@ impl<'a> Router<'a> {
         let service = match self.call.via {
             Via::Service { name, .. } => Some(&**name),
             Via::Address | Via::Recording => None,
+            Via::MeshRecording => return None,
         };
         self.index.waypoint(servers.first()?.as_pod()?, service)
     }

@@ -27,17 +27,23 @@ pub fn denials_by_others(
         let by = denial.by.as_deref()?;
         let is_ours = monitored_policies.iter().any(|policy| policy.is_enforced_by(by))
             || !evaluator.violations_of(index, denial).is_empty();
-        if is_ours { None } else { to_violation(denial, by) }
+        if is_ours { None } else { to_violation(denial, Some(by)) }
     });
     by_others.collect()
 }
 
-pub(super) fn to_violation(denial: &Denial, by: &learn::PolicyRef) -> Option<Violation> {
+/// A reported denial in the form of a violation, whichever policy caused it.
+pub fn reported_denial(denial: &Denial) -> Option<Violation> {
+    to_violation(denial, denial.by.as_deref())
+}
+
+pub(super) fn to_violation(denial: &Denial, by: Option<&learn::PolicyRef>) -> Option<Violation> {
     let Denial { source, destination, protocol, port, count, first, last, .. } = denial;
     // Without a reported side, the policy counts as one of the server.
     let direction = denial.direction.map_or(Direction::Ingress, render::direction);
     let peers = [&source.peer, &destination.peer].map(without_details);
-    let key = format!("{by} {direction} {peers:?} {protocol:?} {port:?}");
+    let policy = by.map(ToString::to_string).unwrap_or_default();
+    let key = format!("{policy} {direction} {peers:?} {protocol:?} {port:?}");
     Some(Violation {
         id: format!("d{}", learn::name::short_hash(&key)),
         direction,
@@ -47,7 +53,7 @@ pub(super) fn to_violation(denial: &Denial, by: &learn::PolicyRef) -> Option<Vio
         dst_port: port.filter(|port| *port > 0),
         action: Mode::Protect,
         reason: ViolationReason::DeniedByPolicy,
-        decided_by: Some(DecidingPolicy {
+        decided_by: by.map(|by| DecidingPolicy {
             tier: tier(&by.kind),
             kind: Some(by.kind.to_string()).filter(|kind| !kind.is_empty()),
             namespace: by.namespace.as_ref().map(ToString::to_string),

@@ -16,6 +16,7 @@ use netenf_proposals::lifecycle::peer::private_blocks;
 use netenf_proposals::render;
 
 use super::compiled::CompiledPolicies;
+use crate::hop::tunnelled_clients;
 
 /// Resolves recorded endpoints by the cluster's objects.
 ///
@@ -132,6 +133,9 @@ impl<'a> EndpointResolver<'a> {
                     self.index.api_server().into_iter().flat_map(|server| server.addresses),
                 );
                 addresses.into_iter().map(|address| self.index.endpoint_at(address)).collect()
+            }
+            (PeerType::ServiceAccount, _) if addresses.is_empty() => {
+                tunnelled_clients(self.index, peer).concat()
             }
             (PeerType::Node, Some(name)) => self.node(name, &addresses),
             (PeerType::Network, Some(name)) if addresses.is_empty() => self.network(name),

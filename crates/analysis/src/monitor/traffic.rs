@@ -17,8 +17,8 @@ use netenf_objects::index::Index;
 use netenf_policy::dns::{Answer, CacheSettings, DnsClient, Record, RecordData};
 use netenf_policy::{
     CompiledEndpoint, Decision, DecisionReason, Direction, DomainCache, Endpoint,
-    ExplainedDecision, Layer, Locality, NamedPort, PairRules, Policy, PolicyObject, RuleId,
-    Transport,
+    ExplainedDecision, Layer, Locality, NamedPort, PairRules, Policy, PolicyObject, Protocol,
+    RuleId, Transport,
 };
 use netenf_proposals::render;
 
@@ -49,6 +49,8 @@ struct Candidates {
     ipv4_count: usize,
     /// What a mesh sees of a client that has an identity and was not recorded as a pod.
     mesh_client: Option<CompiledEndpoint>,
+    /// Whether the endpoints are the pods of that identity, of which the network sees only the tunnel.
+    is_tunnelled: bool,
 }
 
 /// An edge with its endpoints compiled.
@@ -174,8 +176,10 @@ impl<'a> TrafficEvaluator<'a> {
         let ipv4_count = endpoints.partition_point(|endpoint| !is_ipv6(endpoint));
         let identity = recorded.peer.identity.as_deref().filter(|_| !are_pods);
         let mesh_client = identity.map(|identity| compile(&Endpoint::mesh_client(identity)));
+        let is_tunnelled = identity.is_some() && endpoints[0].as_pod().is_some();
         let endpoints = endpoints.iter().map(compile).collect();
-        let candidates = Rc::new(Candidates { endpoints, are_pods, ipv4_count, mesh_client });
+        let candidates =
+            Rc::new(Candidates { endpoints, are_pods, ipv4_count, mesh_client, is_tunnelled });
         self.candidates.insert(Arc::clone(recorded), Rc::clone(&candidates));
         candidates
     }
@@ -251,9 +255,15 @@ impl CompiledEdge<'_> {
             (Layer::Mesh, Some(client)) => std::slice::from_ref(client),
             (Layer::Mesh, None) | (Layer::Network, _) => &peer.endpoints,
         };
+        let transport = match layer {
+            Layer::Network if self.source.is_tunnelled => {
+                Transport::Port(Protocol::Tcp, learn::AMBIENT_TUNNEL_PORT)
+            }
+            Layer::Network | Layer::Mesh => self.transport,
+        };
         let decide = |peer, locality| {
             let rules = rules.with_peer(peer).with_locality(locality);
-            SideDecision { rules, decision: rules.decide(layer, self.transport, &self.named_ports) }
+            SideDecision { rules, decision: rules.decide(layer, transport, &self.named_ports) }
         };
         let first = decide(&candidates[0], Locality::Remote);
         if candidates.len() > 1 && peer.are_pods {

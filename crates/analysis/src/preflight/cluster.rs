@@ -17,6 +17,7 @@ use netenf_proposals::text::NextStep;
 use super::selectors::{find_missed_pods, target};
 use super::workload::{KnownWorkload, Workloads};
 use super::{Check, CheckName, CheckResult, network_policy};
+use crate::hop::Proxy;
 
 mod linkerd;
 mod waypoint;
@@ -190,11 +191,50 @@ impl<'a> ClusterChecks<'a> {
                 selected.any(|own| own.is_ambient)
             }),
         };
-        let details = missing_tunnels(policy, AMBIENT_TUNNEL_PORT, is_tunnelled);
+        let details = self.missing_tunnels(policy, AMBIENT_TUNNEL_PORT, is_tunnelled);
         let check =
             warning(CheckName::Ambient, "directions without the port of Istio's tunnel", details)?;
         let hint = "add the port to the policy, or accept with --accept ambient".to_owned();
         Some(Check { result: CheckResult::Fail, hint: Some(hint), ..check })
+    }
+
+    /// Names the directions with a tunnelled rule whose peers may not use the port of the tunnel.
+    fn missing_tunnels(
+        &self,
+        policy: &Policy,
+        port: u16,
+        is_tunnelled: impl Fn(Direction, &Rule) -> bool,
+    ) -> Vec<String> {
+        let missing = [Direction::Ingress, Direction::Egress].into_iter().filter(|side| {
+            let rules = || policy.rules(*side).into_iter().flatten();
+            let tunnels: Vec<&Rule> = rules().filter(|rule| allows_tcp(rule, port)).collect();
+            let mut tunnelled = rules().filter(|rule| has_tcp(rule) && is_tunnelled(*side, rule));
+            tunnelled.any(|rule| {
+                !tunnels.iter().any(|tunnel| has_all_peers(tunnel, rule))
+                    && !self.allows_pods_of(policy, (*side, rule), port)
+            })
+        });
+        let describe =
+            |side| format!("{}: allow TCP {port} for the same peers", direction_name(side));
+        missing.map(describe).collect()
+    }
+
+    /// Whether the rule's peers have pods in a mesh, to all of which the policy opens this TCP port.
+    fn allows_pods_of(
+        &self,
+        policy: &Policy,
+        (direction, rule): (Direction, &Rule),
+        port: u16,
+    ) -> bool {
+        let workloads = pod_peers(rule).flat_map(|pods| self.workloads.selected(pods));
+        let mut pods = workloads
+            .filter_map(|known| self.index.endpoints_of(known.workload))
+            .flatten()
+            .filter(|pod| Proxy::of(pod) != Proxy::None)
+            .peekable();
+        !has_every_peer(rule)
+            && pods.peek().is_some()
+            && pods.all(|pod| policy.allows(direction, &pod, Transport::Port(Protocol::Tcp, port)))
     }
 
     /// Waypoints in front of the pods of an Istio policy that none of its rules allows.
@@ -226,22 +266,6 @@ impl<'a> ClusterChecks<'a> {
             details,
         )
     }
-}
-
-/// Names the directions with a tunnelled rule whose peers may not use the port of the tunnel.
-fn missing_tunnels(
-    policy: &Policy,
-    port: u16,
-    is_tunnelled: impl Fn(Direction, &Rule) -> bool,
-) -> Vec<String> {
-    let missing = [Direction::Ingress, Direction::Egress].into_iter().filter(|side| {
-        let rules = || policy.rules(*side).into_iter().flatten();
-        let tunnels: Vec<&Rule> = rules().filter(|rule| allows_tcp(rule, port)).collect();
-        let mut tunnelled = rules().filter(|rule| has_tcp(rule) && is_tunnelled(*side, rule));
-        tunnelled.any(|rule| !tunnels.iter().any(|tunnel| has_all_peers(tunnel, rule)))
-    });
-    let describe = |side| format!("{}: allow TCP {port} for the same peers", direction_name(side));
-    missing.map(describe).collect()
 }
 
 /// The addresses of pods and nodes that the network plugin does not match.

@@ -1,14 +1,17 @@
 //! Checks that an egress policy allows DNS.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use netenf_api::{Direction, Protocol};
 use netenf_learn::{ClusterLookup as _, PeerType, cluster_dns};
-use netenf_objects::translation;
-use netenf_policy::{Endpoint, Labels, Peer, Policy, Selector, Transport};
+use netenf_objects::{Index, translation};
+use netenf_policy::{Endpoint, Labels, Peer, Policy, PolicyObject, Selector, Transport};
 
+use super::cluster::warning;
 use super::{Check, CheckName, CheckResult, PreflightInput, failure, item, network_policy};
 use crate::connection::dns::{DNS_PORTS, Dns, DnsVerdict, assumed_pod};
+use crate::endpoint::endpoint_name;
 use crate::reachability::Reachability;
 
 /// Without DNS, an egress policy breaks every client that uses names.
@@ -34,6 +37,44 @@ pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
     Some(failure(CheckName::Dns, message, format!("{next}, or accept with --accept dns")))
 }
 
+/// A warning for each egress policy whose pods the `ingress` policies of the DNS pods deny.
+pub(super) fn closed_servers(
+    index: &Index,
+    ingress: &Reachability,
+    promoted: &[Arc<Policy>],
+) -> BTreeMap<PolicyObject, Check> {
+    let dns = Dns::new(index, ingress, index.dns());
+    let is_restricted = dns.is_restricted();
+    let denial = |pod: Endpoint| {
+        let name = endpoint_name(&pod);
+        let DnsVerdict::Denied(_, decision) = dns.evaluate(&ingress.prepare(pod)) else {
+            return None;
+        };
+        Some(format!("{name}: {}", decision.reason))
+    };
+    let of_policy = |policy: &Arc<Policy>| {
+        let details = selected_pods(index, policy).into_iter().filter_map(denial).collect();
+        let check = warning(
+            CheckName::Blocked,
+            "pods whose lookups the policies of the DNS pods deny",
+            details,
+        )?;
+        let hint = Some("allow them in those policies; or accept with --accept blocked".to_owned());
+        Some((policy.object.clone(), Check { hint, ..check }))
+    };
+    promoted
+        .iter()
+        .filter(|policy| is_restricted && policy.egress.is_some())
+        .filter_map(of_policy)
+        .collect()
+}
+
+fn selected_pods(index: &Index, policy: &Policy) -> Vec<Endpoint> {
+    let workloads = index.selected_by(&policy.object.key().0.into(), &policy.subject.pods);
+    let pods = workloads.iter().filter_map(|workload| index.endpoints_of(workload)).flatten();
+    pods.filter(|pod| policy.selects(pod)).collect()
+}
+
 /// No policy applies to the pods on the network of a node.
 fn is_only_for_hosts(input: &PreflightInput<'_>, policy: &Policy) -> bool {
     let namespace = Arc::from(policy.object.key().0);
@@ -55,11 +96,7 @@ fn is_allowed_alone(input: &PreflightInput<'_>, policy: &Policy) -> bool {
 
 /// The cluster's policies add up with this one.
 fn is_allowed_by_others(input: &PreflightInput<'_>, policy: &Policy) -> bool {
-    let index = input.index;
-    let workloads = index.selected_by(&policy.object.key().0.into(), &policy.subject.pods);
-    let mut clients: Vec<Endpoint> =
-        workloads.iter().filter_map(|workload| index.endpoints_of(workload)).flatten().collect();
-    clients.retain(|client| policy.selects(client));
+    let (index, clients) = (input.index, selected_pods(input.index, policy));
     let mut policies = index.policies_with([&Arc::new(policy.clone())]);
     policies.retain(|policy| clients.iter().any(|client| policy.selects(client)));
     !clients.is_empty() && is_allowed(input, policy, &policies, clients)

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use netenf_api::Mode;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::Index;
-use netenf_policy::{Direction, Doubt, Endpoint, Layer, Policy, Protocol};
+use netenf_policy::{Direction, Doubt, Endpoint, Layer, Policy, PolicyObject, Protocol};
 use netenf_proposals::lifecycle::{Resource, Stored};
 
 use super::cluster::{MAX_DETAILS, warning};
@@ -18,7 +18,7 @@ use super::expected::{
 };
 use super::open::OtherPolicies;
 use super::unseen::RecordedEnds;
-use super::{Check, CheckName, CheckResult, find_missed_pods, missing_rule, stale};
+use super::{Check, CheckName, CheckResult, dns, find_missed_pods, missing_rule, stale};
 use crate::connection::sidecar::{ControlPlane, ControlPlanes};
 use crate::connection::{Call, Route};
 use crate::hop::Ports;
@@ -37,6 +37,8 @@ pub struct Outlook<'a> {
     recorded: RecordedEnds<'a>,
     /// What each promoted policy has to do with denied connections, by its namespace and name.
     findings: BTreeMap<(String, String), Vec<Finding>>,
+    /// The warnings about lookups that the policies of the DNS pods deny.
+    closed_dns: BTreeMap<PolicyObject, Check>,
 }
 
 /// An expected connection of a policy's pods that is denied.
@@ -81,6 +83,7 @@ impl<'a> Outlook<'a> {
             others: OtherPolicies::new(index, others),
             recorded: RecordedEnds::new(index, traffic.0),
             findings: BTreeMap::new(),
+            closed_dns: BTreeMap::new(),
         };
         for policy in &new {
             let namespace = policy.object.key().0.to_owned();
@@ -88,6 +91,8 @@ impl<'a> Outlook<'a> {
         }
         let context = QueryContext::new(index, &all);
         let sides = Direction::BOTH.map(|direction| Side::new(direction, context, &all));
+        let [_, ingress] = &sides;
+        outlook.closed_dns = dns::closed_servers(index, &ingress.reach, &new);
         let outside: Vec<Endpoint> =
             sides.iter().flat_map(|side| side.reach.external_endpoints(index)).collect();
         let mut known = HashSet::new();
@@ -136,6 +141,7 @@ impl<'a> Outlook<'a> {
         let message = "connections whose verdict is unknown, and that count as denied";
         let others = [
             warning(CheckName::Unknown, message, unknown),
+            self.closed_dns.get(&policy.object).cloned(),
             self.recorded.unseen(policy),
             self.recorded.unattributed(policy),
             stale::check(self.index, object),
@@ -160,11 +166,9 @@ impl<'a> Outlook<'a> {
                 let own: Vec<Endpoint> = own.cloned().collect();
                 if !own.is_empty() {
                     // If the policy has the rule, another one is the cause.
-                    let denial = side.denial(connection, &own).filter(|_| {
-                        Side::new(side.direction, side.context, std::slice::from_ref(policy))
-                            .denial(connection, &own)
-                            .is_some()
-                    });
+                    let denial = side
+                        .denial(connection, &own)
+                        .filter(|_| side.with_only(policy).denial(connection, &own).is_some());
                     selecting.push((policy, denial.map(|answer| (Some(side.direction), answer))));
                 }
             }
@@ -341,6 +345,11 @@ impl Finding {
 impl<'a> Side<'a> {
     fn new(direction: Direction, context: QueryContext<'a>, policies: &[Arc<Policy>]) -> Self {
         Self { direction, context, reach: Reachability::of_direction(policies, direction) }
+    }
+
+    fn with_only(&self, policy: &Arc<Policy>) -> Self {
+        let reach = Reachability::of_direction(std::slice::from_ref(policy), self.direction);
+        Self { reach: reach.without_node_firewalls(), ..*self }
     }
 
     /// The answer if this side denies the connection for `subjects`, which are endpoints of its own

@@ -7,6 +7,7 @@ use netenf_learn::{self as learn, PeerKind, PeerType};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::render;
 use netenf_proposals::text::describe_unexpected_denials;
+use netenf_proposals::text::shell_word;
 
 use super::{Check, CheckName, CheckResult, PreflightInput, failure, item};
 use crate::monitor::{DeniedTraffic, to_violation};
@@ -96,12 +97,15 @@ pub(super) fn traffic(input: &PreflightInput<'_>) -> Check {
     let hint = if known.all(|((_, item), accepted)| item.is_some() || accepted.is_some()) {
         "allow or accept what is listed as uncovered".to_owned()
     } else {
-        let state: String =
-            input.cluster_state.iter().map(|place| format!(" --cluster-state {place}")).collect();
+        let state: String = input
+            .cluster_state
+            .iter()
+            .map(|place| format!(" --cluster-state {}", shell_word(place)))
+            .collect();
         let key = input.object.key();
         format!(
-            "kubectl netenf diff --against-traffic {} -n {}{state} lists them; accept with --accept traffic",
-            key.name, key.namespace
+            "kubectl netenf diff --against-traffic {} -n {}{state}{} lists them; accept with --accept traffic",
+            key.name, key.namespace, input.other_flags
         )
     };
     let allowing = denied.iter().flat_map(|(traffic, _)| &traffic.allowed_by);

@@ -31,10 +31,14 @@ impl ClusterName {
             hostname: hostname.to_owned(),
         };
         // A cluster may have another domain, and a public name may contain `svc` too.
-        let is_inside = |domain: &[&str], namespace: &str, name: &str| {
-            matches!(domain, [] | ["cluster"] | ["cluster", "local"])
-                || index.has_service(namespace, name)
-        };
+        let is_inside =
+            |domain: &[&str], namespace: &str, name: &str| match index.given_cluster_domain() {
+                Some(given) => domain.is_empty() || domain.join(".") == given,
+                None => {
+                    matches!(domain, [] | ["cluster"] | ["cluster", "local"])
+                        || index.has_service(namespace, name)
+                }
+            };
         match labels[..] {
             [name, namespace, "svc", ref domain @ ..] if is_inside(domain, namespace, name) => {
                 Some(service(name, namespace))

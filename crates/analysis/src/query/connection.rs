@@ -3,15 +3,16 @@
 use std::net::IpAddr;
 
 use netenf_objects::index::ExternalClients;
-use netenf_policy::{Endpoint, PodEndpoint, Protocol};
+use netenf_policy::{Endpoint, Protocol};
 
 use super::destination::{Destination, Target};
 use super::{FamilyVerdicts, QueryAnswer, Verdict};
 use super::{QueryContext, network_note};
 use crate::connection::sidecar::ControlPlanes;
-use crate::connection::{Call, Route, Via, lookup, node_firewall};
+use crate::connection::{Call, Route, Via, lookup};
 use crate::endpoint::EndpointPattern;
 use crate::error::QueryError;
+use crate::hop::with_family;
 use crate::reachability::{Answer, Outcome, Reachability};
 
 /// A parsed query.
@@ -167,15 +168,8 @@ impl Evaluator<'_> {
         sources: &[Endpoint],
         servers: &[Server],
     ) -> Option<Answer> {
-        let answers = servers.iter().filter_map(|server| {
-            let answer = self.route(sources, server).evaluate(reach)?;
-            Some(node_firewall::apply(
-                self.context.index,
-                answer,
-                (sources, &server.0),
-                (self.protocol, server.1),
-            ))
-        });
+        let answers =
+            servers.iter().filter_map(|server| self.route(sources, server).evaluate(reach));
         answers.reduce(Answer::plus)
     }
 
@@ -216,26 +210,6 @@ impl Evaluator<'_> {
         let (ipv4, ipv6) = (verdict(IpAddr::is_ipv4)?, verdict(IpAddr::is_ipv6)?);
         (ipv4 != ipv6).then_some(FamilyVerdicts { ipv4, ipv6 })
     }
-}
-
-/// The endpoint with its addresses of one family; `None` if all are of the other.
-fn with_family(endpoint: &Endpoint, is_family: fn(&IpAddr) -> bool) -> Option<Endpoint> {
-    let own = |addresses: &[IpAddr]| {
-        let own: Vec<IpAddr> = addresses.iter().copied().filter(is_family).collect();
-        (addresses.is_empty() || !own.is_empty()).then_some(own)
-    };
-    Some(match endpoint {
-        Endpoint::Pod(pod) => {
-            Endpoint::Pod(PodEndpoint { addresses: own(&pod.addresses)?, ..pod.clone() })
-        }
-        Endpoint::Node { name, labels, addresses } => Endpoint::Node {
-            name: name.clone(),
-            labels: labels.clone(),
-            addresses: own(addresses)?,
-        },
-        Endpoint::Address(address) => Endpoint::Address(*own(&[*address])?.first()?),
-        Endpoint::DomainName(_) | Endpoint::Foreign(_) | Endpoint::Unknown => endpoint.clone(),
-    })
 }
 
 #[cfg(test)]

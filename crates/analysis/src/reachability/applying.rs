@@ -1,13 +1,14 @@
 //! The policies that apply to the pods of a workload, in the order of evaluation.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use netenf_objects::Index;
 use netenf_policy::{
     Action, DefaultAction, Direction, Endpoint, Layer, Policy, PolicyObject, Tier,
 };
 
-use super::Reachability;
+use super::{Reachability, waypoint};
 
 /// The policies of one layer that apply to a workload in one direction.
 #[derive(Debug, Clone)]
@@ -44,6 +45,23 @@ pub enum Isolation {
 }
 
 impl Reachability {
+    /// The policies of the mesh for the `endpoints` of a workload, and then those of their waypoints.
+    pub fn applying_in_mesh(&self, index: &Index, endpoints: &[Endpoint]) -> Vec<ApplyingPolicy> {
+        let applying = |endpoints: &[Endpoint]| {
+            self.applying(Layer::Mesh, Direction::Ingress, endpoints).policies
+        };
+        let mut all = applying(endpoints);
+        let pod = endpoints.iter().find_map(Endpoint::as_pod);
+        for (waypoint, _) in pod.into_iter().flat_map(|pod| index.waypoints(pod)) {
+            let fronts: Vec<_> =
+                endpoints.iter().map(|server| waypoint::at(&waypoint, server)).collect();
+            all.extend(applying(&fronts));
+        }
+        let mut listed = BTreeSet::new();
+        all.retain(|applying| listed.insert(applying.policy.object.clone()));
+        all
+    }
+
     /// The policies that apply to the `endpoints` of a workload, of which there is at least one.
     pub fn applying(
         &self,

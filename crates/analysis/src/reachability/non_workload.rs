@@ -15,10 +15,17 @@ use netenf_objects::index::Index;
 /// Endpoints that are not workloads, in groups that policies treat alike.
 pub(super) struct NonWorkloadEndpoints {
     pub(super) ranges: Vec<AddressRange>,
-    /// Groups of nodes that policies treat alike, with their endpoints.
-    pub(super) nodes: Vec<(Vec<Arc<str>>, Vec<EquivalenceClass>)>,
+    pub(super) nodes: Vec<NodeGroup>,
     /// Domain names in the rules of each workload.
     pub(super) names: BTreeMap<Workload, BTreeSet<DomainPattern>>,
+}
+
+/// Nodes that policies treat alike.
+pub(super) struct NodeGroup {
+    names: Vec<Arc<str>>,
+    servers: Vec<EquivalenceClass>,
+    /// With the addresses of their tunnels.
+    clients: Vec<EquivalenceClass>,
 }
 
 impl Reachability {
@@ -27,10 +34,12 @@ impl Reachability {
         let mut groups: BTreeMap<_, Vec<Arc<str>>> = BTreeMap::new();
         for node in index.nodes() {
             let endpoint = index.endpoint_of_node(&node.name);
-            groups
-                .entry(endpoint.map(|endpoint| self.visible_properties(&endpoint)))
-                .or_default()
-                .push(node.name.clone());
+            let clients = endpoint.iter().flat_map(|node| index.as_client_of_pods(node));
+            let seen: Vec<_> = clients
+                .chain(endpoint.clone())
+                .map(|node| self.visible_properties(&node))
+                .collect();
+            groups.entry(seen).or_default().push(node.name.clone());
         }
         groups.into_values().collect()
     }
@@ -40,12 +49,17 @@ impl Reachability {
         &self,
         index: &Index,
         groups: Vec<Vec<Arc<str>>>,
-    ) -> Vec<(Vec<Arc<str>>, Vec<EquivalenceClass>)> {
+    ) -> Vec<NodeGroup> {
         let resolve = |names: Vec<Arc<str>>| {
             let endpoints: Vec<Endpoint> =
                 names.iter().filter_map(|name| index.endpoint_of_node(name)).collect();
-            let classes = self.equivalence_classes(&endpoints);
-            (names, classes)
+            let clients: Vec<_> =
+                endpoints.iter().flat_map(|node| index.as_client_of_pods(node)).collect();
+            NodeGroup {
+                names,
+                servers: self.equivalence_classes(&endpoints),
+                clients: self.equivalence_classes(&clients),
+            }
         };
         groups.into_iter().map(resolve).collect()
     }
@@ -121,11 +135,12 @@ impl Reachability {
         &self,
         endpoints: &[EquivalenceClass],
         side: Direction,
-        nodes: &[(Vec<Arc<str>>, Vec<EquivalenceClass>)],
+        nodes: &[NodeGroup],
     ) -> impl Iterator<Item = (AllowedTransports, LinkEndpoint)> {
-        let passing = nodes
-            .iter()
-            .map(|(names, classes)| (self.allowed_with(side, endpoints, classes), names.clone()));
+        let passing = nodes.iter().map(|group| {
+            let (_, peers) = side.subject_and_peer(&group.clients, &group.servers);
+            (self.allowed_with(side, endpoints, peers), group.names.clone())
+        });
         group_by_allowed(passing).map(|(passing, mut names)| {
             names.sort();
             (passing, LinkEndpoint::Nodes(names))

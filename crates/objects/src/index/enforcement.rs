@@ -64,7 +64,12 @@ impl Index {
 
     /// The DNS domain of the cluster.
     pub fn cluster_domain(&self) -> &str {
-        self.languages.cluster_domain.as_deref().unwrap_or("cluster.local")
+        self.given_cluster_domain().unwrap_or("cluster.local")
+    }
+
+    /// The DNS domain, if the user named it.
+    pub fn given_cluster_domain(&self) -> Option<&str> {
+        self.languages.cluster_domain.as_deref()
     }
 
     /// The network plugin that enforces NetworkPolicies, if one is found among the objects.

@@ -37,7 +37,11 @@ impl Index {
                 labels: labels.clone(),
                 addresses: vec![*address],
             };
-            return node.tunnel_sources.iter().map(at).collect();
+            let has_tunnel = |own: &IpAddr| {
+                node.tunnel_sources.iter().any(|source| source.is_ipv4() == own.is_ipv4())
+            };
+            let routed = addresses.iter().filter(|own| !has_tunnel(own));
+            return node.tunnel_sources.iter().chain(routed).map(at).collect();
         }
         vec![client.clone()]
     }

@@ -123,7 +123,10 @@ impl Findings {
         nodes: &Condition,
         policies: impl IntoIterator<Item = Policy>,
     ) {
-        self.skip(selector.problem("selects nodes"), "only check evaluates the firewall of nodes");
+        self.skip(
+            selector.problem("selects nodes"),
+            "the firewall of nodes is left out for recorded traffic and for lists of peers",
+        );
         self.node_policies.extend(policies.into_iter().map(|policy| (nodes.clone(), policy)));
     }
 

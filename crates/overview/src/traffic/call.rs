@@ -1,7 +1,7 @@
 //! Evaluates the connection of an edge for all pods and hops.
 
 use netenf_analysis::connection::{Call, Route, Via, lookup};
-use netenf_analysis::hop::Ports;
+use netenf_analysis::hop::{Ports, tunnelled_clients};
 use netenf_analysis::monitor::EdgeVerdict;
 use netenf_analysis::preflight::Host;
 use netenf_learn::AMBIENT_TUNNEL_PORT;
@@ -61,6 +61,25 @@ pub(super) fn in_mesh<'c>(
             .verdict(&cluster.reach)?
             .0,
     )
+}
+
+/// The verdict on a connection of which a mesh recorded only the client's identity.
+pub(super) fn of_identity<'c>(
+    cluster: &'c Cluster<'_>,
+    edge: &ObservedEdge,
+) -> Option<EdgeVerdict<'c>> {
+    let workloads = tunnelled_clients(cluster.index, &edge.source.peer);
+    let servers = &workloads.first().and_then(|_| endpoints(cluster, &edge.destination.peer))?;
+    let routes = workloads.iter().map(|clients| {
+        let call = Call {
+            clients,
+            servers,
+            transport: (edge.protocol, edge.port),
+            via: &Via::MeshRecording,
+        };
+        Route::new(cluster.index, cluster.input.context.trust_domain, call)
+    });
+    Route::verdict_of_any(routes, &cluster.reach)
 }
 
 /// Why a declared call to a domain name may be denied, if that depends on its address.

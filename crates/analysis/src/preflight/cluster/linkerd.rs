@@ -7,7 +7,7 @@ use netenf_policy::{
     Direction, Endpoint, PodEndpoint, PodSet, Policy, Protocol, Rule, Selector, Transport,
 };
 
-use super::{ClusterChecks, has_every_peer, missing_tunnels, pod_peers, warning};
+use super::{ClusterChecks, has_every_peer, pod_peers, warning};
 use crate::preflight::{Check, CheckName, CheckResult};
 
 impl ClusterChecks<'_> {
@@ -25,7 +25,7 @@ impl ClusterChecks<'_> {
         let is_tunnelled = |_, rule: &Rule| {
             (has_every_peer(rule) || pod_peers(rule).any(has_proxy)) && has_proxied_port(rule)
         };
-        let mut details = missing_tunnels(policy, Tunnel::Linkerd.port(), is_tunnelled);
+        let mut details = self.missing_tunnels(policy, Tunnel::Linkerd.port(), is_tunnelled);
         details.extend(self.denied_control_plane(policy, control_plane));
         let check = warning(CheckName::Linkerd, "ports that Linkerd needs and lacks", details)?;
         let hint = "add the ports to the policy, or accept with --accept linkerd".to_owned();

@@ -62,6 +62,7 @@ fn a_rule_must_reach_the_clusters_dns(#[case] rule: String, #[case] is_allowed: 
         index: &index,
         dns: index.dns().as_ref(),
         cluster_state: &["state.yaml".to_owned()],
+        other_flags: "",
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: None,

@@ -1,0 +1,191 @@
+//! Each denial is reported with its cause, which may be a policy of others.
+
+use rstest::rstest;
+use serde_json::{Value, json};
+
+use super::networks::{case, on_cilium};
+use super::{Case, items};
+
+const PREFLIGHT: &str = "promote api -n shop --protect --dry-run --dir monitored";
+
+const CILIUM_DENIAL: &str = "{apiVersion: cilium.io/v2, kind: CiliumNetworkPolicy, metadata: {name: closed, namespace: shop}, \
+    spec: {endpointSelector: {matchLabels: {app: api}}, ingressDeny: [{fromEndpoints: [{}]}]}}";
+
+const ADMIN_DENIAL: &str = "{apiVersion: policy.networking.k8s.io/v1alpha1, kind: AdminNetworkPolicy, metadata: {name: closed}, \
+    spec: {priority: 1, subject: {pods: {namespaceSelector: {}, podSelector: {matchLabels: {app: api}}}}, ingress: [{action: Deny, from: [{namespaces: {}}]}]}}";
+
+impl Case {
+    fn replace(&self, file: &str, old: &str, new: &str) {
+        let text = self.environment.read(file);
+        assert!(text.contains(old), "{text}");
+        self.environment.write(file, text.replace(old, new));
+    }
+
+    fn add_object(&self, object: &str) {
+        self.replace("objects.yaml", "items:\n", &format!("items:\n- {object}\n"));
+    }
+
+    fn protect_and_record_drop(&self) {
+        let flows = self.environment.read("flows.jsonl");
+        let mut line: Value = flows
+            .lines()
+            .find(|line| line.contains(r#""destination_port":8080"#))
+            .unwrap()
+            .parse()
+            .unwrap();
+        line["flow"]["verdict"] = "DROPPED".into();
+        line["flow"]["drop_reason_desc"] = "POLICY_DENIED".into();
+        line["flow"]["traffic_direction"] = "INGRESS".into();
+        self.environment.write("flows.jsonl", line.to_string());
+        self.replace("monitored/shop/api.policy.yaml", "monitor", "protect");
+    }
+
+    fn preflight_check(&self, name: &str) -> Option<Value> {
+        items(&self.json(PREFLIGHT)["items"][0]["preflight"])
+            .find(|check| check["item"] == name)
+            .cloned()
+    }
+}
+
+#[rstest]
+#[case::cilium("cilium", CILIUM_DENIAL)]
+#[case::admin("calico-node", ADMIN_DENIAL)]
+fn a_drop_that_a_deny_rule_explains_is_not_ours(#[case] plugin: &str, #[case] policy: &str) {
+    let case = case("control-allowed", |objects| objects.replace("calico-node", plugin), "{}");
+    case.add_object(policy);
+    case.add_monitored_policy();
+    assert_eq!(case.preflight_check("blocked").unwrap()["result"], "warn");
+    assert_eq!(case.preflight_check("declared"), None);
+
+    case.protect_and_record_drop();
+    let run = case
+        .environment
+        .run("violations -A --input-file flows.jsonl --dir monitored --cluster-state objects.yaml");
+    let rows: Vec<_> = run.stdout.lines().skip(1).collect();
+    assert!(
+        matches!(rows[..], [row] if row.contains("not-ours") && row.ends_with("/closed")),
+        "{run}"
+    );
+}
+
+#[rstest]
+#[case::closed("", true)]
+#[case::open("{ports: [{port: 53, protocol: UDP}, {port: 53}]}", false)]
+fn the_preflight_names_a_policy_that_closes_the_dns_pods(#[case] rule: &str, #[case] warns: bool) {
+    let case = case("control-allowed", |objects| objects, "{}");
+    case.replace("policy.yaml", "[Ingress], ingress", "[Egress], egress");
+    case.add_object(&format!("{{kind: NetworkPolicy, metadata: {{name: dns, namespace: kube-system}}, spec: {{podSelector: {{}}, ingress: [{rule}]}}}}"));
+    case.add_monitored_policy();
+    let check = case.preflight_check("blocked");
+    assert_eq!(
+        check.map(|check| check.to_string().contains("NetworkPolicy kube-system/dns")),
+        warns.then_some(true)
+    );
+}
+
+#[rstest]
+#[case("8080", "works")]
+#[case("22", "fails")]
+fn the_firewall_of_a_node_decides_about_declared_calls(#[case] port: &str, #[case] right: &str) {
+    let case = on_cilium("v1.20.0", "enable-host-firewall: 'true'");
+    case.replace(
+        "objects.yaml",
+        "serviceAccountName: web",
+        "hostNetwork: true, dnsPolicy: ClusterFirstWithHostNet",
+    );
+    case.replace("objects.yaml", "10.244.1.10", "10.0.0.1");
+    case.replace("policy.yaml", "ingress: []", "ingress: [{}]");
+    case.add_object(&json!({
+        "apiVersion": "cilium.io/v2", "kind": "CiliumClusterwideNetworkPolicy", "metadata": {"name": "nodes"},
+        "spec": {"nodeSelector": {}, "egress": [{"toEntities": ["all"], "toPorts": [{"ports": [{"port": port}, {"port": "53"}]}]}]},
+    }).to_string());
+    case.add_monitored_policy();
+    assert_eq!([case.check(), case.map(""), case.preflight("api")], [right; 3]);
+    assert_eq!(case.preflight_check("declared"), None);
+}
+
+#[test]
+fn explain_names_the_policies_of_a_waypoint() {
+    let case = case("waypoint-hop", |objects| objects, "");
+    case.add_object("{apiVersion: security.istio.io/v1, kind: AuthorizationPolicy, metadata: {name: closed, namespace: shop}, \
+         spec: {targetRefs: [{kind: Service, group: '', name: api}], action: DENY, rules: [{}]}}");
+    let names_it = |workload| {
+        case.json(&format!("explain shop/sts/{workload}")).to_string().contains("closed")
+    };
+    assert_eq!(["api", "web"].map(names_it), [true, false]);
+}
+
+#[test]
+fn the_hint_about_denied_traffic_can_be_pasted() {
+    let mut case = case("control-allowed", |objects| objects, "{ports: [{port: 1}]}");
+    case.fields["flags"] = "--enforcer calico".into();
+    case.add_monitored_policy();
+    case.json("learn --input-file flows.jsonl --dir monitored");
+    let check = case.preflight_check("traffic").unwrap().to_string();
+    let (_, rest) = check.split_once("kubectl netenf ").unwrap();
+    let (command, _) = rest.split_once(" lists them").unwrap();
+    assert!(command.ends_with("--enforcer=calico --dir monitored"), "{command}");
+    let run = case.environment.run(command);
+    assert!(run.stdout.contains("8080/TCP"), "{run}");
+}
+
+#[rstest]
+#[case::all_pods("{}", false)]
+#[case::other_pods("{matchLabels: {app: db}}", true)]
+fn a_wider_rule_may_open_the_tunnel(#[case] selector: &str, #[case] fails: bool) {
+    let rules = format!(
+        "{{from: [{{podSelector: {{matchLabels: {{app: web}}}}}}], ports: [{{port: 8080}}]}}, \
+         {{from: [{{podSelector: {selector}}}], ports: [{{port: 15008}}]}}"
+    );
+    let case = case("ambient-app-port", |objects| objects, &rules);
+    case.add_monitored_policy();
+    assert_eq!(case.preflight_check("ambient").is_some(), fails);
+}
+
+#[rstest]
+#[case("53", "deny")]
+#[case("54", "allow")]
+fn a_deny_rule_stands_above_the_lookups_of_our_names(#[case] port: &str, #[case] verdict: &str) {
+    let case = on_cilium("v1.20.0", "");
+    case.add_object(&CILIUM_DENIAL.replace(
+        "ingressDeny: [{fromEndpoints: [{}]}]",
+        &format!("egressDeny: [{{toEntities: [all], toPorts: [{{ports: [{{port: '{port}'}}]}}]}}]"),
+    ));
+    case.add_object("{apiVersion: networkenforcer.kubewarden.io/v1alpha1, kind: WorkloadNetworkPolicy, metadata: {name: api, namespace: shop}, \
+         spec: {backend: kubernetes, mode: protect, kubernetes: {podSelector: {}, policyTypes: [Egress]}, \
+         extendedRules: [{peer: {domainName: example.com}, ports: [{port: 443}]}]}}");
+    let output = case.json("check --from shop/sts/api --to example.com:443");
+    assert_eq!(output["lookup"]["verdict"], verdict, "{output}");
+}
+
+#[rstest]
+#[case::in_the_mesh("serviceAccountName: web", false)]
+#[case::outside("hostNetwork: true, dnsPolicy: ClusterFirstWithHostNet", true)]
+fn a_hint_says_when_it_opens_a_port_to_every_client(#[case] client: &str, #[case] warns: bool) {
+    let case =
+        case("ambient-app-port", |objects| objects.replace("serviceAccountName: web", client), "");
+    case.environment.write("monitored/shop/api.policy.yaml", "{apiVersion: networkenforcer.kubewarden.io/v1alpha1, kind: WorkloadNetworkPolicy, metadata: {name: api, namespace: shop}, \
+         spec: {backend: istio, mode: monitor, istio: {selector: {matchLabels: {app: api}}, rules: [{to: [{operation: {ports: ['1']}}]}]}}}");
+    let check = case.preflight_check("declared").unwrap().to_string();
+    assert_eq!(check.contains("needs a rule for every client"), warns, "{check}");
+}
+
+#[rstest]
+#[case::allowed("{}", true)]
+#[case::without_a_rule("{ports: [{port: 1}]}", false)]
+fn the_map_and_the_audit_show_the_drops_of_a_recording(
+    #[case] rule: &str,
+    #[case] is_unexpected: bool,
+) {
+    let case = case("control-allowed", |objects| objects, rule);
+    case.add_monitored_policy();
+    case.protect_and_record_drop();
+    let map = case.json("map -f policy.yaml --input-file flows.jsonl --output-file -");
+    assert!(items(&map["edges"]).any(|edge| edge["state"] == "denied"), "{map}");
+    let audit = case.json("audit --input-file flows.jsonl --dir monitored");
+    assert_eq!(
+        items(&audit["findings"]).any(|finding| finding["check"] == "unexpected-denial"),
+        is_unexpected,
+        "{audit}"
+    );
+}
