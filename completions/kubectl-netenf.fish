@@ -240,7 +240,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l 
 calico\t'Calico: Goldmane'
 istio\t'Istio ambient: ztunnel'
 netenf\t'The agent: flows -o json on a cluster, or node --output'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s f -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
@@ -995,7 +995,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations
 calico\t'Calico: Goldmane'
 istio\t'Istio ambient: ztunnel'
 netenf\t'The agent: flows -o json on a cluster, or node --output'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -s f -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r

@@ -195,7 +195,6 @@ _arguments "${_arguments_options[@]}" : \
 calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
 netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
-'*-f+[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -957,7 +956,6 @@ egress\:"Out of the workload"))' \
 calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
 netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
-'*-f+[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \

@@ -55,8 +55,9 @@ const DEFAULT_SECTIONS: [Section; 14] = [
     ("engine", Function(engine::run)),
 ];
 
-/// The sections that need root or many minutes.
-const OTHER_SECTIONS: [Section; 9] = [
+/// The sections that need root, many minutes or an earlier release.
+const OTHER_SECTIONS: [Section; 10] = [
+    ("release", Function(verdicts::compare_with_release)),
     ("review", Test("cluster", "review::benchmark::figures")),
     ("node", Test("kernel", "benchmark::figures")),
     ("sockets", Test("kernel", "sockets::figures")),

@@ -46,7 +46,6 @@ mod hints;
 
   # Learn one namespace from a compressed recording, and print the counts
   kubectl netenf learn -n shop --input-file flows.jsonl.gz -o json")]
-#[command(mut_args = crate::wiring::StateArgs::with_filename)]
 pub(crate) struct Args {
     #[command(flatten)]
     recording: Recording,

@@ -44,7 +44,6 @@ mod watch;
 
   # For CI: exit with 1 if there were violations in the last 24 hours
   kubectl netenf violations --since 24h --exit-code --dir policies")]
-#[command(mut_args = crate::wiring::StateArgs::with_filename)]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
@@ -119,6 +118,11 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let active = entries.iter().filter(|entry| entry.acknowledged.is_none());
     if let Some(denials) = describe_unexpected_denials(active.map(|entry| &*entry.violation)) {
         report(&escaped(&format!("warning: {denials}\nhint: {UNEXPECTED_DENIAL_HINT}")));
+        if args.recording.is_given() {
+            report(
+                "hint: flows needs the same --input-file, and ack needs kubectl netenf learn with it first",
+            );
+        }
     }
     if args.recording.is_given() && !entries.is_empty() {
         report(&format!("listed: {}", total(&entries)));

@@ -90,7 +90,10 @@ impl ClusterObjects {
         {
             self.diagnostics.push(Diagnostic::new(
                 "--enforcer",
-                format!("{} is taken to enforce the policies, although {why}", plugin.title),
+                format!(
+                    "assuming that {} enforces the policies, although {why}; check the flag",
+                    plugin.title
+                ),
             ));
         }
         self.index.assume(state.enforcer, state.cluster_domain.as_deref());

@@ -1,6 +1,6 @@
 //! What the folder keeps of all recordings, besides proposals: counters, connections and nodes.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::mem;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
@@ -60,6 +60,9 @@ pub(crate) struct LearnedState {
     /// Connections that policies of others denied, the latest first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) denied_by_others: Vec<Violation>,
+    /// Denied attempts that show the labels of pods without an edge, the latest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    attempts: Vec<SavedEdge>,
     #[serde(rename = "cut")]
     pub(crate) dropped: Dropped,
     /// What the last `--cluster-state` with a network plugin showed about it.
@@ -124,6 +127,34 @@ impl LearnedState {
         all.truncate(MAX_DENIALS);
         self.denied_by_others = all;
         self.dropped.denials = self.dropped.denials.saturating_add(over as u64);
+    }
+
+    /// Keeps the denied attempts of pods that no recorded connection shows.
+    pub(crate) fn add_attempts(&mut self, learned: &LearningResult, index: &Index) {
+        if learned.denials.is_empty() {
+            return;
+        }
+        let attempts: Vec<_> = learned
+            .denials
+            .iter()
+            .filter_map(|denial| netenf_analysis::monitor::attempted(index, denial))
+            .collect();
+        let mut endpoints = HashMap::new();
+        self.attempts.extend(attempts.iter().map(|edge| SavedEdge::new(edge, &mut endpoints)));
+        self.attempts.sort_by(|left, right| right.last.cmp(&left.last));
+        let ends = |edge: &SavedEdge| [edge.source.clone(), edge.destination.clone()];
+        let mut known: HashSet<_> = self.edges.iter().flat_map(ends).collect();
+        self.attempts.retain(|edge| {
+            ends(edge).map(|end| end.labels.is_some() && known.insert(end)).contains(&true)
+        });
+        let over = self.attempts.len().saturating_sub(MAX_DENIALS);
+        self.attempts.truncate(MAX_DENIALS);
+        self.dropped.denials = self.dropped.denials.saturating_add(over as u64);
+    }
+
+    /// The recorded connections, and then the denied attempts.
+    pub(crate) fn edges_and_attempts(&self) -> Vec<ObservedEdge> {
+        self.edges.iter().chain(&self.attempts).filter_map(SavedEdge::to_observed).collect()
     }
 
     /// Keeps what the cluster's objects show about the enforcement of policies, if they show it.

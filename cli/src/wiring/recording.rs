@@ -79,6 +79,7 @@ impl Recording {
         state: &mut super::learned_state::LearnedState,
         index: Index,
         stored: &[netenf_store::Stored],
+        notes: &mut Vec<String>,
     ) -> Result<Index, CommandError> {
         let (recording, index) =
             (Self { input: input.clone(), ..Self::default() }, Arc::new(index));
@@ -93,6 +94,12 @@ impl Recording {
                 &index,
             ));
             super::recording_report::report_funnel(&learned.funnel, &summary);
+            let is_unlisted = |denial: &&netenf_learn::proposal::Denial| {
+                denial.protocol.is_none() || denial.port.is_none()
+            };
+            let unlisted: u64 =
+                learned.denials.iter().filter(is_unlisted).map(|denial| denial.count).sum();
+            notes.extend((unlisted > 0).then(|| format!("left out: denied flows without a port ({unlisted}); kubectl netenf flows --verdict denied lists them")));
             state.add(&learned, &recorded);
         }
         Arc::into_inner(index).ok_or_else(|| CommandError::failed("the objects are in use"))

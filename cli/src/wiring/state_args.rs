@@ -39,7 +39,7 @@ impl StateArgs {
         ArgGroup::new("objects").multiple(true).args(flags).requires(other)
     }
 
-    /// Gives `--cluster-state` the names of `-f`, in a command that tries no objects against others.
+    /// Adds `-f` and `--filename` as aliases of `--cluster-state`.
     pub(crate) fn with_filename(flag: clap::Arg) -> clap::Arg {
         if flag.get_id() == "cluster_state" { flag.short('f').alias("filename") } else { flag }
     }

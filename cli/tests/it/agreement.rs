@@ -78,7 +78,6 @@ fn the_commands_agree(#[case] name: &str) {
 #[case("explain -f", "use -k")]
 #[case("check --all -f", "use -k")]
 #[case("learn --input-file flows.jsonl --cluster-state", "to --cluster-state -")]
-#[case("learn --input-file flows.jsonl -f", "to --cluster-state -")]
 #[case("export --dns-proxy -n shop --filename", "to --cluster-state -")]
 #[case("diff --cluster-state state.yaml --draft", "to --draft -")]
 #[case("derive -f manifests --against", "to --against -")]
@@ -227,16 +226,9 @@ impl Case {
         let checks =
             items(&output["items"][0]["preflight"]).filter(|check| check["result"] != "pass");
         let has = |item| checks.clone().any(|check| check["item"] == item);
-        let about_calls = [
-            "ambient",
-            "blocked",
-            "declared",
-            "dns",
-            "endpoints",
-            "linkerd",
-            "selectors",
-            "sidecar",
-        ];
+        // The check `ambient` is about all rules, also those for other calls.
+        let about_calls =
+            ["blocked", "declared", "dns", "endpoints", "linkerd", "selectors", "sidecar"];
         // The check `traffic` also fails if nothing was recorded.
         let denies_traffic = checks.clone().any(|check| {
             check["item"] == "traffic" && !check["message"].to_string().contains("none recorded")

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use netenf_learn::mesh::{Tunnel, linkerd_namespace};
 use netenf_learn::proposal::Peer;
-use netenf_learn::{ClusterLookup as _, PeerType, Workload};
+use netenf_learn::{PeerType, Workload};
 use netenf_objects::Index;
 use netenf_policy::{Direction, Endpoint, Layer, MeshMode, PodEndpoint, Protocol};
 
@@ -164,25 +164,25 @@ pub fn tunnelled_clients(index: &Index, client: &Peer) -> Vec<Vec<Endpoint>> {
             .collect();
         (!pods.is_empty()).then_some(pods)
     };
-    index.workloads_of_account(namespace, account).iter().filter_map(pods_of).collect()
+    index.possible_users_of(namespace, account).iter().filter_map(pods_of).collect()
 }
 
 /// The endpoint with its addresses of one family; `None` if all are of the other.
 pub(crate) fn with_family(endpoint: &Endpoint, is_family: fn(&IpAddr) -> bool) -> Option<Endpoint> {
-    let own = |addresses: &[IpAddr]| {
-        let own: Vec<IpAddr> = addresses.iter().copied().filter(is_family).collect();
-        (addresses.is_empty() || !own.is_empty()).then_some(own)
+    let in_family = |addresses: &[IpAddr]| {
+        let in_family: Vec<IpAddr> = addresses.iter().copied().filter(is_family).collect();
+        (addresses.is_empty() || !in_family.is_empty()).then_some(in_family)
     };
     Some(match endpoint {
         Endpoint::Pod(pod) => {
-            Endpoint::Pod(PodEndpoint { addresses: own(&pod.addresses)?, ..pod.clone() })
+            Endpoint::Pod(PodEndpoint { addresses: in_family(&pod.addresses)?, ..pod.clone() })
         }
         Endpoint::Node { name, labels, addresses } => Endpoint::Node {
             name: name.clone(),
             labels: labels.clone(),
-            addresses: own(addresses)?,
+            addresses: in_family(addresses)?,
         },
-        Endpoint::Address(address) => Endpoint::Address(*own(&[*address])?.first()?),
+        Endpoint::Address(address) => Endpoint::Address(*in_family(&[*address])?.first()?),
         Endpoint::DomainName(_) | Endpoint::Foreign(_) | Endpoint::Unknown => endpoint.clone(),
     })
 }

@@ -26,7 +26,7 @@ mod violation;
 
 pub use comparison::{Comparison, DenyingPolicy, compare_with_source, describe_edge};
 pub use compiled::Monitor;
-pub use denial_by_others::{denials_by_others, reported_denial};
+pub use denial_by_others::{denial_to_violation, denials_by_others};
 use in_force::InForce;
 use traffic::TrafficEvaluator;
 pub use traffic::{DenialCause, EdgeVerdict, SideVerdict};
@@ -273,7 +273,7 @@ fn move_to_violations(funnel: &mut Funnel, edge: &ObservedEdge) {
 
 /// The edge that a denied connection would have had; `None` if its protocol or port is not
 /// reported.
-fn attempted(index: &Index, denial: &Denial) -> Option<ObservedEdge> {
+pub fn attempted(index: &Index, denial: &Denial) -> Option<ObservedEdge> {
     let (protocol, port) = (denial.protocol?, denial.port?);
     let server = denial.destination.peer.workload();
     Some(ObservedEdge {

@@ -149,15 +149,15 @@ pub fn all_denials(
     let (ours, _) = evaluate(policies, learned, index);
     let unexpected = ours.into_values().flatten().filter(Violation::is_unexpected);
     monitor::merge_violations(
-        unexpected.chain(learned.denials.iter().filter_map(monitor::reported_denial)).collect(),
+        unexpected.chain(learned.denials.iter().filter_map(monitor::denial_to_violation)).collect(),
     )
 }
 
 /// The policy that denied the connections, as `KIND/NAMESPACE/NAME`.
 pub fn deciding_policy(violation: &Violation) -> String {
-    let by = violation.decided_by.as_ref();
-    let parts = by.map(|by| [by.kind.as_deref(), by.namespace.as_deref(), by.name.as_deref()]);
-    parts.into_iter().flatten().flatten().collect::<Vec<_>>().join("/")
+    let Some(by) = &violation.decided_by else { return "unknown-policy".to_owned() };
+    let parts = [by.kind.as_deref(), by.namespace.as_deref(), by.name.as_deref()];
+    parts.into_iter().flatten().collect::<Vec<_>>().join("/")
 }
 
 /// Sorts as the status of a policy does, then by policy.

@@ -39,6 +39,7 @@ pub struct Before {
     workloads: Vec<(Workload, Vec<Endpoint>)>,
     outcomes: Outcomes,
     snapshot: Snapshot,
+    for_nodes: BTreeSet<PolicyObject>,
 }
 
 /// The effect of a draft.
@@ -71,6 +72,7 @@ impl Before {
     pub fn new(input: &Input<'_>) -> Self {
         let workloads = input.context.workloads_with_endpoints();
         Self {
+            for_nodes: node_policies(input),
             outcomes: what_if::evaluate(input),
             snapshot: Snapshot::new(input, &workloads),
             workloads,
@@ -79,7 +81,7 @@ impl Before {
 
     /// Compares it with the state after the draft.
     pub fn compare(self, input: &Input<'_>, drafted: &Drafted) -> Effect {
-        let (Self { workloads: mut old, outcomes, snapshot: before }, index) =
+        let (Self { workloads: mut old, outcomes, snapshot: before, for_nodes }, index) =
             (self, input.context.index);
         let new: BTreeMap<_, _> =
             old.iter().cloned().chain(input.context.workloads_with_endpoints()).collect();
@@ -125,8 +127,16 @@ impl Before {
             has_workloads: scope.has_workloads,
         };
         effect.doubts.extend(unchecked::warnings(input, drafted, &scope, &effect, policies, &new));
+        for object in &(&for_nodes | &node_policies(input)) & &drafted.changed {
+            effect.idle.remove(&object);
+            effect.doubts.insert(format!("{object} changes the firewall of nodes, for which only declared connections are compared; try others with kubectl netenf check"));
+        }
         effect
     }
+}
+
+fn node_policies(input: &Input<'_>) -> BTreeSet<PolicyObject> {
+    input.context.index.node_policies().iter().map(|(_, policy)| policy.object.whole()).collect()
 }
 
 impl Effect {

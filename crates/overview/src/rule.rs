@@ -6,8 +6,8 @@ use std::sync::Arc;
 pub(crate) use netenf_analysis::connection::dns::{DNS_PORTS, has_dns_port};
 use netenf_objects::NAMESPACE_NAME;
 use netenf_policy::{
-    Action, Direction, Entity, Layer, Origin, Peer, Policy, PolicyObject, Protocol, Rule, RuleId,
-    Selector,
+    Action, Direction, Entity, Layer, Peer, Policy, PolicyObject, Protocol, Rule, RuleId, Selector,
+    WrittenAs,
 };
 use netenf_proposals::render;
 use serde_json::{Value, json};
@@ -32,7 +32,7 @@ pub(crate) enum Breadth {
 
 /// Whether somebody wrote the object as a policy. Others only make the model complete.
 pub(crate) fn is_written(policy: &Policy) -> bool {
-    policy.object.origin() != Origin::Setting
+    policy.object.written_as() != WrittenAs::Setting
 }
 
 /// The rules of the policies, sorted by object.
@@ -54,7 +54,7 @@ pub(crate) fn written_rules(policies: &[Arc<Policy>]) -> Vec<WrittenRule<'_>> {
 /// The path of a rule in its object, such as `spec.ingress[0]`.
 pub(crate) fn path(rule: &RuleId, direction: Direction) -> String {
     let (index, list) = (rule.index, direction.name());
-    let is_ours = rule.policy.origin() == Origin::Netenf;
+    let is_ours = rule.policy.written_as() == WrittenAs::Netenf;
     match (rule.name.as_deref().filter(|name| is_path(name)), rule.tier.layer, is_ours) {
         (Some(path), ..) => path.to_owned(),
         (None, Layer::Network, true) => format!("spec.kubernetes.{list}[{index}]"),

@@ -1,8 +1,9 @@
 //! The section `verdicts`: `violations` and the preflight, beside few and beside many cluster-wide
 //! policies.
 
-use std::fs;
+use std::{env, fs};
 
+use anyhow::Context as _;
 use netenf_testkit::benchmark::{at_most, grouped, scaled, table, targets};
 use netenf_testkit::generate::{Traffic, unmatched_cluster_policy, with_policies};
 use serde_json::{Value, json};
@@ -58,6 +59,25 @@ pub(super) fn run(setup: &Setup) -> anyhow::Result<String> {
         rows.push(format!("{name} | {workloads} | {few:.2} | {many:.2}"));
     }
     Ok(table("command | workloads | CPU s beside few | beside many", rows) + &targets(target_rows))
+}
+
+/// The section `release`: the same commands beside the plugin of an earlier release.
+pub(super) fn compare_with_release(setup: &Setup) -> anyhow::Result<String> {
+    let release = env::var_os("NETENF_BENCH_RELEASE")
+        .context("set NETENF_BENCH_RELEASE to the plugin of an earlier release")?;
+    let release = fs::canonicalize(release)?;
+    write_folder_with_objects(setup, scaled(WORKLOADS[0]))?;
+    write_folder(setup, scaled(WORKLOADS[0]))?;
+    let (mut rows, mut target_rows) = (Vec::new(), Vec::new());
+    for (name, words) in &COMMANDS[1..] {
+        let words = words.join(" ");
+        let medians =
+            measure::in_turn(7, &[setup.command(&release, &words), setup.plugin(&words)])?;
+        let (old, new) = (medians[0].cpu, medians[1].cpu);
+        rows.push(format!("{name} | {old:.2} | {new:.2}"));
+        target_rows.push(at_most(&format!("{name}: ratio"), new / old, 1.0));
+    }
+    Ok(table("command | CPU s of the release | now", rows) + &targets(target_rows))
 }
 
 /// Writes a recording, and a folder with its policies in monitor mode.

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use netenf_overview::draft::Before;
-use netenf_policy::Origin;
 use netenf_policy::PolicyObject;
+use netenf_policy::WrittenAs;
 
 use super::{Args, Format};
 use crate::args::GlobalArgs;
@@ -87,6 +87,7 @@ impl Args {
 }
 
 fn selects_nothing(object: &PolicyObject) -> String {
-    let mesh = if object.origin() == Origin::AuthorizationPolicy { " in the mesh" } else { "" };
+    let mesh =
+        if object.written_as() == WrittenAs::AuthorizationPolicy { " in the mesh" } else { "" };
     format!("{object} selects no known workload{mesh}; check its selector and namespace, or add -n")
 }

@@ -119,7 +119,7 @@ impl Inventory {
                 let mut state =
                     session.as_ref().map(Session::state).transpose()?.unwrap_or_default();
                 let stored = session.as_ref().map_or(&[][..], |session| &session.listing().objects);
-                let index = Recording::add_to(flows, &mut state, index, stored)?;
+                let index = Recording::add_to(flows, &mut state, index, stored, &mut notes)?;
                 notes.extend(cluster.map(|_| {
                     "left out: the traffic that the agent saw, which --input-file replaces"
                         .to_owned()

@@ -128,6 +128,7 @@ impl Session {
         result.earlier_window = state.first.clone().zip(state.last.clone());
         result.is_first = state.is_empty();
         state.add(&learned, recorded);
+        state.add_attempts(&learned, index);
         state.add_denials(denials);
         changes.apply(&state, expected.as_ref())?;
         Ok((learned, result))

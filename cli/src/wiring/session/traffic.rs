@@ -28,7 +28,7 @@ impl Session {
     }
 
     pub(super) fn read_edges(&self) -> Result<Vec<ObservedEdge>, CommandError> {
-        let Some(store) = self.cluster() else { return Ok(self.state()?.edges()) };
+        let Some(store) = self.cluster() else { return Ok(self.state()?.edges_and_attempts()) };
         let listed = self.listing.objects.first().map(|stored| stored.object.key().namespace);
         let index = read_index(
             &StateArgs::default(),

@@ -112,7 +112,7 @@ fn a_family_without_a_tunnel_has_the_address_of_the_node(
 #[case::tunnel("web", 15008, false, "works")]
 #[case::inner_port("web", 8080, false, "fails")]
 #[case::another_client("db", 15008, false, "fails")]
-#[case::shared_account("web", 15008, true, "unknown")]
+#[case::shared_with_an_idle_workload("web", 15008, true, "unknown")]
 fn a_recorded_identity_stands_for_its_pods(
     #[case] app: &str,
     #[case] port: u16,
@@ -120,14 +120,14 @@ fn a_recorded_identity_stands_for_its_pods(
     #[case] right: &str,
 ) {
     let edit = |objects: String| {
-        let of_web =
-            objects.lines().filter(|line| is_shared && line.contains("serviceAccountName: web"));
+        let of_web = objects.lines().filter(|line| {
+            is_shared && line.contains("serviceAccountName: web") && !line.contains("kind: Pod")
+        });
         let twin = of_web
             .collect::<Vec<_>>()
             .join("\n")
             .replace("web", "job")
-            .replace("Name: job", "Name: web")
-            .replace("1.10", "1.99");
+            .replace("Name: job", "Name: web");
         (objects + &twin).replace("http://api.shop.svc.cluster.local", "")
     };
     let rule = json!({"from": [{"podSelector": {"matchLabels": {"app": app}}}], "ports": [{"port": port}]});
@@ -168,11 +168,7 @@ fn a_given_enforcer_that_the_objects_contradict_is_reported(
 ) {
     let case = case("control-allowed", |objects| objects.replace("calico-node", plugin), "");
     let run = case.environment.run("explain shop/sts/api -f objects.yaml --enforcer calico");
-    assert_eq!(
-        run.stderr.contains("Calico is taken to enforce the policies, although"),
-        warns,
-        "{run}"
-    );
+    assert_eq!(run.stderr.contains("Calico enforces the policies, although"), warns, "{run}");
 }
 
 #[rstest]

@@ -50,7 +50,7 @@ impl Case {
 #[rstest]
 #[case::cilium("cilium", CILIUM_DENIAL)]
 #[case::admin("calico-node", ADMIN_DENIAL)]
-fn a_drop_that_a_deny_rule_explains_is_not_ours(#[case] plugin: &str, #[case] policy: &str) {
+fn a_drop_that_a_deny_rule_explains_is_listed_once(#[case] plugin: &str, #[case] policy: &str) {
     let case = case("control-allowed", |objects| objects.replace("calico-node", plugin), "{}");
     case.add_object(policy);
     case.add_monitored_policy();
@@ -62,10 +62,7 @@ fn a_drop_that_a_deny_rule_explains_is_not_ours(#[case] plugin: &str, #[case] po
         .environment
         .run("violations -A --input-file flows.jsonl --dir monitored --cluster-state objects.yaml");
     let rows: Vec<_> = run.stdout.lines().skip(1).collect();
-    assert!(
-        matches!(rows[..], [row] if row.contains("not-ours") && row.ends_with("/closed")),
-        "{run}"
-    );
+    assert!(matches!(rows[..], [row] if row.ends_with("denied-by-policy")), "{run}");
 }
 
 #[rstest]
@@ -102,6 +99,8 @@ fn the_firewall_of_a_node_decides_about_declared_calls(#[case] port: &str, #[cas
     case.add_monitored_policy();
     assert_eq!([case.check(), case.map(""), case.preflight("api")], [right; 3]);
     assert_eq!(case.preflight_check("declared"), None);
+    assert_eq!(case.run("diff --draft policy.yaml").0, 0);
+    assert_eq!(case.run("diff --delete ccnp/nodes").0, 1);
 }
 
 #[test]
@@ -130,12 +129,14 @@ fn the_hint_about_denied_traffic_can_be_pasted() {
 }
 
 #[rstest]
-#[case::all_pods("{}", false)]
-#[case::other_pods("{matchLabels: {app: db}}", true)]
-fn a_wider_rule_may_open_the_tunnel(#[case] selector: &str, #[case] fails: bool) {
+#[case::all_pods("api", "podSelector: {}", false)]
+#[case::other_pods("api", "podSelector: {matchLabels: {app: db}}", true)]
+#[case::a_peer_without_pods("job", "podSelector: {matchLabels: {app: web}}", true)]
+#[case::a_current_address("web", "ipBlock: {cidr: 10.244.1.10/32}", true)]
+fn a_wider_rule_may_open_the_tunnel(#[case] app: &str, #[case] peer: &str, #[case] fails: bool) {
     let rules = format!(
-        "{{from: [{{podSelector: {{matchLabels: {{app: web}}}}}}], ports: [{{port: 8080}}]}}, \
-         {{from: [{{podSelector: {selector}}}], ports: [{{port: 15008}}]}}"
+        "{{from: [{{podSelector: {{matchLabels: {{app: web}}}}}}, {{podSelector: {{matchLabels: {{app: {app}}}}}}}], ports: [{{port: 8080}}]}}, \
+         {{from: [{{{peer}}}], ports: [{{port: 15008}}]}}"
     );
     let case = case("ambient-app-port", |objects| objects, &rules);
     case.add_monitored_policy();
@@ -187,5 +188,30 @@ fn the_map_and_the_audit_show_the_drops_of_a_recording(
         items(&audit["findings"]).any(|finding| finding["check"] == "unexpected-denial"),
         is_unexpected,
         "{audit}"
+    );
+}
+
+#[test]
+fn a_drop_by_an_unknown_deny_rule_is_listed() {
+    let case = case("control-allowed", |objects| objects, "{}");
+    case.add_monitored_policy();
+    case.protect_and_record_drop();
+    case.replace("flows.jsonl", "POLICY_DENIED", "POLICY_DENY");
+    let run = case.environment.run("violations -A --input-file flows.jsonl --dir monitored");
+    assert!(run.stdout.ends_with("denied-by-unknown-policy\n"), "{run}");
+}
+
+#[test]
+fn a_client_that_was_only_denied_can_be_allowed() {
+    let case = case("control-allowed", |objects| objects, "{ports: [{port: 1}]}");
+    case.add_monitored_policy();
+    case.protect_and_record_drop();
+    case.json("learn --input-file flows.jsonl --dir monitored");
+    let listed = case.environment.run("violations -n shop -o name --dir monitored").stdout;
+    let run = case.environment.run(&format!("allow {} -n shop --dir monitored", listed.trim()));
+    assert_eq!(run.code, 0, "{run}");
+    assert_eq!(
+        case.json("check --from shop/sts/web --to shop/svc/api:80 --dir monitored")["verdict"],
+        "allow"
     );
 }

@@ -2,6 +2,7 @@
 //!
 //! Policies of the model apply to pods, so a pod on the node stands for it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use netenf_objects::Index;
@@ -29,11 +30,20 @@ impl<'a> NodeFirewalls<'a> {
         let Call { clients, servers, transport, .. } = self.call;
         let denials = reach.node_firewalls.iter().flat_map(|&direction| {
             let (subjects, peers) = direction.subject_and_peer(clients, servers);
-            subjects.iter().filter_map(move |subject| {
-                let denial = if let Endpoint::Node { .. } = subject {
-                    denial_by(self.index, direction, (subject, peers), transport)
+            let mut by_node: BTreeMap<_, Vec<Endpoint>> = BTreeMap::new();
+            for subject in subjects.iter().filter(|subject| {
+                subject.as_pod().is_none() || !self.index.forward_policies().is_empty()
+            }) {
+                by_node
+                    .entry((subject.node(), subject.as_pod().is_some()))
+                    .or_default()
+                    .push(subject.clone());
+            }
+            by_node.into_values().filter_map(move |subjects| {
+                let denial = if let node @ Endpoint::Node { .. } = &subjects[0] {
+                    denial_by(self.index, direction, (node, peers), transport)
                 } else {
-                    denial_on_forward(self.index, direction, (subject, peers), transport)
+                    denial_on_forward(self.index, direction, (&subjects, peers), transport)
                 };
                 Some((direction, denial?))
             })
@@ -42,16 +52,14 @@ impl<'a> NodeFirewalls<'a> {
     }
 }
 
-/// The denial by the node of a pod. It is never certain: the objects do not show the node's routes.
+/// The denial by the node of some pods. It is never certain: the objects do not show the node's routes.
 fn denial_on_forward(
     index: &Index,
     direction: Direction,
-    (pod, peers): (&Endpoint, &[Endpoint]),
+    (pods, peers): (&[Endpoint], &[Endpoint]),
     transport: (Protocol, u16),
 ) -> Option<Answer> {
-    if index.forward_policies().is_empty() || pod.as_pod().is_none() {
-        return None;
-    }
+    let pod = pods.first().filter(|pod| pod.as_pod().is_some())?;
     let node = pod.node().and_then(|name| index.endpoint_of_node(name));
     let of_node = index
         .forward_policies()
@@ -60,7 +68,7 @@ fn denial_on_forward(
     let policies: Vec<_> = of_node.map(|(_, policy)| Arc::clone(policy)).collect();
     let is_remote = |peer: &&Endpoint| pod.node().is_none() || peer.node() != pod.node();
     let peers: Vec<Endpoint> = peers.iter().filter(is_remote).cloned().collect();
-    let (sources, destinations) = direction.subject_and_peer(std::slice::from_ref(pod), &peers);
+    let (sources, destinations) = direction.subject_and_peer(pods, &peers);
     let reach = Reachability::of_direction(&policies, direction);
     let answer = check(index, reach, [sources, destinations], transport)?;
     let (side, _) =

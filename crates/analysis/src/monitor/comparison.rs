@@ -1,6 +1,6 @@
 //! Compares what a flow source reports with what the policies of network plugins and meshes decide.
 
-use netenf_api::{DecidingPolicy, Violation};
+use netenf_api::{DecidingPolicy, Mode, Violation};
 use netenf_learn::PolicyRef;
 use netenf_learn::proposal::{Denial, LearningResult, ObservedEdge};
 use netenf_objects::Index;
@@ -39,44 +39,46 @@ pub fn compare_with_source(
     monitored: &[MonitoredPolicy],
     learned: &LearningResult,
 ) -> Comparison {
-    if index.plugin_policies().is_empty()
-        && learned.denials.iter().all(|denial| denial.by.is_some())
-    {
+    if index.plugin_policies().is_empty() {
         return Comparison::default();
     }
     Monitor::new(index, monitored).compare_with_source(index, learned)
 }
 
 impl Monitor {
-    /// Compares the traffic in `learned`. Only deny rules count unless the cluster has policies of a
+    /// Compares the traffic in `learned`. The result is empty unless the cluster has policies of a
     /// network plugin or mesh, since only then its objects are taken to have all that decide. A
     /// verdict that is unknown differs from none.
     pub fn compare_with_source(&self, index: &Index, learned: &LearningResult) -> Comparison {
         let mut comparison = Comparison::default();
-        let has_all_policies = !index.plugin_policies().is_empty();
+        if index.plugin_policies().is_empty() {
+            return comparison;
+        }
         let mut evaluator = TrafficEvaluator::new(self, index);
         let is_of_others = |reason: &DecisionReason| match reason {
-            DecisionReason::Isolated(policies) => {
-                has_all_policies
-                    && policies
-                        .iter()
-                        .all(|policy| self.named(policy.key().0, &policy.name).next().is_none())
-            }
+            DecisionReason::Isolated(policies) => policies
+                .iter()
+                .all(|policy| self.named(policy.key().0, &policy.name).next().is_none()),
             _ => true,
         };
         for denial in &learned.denials {
             let Some(edge) = attempted(index, denial) else { continue };
             match evaluator.denial_in_force(&edge, &sides(denial.direction)) {
-                None if has_all_policies => comparison.only_reported.push(edge),
+                None => comparison.only_reported.push(edge),
                 Some((direction, reason)) if denial.by.is_none() && is_of_others(&reason) => {
                     let by = DenyingPolicy::new(direction, reason);
-                    let by = by.filter(|_| !evaluator.is_doubtful(&edge));
+                    // The violation of a protecting policy names the same rule.
+                    let is_listed = evaluator
+                        .violations_of(index, denial)
+                        .iter()
+                        .any(|denied| denied.mode == Mode::Protect && denied.rule.is_some());
+                    let by = by.filter(|_| !is_listed && !evaluator.is_doubtful(&edge));
                     comparison.attributed.extend(by.and_then(|by| attribute(denial, &by)));
                 }
-                Some(_) | None => {}
+                Some(_) => {}
             }
         }
-        for edge in learned.edges.iter().filter(|edge| has_all_policies && edge.is_learned) {
+        for edge in learned.edges.iter().filter(|edge| edge.is_learned) {
             let denial = evaluator.denial_in_force(edge, &Direction::BOTH);
             if denial.is_some_and(|(_, reason)| is_of_others(&reason))
                 && !evaluator.is_doubtful(edge)

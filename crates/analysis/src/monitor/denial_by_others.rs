@@ -12,28 +12,41 @@ use super::{Monitor, MonitoredPolicy};
 
 /// The denials that the flow source attributes to a policy that is not one of
 /// `monitored_policies` and that violate none, in the form of violations.
-/// `decidedBy` names that policy.
+/// `decidedBy` names that policy; it is absent for a deny rule that nothing names.
 pub fn denials_by_others(
     index: &Index,
     monitored_policies: &[MonitoredPolicy],
     denials: &[Denial],
 ) -> Vec<Violation> {
-    if denials.iter().all(|denial| denial.by.is_none()) {
+    let has_cause =
+        |denial: &&Denial| denial.by.is_some() || denial.kind == Some(learn::DenialKind::Rule);
+    if !denials.iter().any(|denial| has_cause(&denial)) {
         return Vec::new();
     }
     let monitor = Monitor::new(index, monitored_policies);
     let mut evaluator = TrafficEvaluator::new(&monitor, index);
-    let by_others = denials.iter().filter_map(|denial| {
-        let by = denial.by.as_deref()?;
-        let is_ours = monitored_policies.iter().any(|policy| policy.is_enforced_by(by))
-            || !evaluator.violations_of(index, denial).is_empty();
-        if is_ours { None } else { to_violation(denial, Some(by)) }
+    let by_others = denials.iter().filter(has_cause).filter_map(|denial| {
+        let is_listed = match denial.by.as_deref() {
+            Some(by) => monitored_policies.iter().any(|policy| policy.is_enforced_by(by)),
+            // The comparison with the source names the policy.
+            None => {
+                !index.plugin_policies().is_empty()
+                    && super::attempted(index, denial)
+                        .and_then(|edge| monitor.denying_policy(index, &edge, denial.direction))
+                        .is_some()
+            }
+        };
+        if is_listed || !evaluator.violations_of(index, denial).is_empty() {
+            None
+        } else {
+            denial_to_violation(denial)
+        }
     });
     by_others.collect()
 }
 
 /// A reported denial in the form of a violation, whichever policy caused it.
-pub fn reported_denial(denial: &Denial) -> Option<Violation> {
+pub fn denial_to_violation(denial: &Denial) -> Option<Violation> {
     to_violation(denial, denial.by.as_deref())
 }
 

@@ -186,6 +186,7 @@ impl<'a> ClusterChecks<'a> {
             Direction::Ingress => {
                 is_ambient && (has_every_peer(rule) || pod_peers(rule).next().is_some())
             }
+            Direction::Egress if is_only_for_dns(rule) => false,
             Direction::Egress => pod_peers(rule).any(|pods| {
                 let mut selected = self.workloads.selected(pods);
                 selected.any(|own| own.is_ambient)
@@ -208,10 +209,10 @@ impl<'a> ClusterChecks<'a> {
         let missing = [Direction::Ingress, Direction::Egress].into_iter().filter(|side| {
             let rules = || policy.rules(*side).into_iter().flatten();
             let tunnels: Vec<&Rule> = rules().filter(|rule| allows_tcp(rule, port)).collect();
-            let mut tunnelled = rules().filter(|rule| has_tcp(rule) && is_tunnelled(*side, rule));
-            tunnelled.any(|rule| {
-                !tunnels.iter().any(|tunnel| has_all_peers(tunnel, rule))
-                    && !self.allows_pods_of(policy, (*side, rule), port)
+            let tunnelled = rules().filter(|rule| has_tcp(rule) && is_tunnelled(*side, rule));
+            tunnelled.flat_map(|rule| &rule.peers).any(|peer| {
+                !tunnels.iter().any(|tunnel| has_every_peer(tunnel) || tunnel.peers.contains(peer))
+                    && !self.allows_pods_of(policy, (*side, peer), port)
             })
         });
         let describe =
@@ -219,22 +220,26 @@ impl<'a> ClusterChecks<'a> {
         missing.map(describe).collect()
     }
 
-    /// Whether the rule's peers have pods in a mesh, to all of which the policy opens this TCP port.
+    /// Whether the peer has pods in a mesh, and the policy opens this TCP port to all of them at any address.
     fn allows_pods_of(
         &self,
         policy: &Policy,
-        (direction, rule): (Direction, &Rule),
+        (direction, peer): (Direction, &Peer),
         port: u16,
     ) -> bool {
-        let workloads = pod_peers(rule).flat_map(|pods| self.workloads.selected(pods));
-        let mut pods = workloads
-            .filter_map(|known| self.index.endpoints_of(known.workload))
-            .flatten()
-            .filter(|pod| Proxy::of(pod) != Proxy::None)
-            .peekable();
-        !has_every_peer(rule)
-            && pods.peek().is_some()
-            && pods.all(|pod| policy.allows(direction, &pod, Transport::Port(Protocol::Tcp, port)))
+        let Peer::Pods(set) = peer else { return false };
+        let pods = self
+            .workloads
+            .selected(set)
+            .filter_map(|known| self.index.endpoints_of(known.workload));
+        let mut pods = pods.flatten().filter(|pod| Proxy::of(pod) != Proxy::None).peekable();
+        pods.peek().is_some()
+            && pods.all(|mut endpoint| {
+                if let Endpoint::Pod(pod) = &mut endpoint {
+                    pod.addresses.clear();
+                }
+                policy.allows(direction, &endpoint, Transport::Port(Protocol::Tcp, port))
+            })
     }
 
     /// Waypoints in front of the pods of an Istio policy that none of its rules allows.
@@ -308,13 +313,16 @@ fn has_tcp(rule: &Rule) -> bool {
     rule.ports.as_ref().is_none_or(|ports| ports.iter().any(is_tcp))
 }
 
-fn has_every_peer(rule: &Rule) -> bool {
-    rule.peers.contains(&Peer::Entity(Entity::All))
+fn is_only_for_dns(rule: &Rule) -> bool {
+    let port = netenf_learn::cluster_dns::PORT;
+    rule.ports.as_ref().is_some_and(|ports| ports.len() == 2)
+        && [Protocol::Tcp, Protocol::Udp]
+            .into_iter()
+            .all(|protocol| rule.transports(&[]).ports(protocol).eq([&(port..=port)]))
 }
 
-/// Whether `rule` allows all peers that `other` allows.
-fn has_all_peers(rule: &Rule, other: &Rule) -> bool {
-    has_every_peer(rule) || other.peers.iter().all(|peer| rule.peers.contains(peer))
+fn has_every_peer(rule: &Rule) -> bool {
+    rule.peers.contains(&Peer::Entity(Entity::All))
 }
 
 /// Whether the rule allows this TCP port.

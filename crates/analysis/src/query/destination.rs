@@ -142,9 +142,12 @@ impl QueryContext<'_> {
         } else {
             None
         };
+        let note = name.as_ref().filter(|name| name.contains(".svc.")).map(|name| {
+format!("{name} is not in the cluster's domain {}, so it counts as a name outside the cluster", self.index.cluster_domain())
+});
         let targets = vec![(Target::Pattern(pattern), transport.1)];
         let external_clients = ExternalClients::Alike;
-        Ok(Destination { text, targets, via: Via::Address, note: None, name, external_clients })
+        Ok(Destination { text, targets, via: Via::Address, note, name, external_clients })
     }
 
     /// Where connections to an address or node go, if something forwards them.

@@ -176,6 +176,17 @@ impl Index {
         }
     }
 
+    /// The workloads whose pods have this service account, including those without pods now.
+    pub fn possible_users_of(&self, namespace: &Arc<str>, account: &str) -> BTreeSet<Workload> {
+        let by_template = self
+            .top_workloads_in(namespace)
+            .filter(|(_, entry)| entry.account.as_deref() == Some(account));
+        by_template
+            .map(|(workload, _)| workload.clone())
+            .chain(self.workloads_of_account(namespace, account))
+            .collect()
+    }
+
     /// The service account of a pod, or of the workload that has its labels.
     pub fn service_account(&self, pod: &PodEndpoint) -> Option<Arc<str>> {
         match &pod.name {

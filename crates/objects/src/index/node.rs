@@ -37,10 +37,10 @@ impl Index {
                 labels: labels.clone(),
                 addresses: vec![*address],
             };
-            let has_tunnel = |own: &IpAddr| {
-                node.tunnel_sources.iter().any(|source| source.is_ipv4() == own.is_ipv4())
+            let has_tunnel = |address: &IpAddr| {
+                node.tunnel_sources.iter().any(|source| source.is_ipv4() == address.is_ipv4())
             };
-            let routed = addresses.iter().filter(|own| !has_tunnel(own));
+            let routed = addresses.iter().filter(|address| !has_tunnel(address));
             return node.tunnel_sources.iter().chain(routed).map(at).collect();
         }
         vec![client.clone()]

@@ -6,8 +6,8 @@ use std::net::{IpAddr, Ipv4Addr};
 use netenf_analysis::connection::dns::{DnsVerdict, accepting};
 use netenf_learn::wording::pluralize;
 use netenf_policy::{
-    DecisionReason, Direction, Endpoint, ExplainedDecision, Layer, Origin, Peer, PodEndpoint,
-    Policy, PolicyObject, Protocol,
+    DecisionReason, Direction, Endpoint, ExplainedDecision, Layer, Peer, PodEndpoint, Policy,
+    PolicyObject, Protocol, WrittenAs,
 };
 
 use super::Audit;
@@ -101,7 +101,7 @@ fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
         let fix = format!("allow UDP and TCP port {} to the DNS pods in {namespace}", dns.port);
         let finding = audit.add((Check::NoDns, severity), &object, (message, fix));
         finding.workloads = workloads;
-        if object.origin() == Origin::NetworkPolicy {
+        if object.written_as() == WrittenAs::NetworkPolicy {
             finding.proposal = Some(dns_rule(&dns, object.namespace.as_deref()));
         }
     }

@@ -8,8 +8,8 @@ use netenf_learn::ClusterLookup as _;
 use netenf_objects::Enforcer;
 use netenf_objects::diagnostic::{Effect, Subject};
 use netenf_policy::{
-    Action, Condition, Direction, Endpoint, Entity, Layer, MeshMode, Origin, Peer, Policy,
-    PolicyObject, Protocol, Rule, Truth,
+    Action, Condition, Direction, Endpoint, Entity, Layer, MeshMode, Peer, Policy, PolicyObject,
+    Protocol, Rule, Truth, WrittenAs,
 };
 use netenf_proposals::native_policy::unenforceable_targets;
 
@@ -220,7 +220,7 @@ fn check_breadth(audit: &mut Audit<'_>, rule: &WrittenRule<'_>, denying: &Denial
     };
     let rules = rule.policy.rules(rule.direction).unwrap_or_default();
     let earlier = rules.iter().take_while(|other| !std::ptr::eq(*other, rule.parts[0]));
-    let denials = if rule.policy.object.origin() == Origin::Cilium {
+    let denials = if rule.policy.object.written_as() == WrittenAs::Cilium {
         denying.get(&(rule.policy.object.whole(), rule.direction)).cloned().unwrap_or_default()
     } else {
         earlier.filter(|other| denies_every_port(other)).collect()

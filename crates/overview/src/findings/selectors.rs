@@ -8,7 +8,7 @@ use netenf_analysis::suggestion::similar_names;
 use netenf_learn::wording::{list_some, pluralize};
 use netenf_objects::NAMESPACE_NAME;
 use netenf_policy::{
-    Condition, Namespaces, Operator, Origin, Peer, PodSet, Policy, PolicyObject, Selector,
+    Condition, Namespaces, Operator, Peer, PodSet, Policy, PolicyObject, Selector, WrittenAs,
 };
 
 use super::Audit;
@@ -83,7 +83,7 @@ fn check_peers(
     let outcomes: Vec<Option<(&PodSet, Outcome)>> = rule.peers().map(outcome).collect();
     // One selector of Calico also matches sets of addresses, which are further peers in the model.
     let is_one_selector =
-        rule.parts[0].details.is_some() && rule.policy.object.origin() != Origin::Cilium;
+        rule.parts[0].details.is_some() && rule.policy.object.written_as() != WrittenAs::Cilium;
     if is_one_selector
         && outcomes.iter().any(|found| matches!(found, None | Some((_, Outcome::Selects))))
     {

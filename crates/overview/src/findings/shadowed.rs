@@ -4,7 +4,7 @@
 
 use foldhash::HashMap;
 use netenf_policy::{
-    Action, DomainCache, Endpoint, Origin, Peer, PodEndpoint, Policy, Rule, RuleEffect, RuleId,
+    Action, DomainCache, Endpoint, Peer, PodEndpoint, Policy, Rule, RuleEffect, RuleId, WrittenAs,
 };
 
 use super::Audit;
@@ -126,7 +126,7 @@ impl<'a> Applying<'a> {
             // for DNS also turn on its DNS proxy.
             let is_needed = (breadth(other).is_some()
                 && policy.object.whole() != own.object.whole())
-                || (own.object.origin() == Origin::Cilium && is_for_dns(rule));
+                || (own.object.written_as() == WrittenAs::Cilium && is_for_dns(rule));
             if is_needed && other.action == rule.action {
                 return false;
             }

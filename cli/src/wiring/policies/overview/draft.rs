@@ -67,6 +67,7 @@ impl Inventory {
         );
         let index = Rc::get_mut(&mut sources.index)
             .ok_or_else(|| CommandError::failed("the objects are in use"))?;
+        let reported: BTreeSet<Diagnostic> = index.diagnostics().cloned().collect();
         let mut changed = BTreeSet::new();
         for text in &draft.delete {
             let wanted = find(text, namespace, &sources.policies)?;
@@ -124,7 +125,11 @@ impl Inventory {
         // The faults of the replaced versions are gone.
         sources.diagnostics.retain(|problem| !is_of_draft(problem));
         sources.diagnostics.append(&mut objects.diagnostics);
-        sources.diagnostics.extend(objects.policy_diagnostics());
+        sources.diagnostics.extend(
+            objects
+                .policy_diagnostics()
+                .filter(|problem| is_of_draft(problem) || !reported.contains(problem)),
+        );
         let has_fault = sources.diagnostics.iter().any(is_of_draft);
         sources.policies.append(&mut objects.policies);
         *index = objects.index;

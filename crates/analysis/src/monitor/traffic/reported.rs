@@ -9,7 +9,7 @@ use netenf_api::Mode;
 use netenf_learn::proposal::{Denial, ObservedEdge};
 use netenf_learn::{DenialKind, PolicyRef};
 use netenf_objects::Index;
-use netenf_policy::{Decision, DecisionReason, Direction, Layer, Policy, Protocol, Transport};
+use netenf_policy::{Decision, Direction, Layer, Policy, Protocol, Transport};
 use netenf_proposals::native_policy::NativePolicyKind;
 use netenf_proposals::render;
 
@@ -106,11 +106,6 @@ impl TrafficEvaluator<'_> {
                 if is_expected { None } else { compiled.unexplained_denial(sides, edge) };
             let direction = reported.map_or(policy.direction(), render::direction);
             return unexplained.unwrap_or_else(|| vec![policy.denied_traffic(direction, edge)]);
-        }
-        // The comparison with the source lists it under the policy of that rule.
-        let denial = self.denial_in_force(edge, &sides.clone().collect::<Vec<_>>());
-        if matches!(denial, Some((_, DecisionReason::Rule(_)))) && !self.is_doubtful(edge) {
-            return Vec::new();
         }
         if cause.by.is_some() {
             found.retain(|denied| denied.mode == Mode::Protect && !cause.is_rule());

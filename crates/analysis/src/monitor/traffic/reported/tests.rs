@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::*;
 use crate::monitor::tests::{edge, index, pod, read};
 use crate::monitor::{Monitor, record_violations, to_violation};
-use ViolationReason::{NoRule, Unexpected};
+use ViolationReason::{DeniedByPolicy, NoRule, Unexpected};
 
 /// A policy of `web` that allows port 80.
 fn policy(mode: &str, generation: Option<i64>, status: &Value) -> MonitoredPolicy {
@@ -71,20 +71,20 @@ fn a_denial_at_a_protected_pod_is_a_violation_unless_a_rule_explains_it(
 #[case::denies(
     "{apiVersion: policy.networking.k8s.io/v1alpha1, kind: AdminNetworkPolicy, metadata: {name: a}, spec: {priority: 1, subject: {namespaces: {}}, egress: [{action: Deny, to: [{namespaces: {}}]}]}}",
     80,
-    &[]
+    DeniedByPolicy
 )]
 #[case::alone_allows(
     "{kind: NetworkPolicy, metadata: {name: a, namespace: shop}, spec: {podSelector: {}, policyTypes: [Egress], egress: [{}]}}",
     81,
-    &[NoRule]
+    NoRule
 )]
 fn the_rule_of_another_policy_makes_no_denial_unexpected(
     #[case] other: &str,
     #[case] port: u16,
-    #[case] expected: &[ViolationReason],
+    #[case] expected: ViolationReason,
 ) {
     let policy = policy("protect", None, &json!({}));
-    assert_eq!(reasons(&read(other), policy, &DenialCause::default(), port), expected);
+    assert_eq!(reasons(&read(other), policy, &DenialCause::default(), port), [expected]);
 }
 
 #[rstest]

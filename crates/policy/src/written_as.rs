@@ -4,7 +4,7 @@ use crate::PolicyObject;
 
 /// What a policy was written as.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Origin {
+pub enum WrittenAs {
     /// A NetworkPolicy of Kubernetes.
     NetworkPolicy,
     /// A policy of Cilium, for a namespace or for the cluster.
@@ -20,15 +20,15 @@ pub enum Origin {
 }
 
 impl PolicyObject {
-    /// What its kind stands for.
-    pub fn origin(&self) -> Origin {
+    /// The group of kinds that it belongs to.
+    pub fn written_as(&self) -> WrittenAs {
         match &*self.kind {
-            "NetworkPolicy" => Origin::NetworkPolicy,
-            "CiliumNetworkPolicy" | "CiliumClusterwideNetworkPolicy" => Origin::Cilium,
-            "AuthorizationPolicy" => Origin::AuthorizationPolicy,
-            "ConfigMap" | "PeerAuthentication" => Origin::Setting,
-            "WorkloadNetworkPolicy" | "WorkloadNetworkPolicyProposal" => Origin::Netenf,
-            _ => Origin::Other,
+            "NetworkPolicy" => WrittenAs::NetworkPolicy,
+            "CiliumNetworkPolicy" | "CiliumClusterwideNetworkPolicy" => WrittenAs::Cilium,
+            "AuthorizationPolicy" => WrittenAs::AuthorizationPolicy,
+            "ConfigMap" | "PeerAuthentication" => WrittenAs::Setting,
+            "WorkloadNetworkPolicy" | "WorkloadNetworkPolicyProposal" => WrittenAs::Netenf,
+            _ => WrittenAs::Other,
         }
     }
 }
