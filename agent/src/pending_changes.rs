@@ -220,6 +220,13 @@ impl PendingChanges {
         Draft { learned, violations, until: self.flushed_until, stored_until }
     }
 
+    /// Whether drafts of that key leave out what was learned, because its flush is not finished.
+    /// The end of the flush queues the key.
+    pub(crate) fn awaits_flush(&self, key: &ObjectKey) -> bool {
+        let learned = self.changes.get(key).and_then(|change| change.learned.as_ref());
+        learned.is_some_and(|learned| learned.until > self.flushed_until)
+    }
+
     /// Removes the latest draft of that key, which is written or need not be. Returns the written
     /// violations.
     pub(crate) fn finish_draft(

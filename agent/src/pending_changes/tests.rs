@@ -33,15 +33,20 @@ impl Fixture {
     /// Flushes the egress of web, `minutes` after the start. Returns whether there is something to
     /// write.
     fn flush(&mut self, minutes: u64) -> bool {
+        let (has_changes, until) = self.start_flush(minutes);
+        self.pending.finish_flush(until);
+        has_changes
+    }
+
+    /// The same without finishing the flush. Also returns its time.
+    fn start_flush(&mut self, minutes: u64) -> (bool, Option<Timestamp>) {
         let result = self.learner.result();
         let until = result.window.map(|(_, last)| last);
         let flush = Flush::Periodic(self.start + Duration::from_mins(minutes));
         let mut proposals = result.proposals.into_iter();
         let proposal = proposals.find(|proposal| &*proposal.subject.name == "web").unwrap();
         let limits = Limits::default();
-        let has_changes = self.pending.add_proposal(web_egress(), proposal, (limits, until), flush);
-        self.pending.finish_flush(until);
-        has_changes
+        (self.pending.add_proposal(web_egress(), proposal, (limits, until), flush), until)
     }
 
     /// The draft, and how many connections it adds.
@@ -96,6 +101,23 @@ fn a_failed_write_is_drafted_again_and_holds_back_the_written_time() {
     fixture.flush(0);
     assert_eq!((fixture.pending.written_until(), fixture.write()), (written, Some(2)));
     assert_eq!(fixture.pending.written_until(), Some(Timestamp::from_seconds(1003)));
+}
+
+#[test]
+fn a_failed_write_awaits_the_end_of_a_running_flush() {
+    let mut fixture = Fixture::new();
+    fixture.connect_to("db");
+    fixture.flush(0);
+    assert!(fixture.draft().is_some() && !fixture.pending.awaits_flush(&web_egress()));
+
+    fixture.connect_to("db");
+    let (is_queued, until) = fixture.start_flush(0);
+    assert!(is_queued);
+    assert!(fixture.draft().is_none() && fixture.pending.awaits_flush(&web_egress()));
+
+    fixture.pending.finish_flush(until);
+    assert!(!fixture.pending.awaits_flush(&web_egress()));
+    assert_eq!(fixture.write(), Some(2));
 }
 
 #[test]

@@ -130,7 +130,9 @@ impl Reconciler {
         let policy = cache.policies.get(key);
         let (now, refusal) = (now_in_seconds(), self.refusals().get(key).cloned());
         let refusal = refusal.as_deref();
-        if let Some(proposal) = proposal {
+        // A promotion copies the proposal's status, so what was learned is written first. The label
+        // itself makes that write fail if it is set between the writes of spec and status.
+        if let Some(proposal) = proposal.filter(|_| !cache.pending.awaits_flush(key)) {
             let state = reconcile::ProposalState { proposal, policy, refusal, now: &now };
             let steps = reconcile::reconcile_proposal(&state);
             if !steps.is_empty() {

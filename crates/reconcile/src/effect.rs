@@ -2,7 +2,7 @@
 //! when a policy protects nevertheless. Protect mode is set with kubectl too, without the preflight of
 //! the command line.
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use netenf_api::{
     ConditionReason, ConditionType, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal,
     WorkloadNetworkPolicyStatus,
@@ -37,7 +37,7 @@ pub(super) fn of_protecting(
     } else if !missed_pods.is_empty() {
         let message = format!("{}; correct the selectors in the spec", missed_pods.join(", "));
         (ConditionStatus::True, ConditionReason::MissedPods, message)
-    } else if let Some(since) = &status.learned_since {
+    } else if let Some(since) = observed_since(status) {
         let gaps = if status.gaps.is_empty() { "" } else { GAPS };
         let message = format!("it would deny nothing that was observed since {}{gaps}", since.0);
         (ConditionStatus::False, ConditionReason::NothingDenied, message)
@@ -46,6 +46,14 @@ pub(super) fn of_protecting(
         (ConditionStatus::Unknown, ConditionReason::NothingObserved, message)
     };
     ConditionUpdate { type_: ConditionType::WouldDeny, status, reason, message }
+}
+
+/// Since when connections of the workload are observed. A policy that got no status from a proposal
+/// only knows that from its violations.
+fn observed_since(status: &WorkloadNetworkPolicyStatus) -> Option<&Time> {
+    let acknowledged = status.acknowledged_violations.iter();
+    let first_violation = acknowledged.map(|entry| &entry.violation.first_seen).min();
+    status.learned_since.as_ref().or(first_violation)
 }
 
 /// The condition of a policy in monitor mode whose extended rules cannot be enforced.

@@ -24,7 +24,17 @@ fn uncovered(is_accepted: bool) -> Value {
     ]})
 }
 
+fn only_acknowledged() -> Value {
+    let violation = json!({
+        "id": "v1", "action": "monitor", "direction": "Egress", "reason": "NoRule", "count": 1,
+        "source": {}, "dest": {}, "protocol": "TCP", "firstSeen": SINCE, "lastSeen": SINCE
+    });
+    let entry = json!({"acknowledgedAt": SINCE, "reason": "unwanted", "violation": violation});
+    json!({"acknowledgedViolations": [entry]})
+}
+
 #[rstest]
+#[case::without_a_proposal(only_acknowledged(), &[], "False NothingDenied")]
 #[case::nothing(json!({"learnedSince": SINCE}), &[], "False NothingDenied")]
 #[case::violations(json!({"learnedSince": SINCE, "activeViolationCount": 1}), &["a"], "True ActiveViolations")]
 #[case::acknowledged(json!({"learnedSince": SINCE, "violationCount": 7}), &[], "False NothingDenied")]
