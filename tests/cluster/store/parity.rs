@@ -54,6 +54,8 @@ fn verbs_print_the_same_for_both_stores() {
     for words in READING.into_iter().chain(steps).map(|it| it.replace("EXTERNAL", external)) {
         let [expected, found] = [&folder, "--timeout 0s"].map(|store| {
             let (code, text) = run(&words, store);
+            // Hints repeat the flag that selects the folder.
+            let text = text.replace(&format!(" {folder}"), "");
             // In a cluster the window starts with each object, and the addresses of a name share a line.
             let lines =
                 text.lines().filter(|line| !line.contains(" window ") && !line.contains(".com("));
