@@ -26,6 +26,22 @@ impl LearningWindow {
         Self { first: times.clone().min().map(Time), last: times.max().map(Time) }
     }
 
+    /// The time in which the agent observed for these objects, as the preflight counts it. Their
+    /// evidence alone lags, because counts wait for their write.
+    pub(crate) fn observed<'a>(
+        objects: impl Iterator<Item = &'a Resource> + Clone,
+        last_flow: Option<jiff::Timestamp>,
+    ) -> Self {
+        let Self { first, last } = Self::of(objects.clone());
+        let starts = objects.filter_map(|object| object.learned_period().0).cloned();
+        let last_flow =
+            last_flow.and_then(|time| jiff::Timestamp::from_second(time.as_second()).ok());
+        Self {
+            first: first.map(|first| starts.fold(first, Time::min)),
+            last: last.map(|last| last_flow.into_iter().map(Time).fold(last, Time::max)),
+        }
+    }
+
     /// The window of the objects of `namespace`, or of all.
     pub(crate) fn line(&self, namespace: Option<&str>) -> String {
         let (Some(Time(first)), Some(Time(last))) = (&self.first, &self.last) else {
@@ -39,3 +55,6 @@ impl LearningWindow {
         format!("window      {length} ({first} to {last})")
     }
 }
+
+#[cfg(test)]
+mod tests;

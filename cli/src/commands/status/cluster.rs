@@ -97,6 +97,10 @@ impl Status<'_> {
             .filter(|object| self.namespace.is_none_or(|name| object.key().namespace == name))
     }
 
+    fn window(&self) -> LearningWindow {
+        LearningWindow::observed(self.objects(), self.cluster.last_flow())
+    }
+
     /// The distinct gaps of the objects, newest first.
     fn gaps(&self) -> Vec<&Gap> {
         let gaps = self.objects().flat_map(Resource::gaps);
@@ -130,7 +134,7 @@ impl Status<'_> {
         value["context"] = json!(self.cluster.context());
         value["user"] = json!(self.cluster.user());
         value["rights"] = self.rights.iter().copied().collect();
-        value["window"] = json!(LearningWindow::of(self.objects()));
+        value["window"] = json!(self.window());
         value["gaps"] = json!(self.gaps());
         value["problems"] = json!(self.problems());
         value
@@ -154,10 +158,7 @@ impl Status<'_> {
         lines.extend(self.agent.lines());
         if let Some(session) = &self.session {
             let gaps = self.gaps();
-            lines.extend([
-                objects(session),
-                LearningWindow::of(self.objects()).line(self.namespace),
-            ]);
+            lines.extend([objects(session), self.window().line(self.namespace)]);
             lines.push(format!("gaps        {}", gaps.len()));
             lines.extend(gaps.into_iter().take(SHOWN).map(gap_text));
         }
