@@ -237,6 +237,20 @@ fn a_selector_without_the_ignored_label_gets_no_other_pods() {
     );
 }
 
+#[rstest]
+#[case::one_of("In, values: [odd]")]
+#[case::exists("Exists")]
+fn an_expression_that_requires_an_ignored_label_fails(#[case] operator: &str) {
+    let environment = learn("cilium");
+    let policy = "{apiVersion: networkenforcer.kubewarden.io/v1alpha1, kind: WorkloadNetworkPolicy, \
+        metadata: {name: own, namespace: edge}, spec: {backend: kubernetes, mode: monitor, kubernetes: \
+        {podSelector: {matchLabels: {app: own}}, policyTypes: [Ingress], ingress: [{from: [{podSelector: \
+        {matchExpressions: [{key: kubernetes.io/name, operator: OPERATOR}]}}]}]}}}";
+    environment.write("policies/own.yaml", policy.replace("OPERATOR", operator));
+    let expected = ["exit 1", "ignores the label kubernetes.io/name"];
+    assert_output(&environment, &format!("{PROTECT} own -n edge"), &expected);
+}
+
 /// The text of a file of the recording.
 pub(crate) fn unpack(environment: &Environment, name: &str) -> String {
     std::io::read_to_string(flate2::read::GzDecoder::new(

@@ -9,7 +9,8 @@ use std::sync::{Arc, OnceLock};
 
 use netenf_learn::ClusterLookup as _;
 use netenf_policy::{
-    Condition, Endpoint, Labels, NameGlob, Policy, Port, PortMatch, PortRange, Property, Selector,
+    Condition, Endpoint, Labels, NameGlob, Operator, Policy, Port, PortMatch, PortRange, Property,
+    Selector,
 };
 use serde_json::Value;
 
@@ -87,9 +88,13 @@ impl Index {
         )
     }
 
-    /// The first label of the selector that the network plugin does not see.
+    /// The first label that the selector requires and the network plugin does not see.
     pub fn ignored_label<'s>(&self, selector: &'s Selector) -> Option<&'s str> {
-        selector.labels.iter().map(|(key, _)| key).find(|key| self.translation().ignores_label(key))
+        let required = selector.requirements.iter();
+        let required =
+            required.filter(|one| matches!(one.operator, Operator::In(_) | Operator::Exists));
+        let keys = selector.labels.iter().map(|(key, _)| key);
+        keys.chain(required.map(|one| &*one.key)).find(|key| self.translation().ignores_label(key))
     }
 
     /// One of Kubernetes' policies, or of ours, as the network plugin evaluates it; `None` if the
