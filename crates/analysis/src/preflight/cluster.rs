@@ -14,7 +14,7 @@ use netenf_proposals::backend::Body;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::text::NextStep;
 
-use super::selectors::{find_missed_pods, target};
+use super::selectors::{missed_pods, target};
 use super::workload::{KnownWorkload, Workloads};
 use super::{Check, CheckName, CheckResult, network_policy};
 use crate::hop::Proxy;
@@ -55,7 +55,7 @@ impl<'a> ClusterChecks<'a> {
                 self.linkerd(policy),
             ]
         });
-        let selectors = self.selectors(object);
+        let selectors = self.selectors(object, policy.as_ref());
         [selectors]
             .into_iter()
             .chain(of_policy)
@@ -65,8 +65,8 @@ impl<'a> ClusterChecks<'a> {
     }
 
     /// Selectors that miss pods which the policy is about, or that select pods of other workloads.
-    fn selectors(&self, object: &Resource) -> Option<Check> {
-        let mut details = find_missed_pods(self.index, object);
+    fn selectors(&self, object: &Resource, policy: Option<&Policy>) -> Option<Check> {
+        let mut details = missed_pods(self.index, object, policy);
         let missed = details.len();
         let others = self.also_selected(object);
         details.extend(others.iter().map(|name| format!("the policy also applies to {name}")));

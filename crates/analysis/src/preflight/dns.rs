@@ -16,9 +16,10 @@ use crate::reachability::Reachability;
 
 /// Without DNS, an egress policy breaks every client that uses names.
 pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
-    let egress = input.object.direction() == Some(Direction::Egress);
-    let policy = network_policy(input.object)
-        .filter(|policy| egress && !is_only_for_hosts(input, policy))?;
+    if input.object.direction() != Some(Direction::Egress) {
+        return None;
+    }
+    let policy = network_policy(input.object).filter(|policy| !is_only_for_hosts(input, policy))?;
     if is_allowed_alone(input, &policy) || is_allowed_by_others(input, &policy) {
         return Some(item(CheckName::Dns, CheckResult::Pass, "DNS is allowed".to_owned()));
     }
@@ -97,9 +98,12 @@ fn is_allowed_alone(input: &PreflightInput<'_>, policy: &Policy) -> bool {
 /// The cluster's policies add up with this one.
 fn is_allowed_by_others(input: &PreflightInput<'_>, policy: &Policy) -> bool {
     let (index, clients) = (input.index, selected_pods(input.index, policy));
-    let mut policies = index.policies_with([&Arc::new(policy.clone())]);
+    if clients.is_empty() {
+        return false;
+    }
+    let mut policies = index.policies_beside(&Arc::new(policy.clone()));
     policies.retain(|policy| clients.iter().any(|client| policy.selects(client)));
-    !clients.is_empty() && is_allowed(input, policy, &policies, clients)
+    is_allowed(input, policy, &policies, clients)
 }
 
 fn is_allowed(

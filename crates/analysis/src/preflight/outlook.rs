@@ -144,7 +144,7 @@ impl<'a> Outlook<'a> {
             self.closed_dns.get(&policy.object).cloned(),
             self.recorded.unseen(policy),
             self.recorded.unattributed(policy),
-            stale::check(self.index, object),
+            stale::check(self.index, object, policy),
             self.others.check(policy),
         ];
         denials.chain(others).flatten().collect()

@@ -22,12 +22,21 @@ const MAX_NAMED: usize = 3;
 /// index does not know are left out, and so are pods on the host's network, which no selector
 /// matches.
 pub fn find_missed_pods(index: &Index, object: &Resource) -> Vec<String> {
+    missed_pods(index, object, network_policy(object).as_ref())
+}
+
+/// The same, with the model of an object whose rules the network plugin enforces.
+pub(super) fn missed_pods(
+    index: &Index,
+    object: &Resource,
+    policy: Option<&Policy>,
+) -> Vec<String> {
     let mut missed: Vec<String> = own_pods(index, object).into_iter().collect();
-    if let (Some(policy), Some(direction)) = (network_policy(object), object.direction()) {
+    if let (Some(policy), Some(direction)) = (policy, object.direction()) {
         let rules = object.evidence().iter().filter(|rule| !rule.refused);
-        let peers = rules.filter_map(|rule| peer_pods(index, &policy, direction, rule));
+        let peers = rules.filter_map(|rule| peer_pods(index, policy, direction, rule));
         missed.extend(peers.collect::<BTreeSet<_>>());
-        missed.extend(ignored_labels(index, &policy));
+        missed.extend(ignored_labels(index, policy));
     }
     missed
 }
@@ -72,6 +81,7 @@ fn peer_pods(
     let (peer, port) = (&rule.peer, rule.port?);
     let (kind, name) = (peer.kind.as_deref()?, peer.name.as_deref()?);
     let workload = Workload::new(peer.namespace.as_deref()?, kind, name);
+    let pods = Some(pods_of(index, &workload)).filter(|pods| !pods.is_empty())?;
     let learned = translation::selector(rule.selector.as_ref()?).0;
     let protocol = port_protocol(rule.protocol)?;
     let (side, word) = match direction {
@@ -81,7 +91,6 @@ fn peer_pods(
     let allows = |pod: PodEndpoint| {
         policy.allows(side, &Endpoint::Pod(pod), Transport::Port(protocol, port))
     };
-    let pods = pods_of(index, &workload);
     let is_missed = |pod: &&PodEndpoint| {
         !learned.matches(&pod.labels)
             && allows(PodEndpoint { labels: learned.labels.clone(), ..(*pod).clone() })

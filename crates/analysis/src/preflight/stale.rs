@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use netenf_learn::{Workload, label};
 use netenf_objects::{Index, translation};
-use netenf_policy::{Direction, Labels, Peer, PodEndpoint, PodSet, Policy, Selector, Transport};
+use netenf_policy::{
+    Direction, Labels, Layer, Peer, PodEndpoint, PodSet, Policy, Selector, Transport,
+};
 use netenf_proposals::lifecycle::{MatchedEvidence, Resource, rules_with_evidence};
 
 use super::cluster::warning;
@@ -39,12 +41,15 @@ pub fn find_stale_rules(index: &Index, object: &Resource) -> Vec<String> {
     found
 }
 
-/// Warns about selectors that match no pod.
-pub(super) fn check(index: &Index, object: &Resource) -> Option<Check> {
+/// Warns about selectors that match no pod. `policy` is the model of `object`.
+pub(super) fn check(index: &Index, object: &Resource, policy: &Policy) -> Option<Check> {
+    if policy.tier.layer != Layer::Network {
+        return None;
+    }
+    let details = without_pods(index, object, policy);
     // Selectors that miss the pods of a known workload fail a check of their own.
-    let policy = network_policy(object).filter(|_| find_missed_pods(index, object).is_empty())?;
-    let details = without_pods(index, object, &policy);
-    let check = warning(CheckName::Stale, "selectors that match no running pod", details)?;
+    let check = warning(CheckName::Stale, "selectors that match no running pod", details)
+        .filter(|_| find_missed_pods(index, object).is_empty())?;
     let hint = "select the new pods by labels that stay, remove what is gone, or accept with --accept stale";
     Some(Check { hint: Some(hint.to_owned()), ..check })
 }
