@@ -1,13 +1,20 @@
 //! Changes that the agent cannot receive, since etcd was compacted.
 
+use std::time::Duration;
+
 use netenf_testkit::control_plane::Options;
 use netenf_testkit::control_plane::proxy::Proxy;
+use netenf_testkit::deadline::wait_for;
 
 use super::{Action, promoted};
 use crate::agent::{Agent, account};
 use crate::kubectl::Kubectl;
 use crate::new_plane;
 use crate::objects::{policy, proposal};
+
+/// After a slow restart of the API server, the watches of the agent and of the garbage collector
+/// pause for up to a minute before each retry.
+const RECOVERY_TIMEOUT: Duration = Duration::from_mins(3);
 
 /// How often the agent listed the policies.
 fn lists(agent: &Agent) -> Option<u64> {
@@ -46,11 +53,13 @@ fn handles_changes_that_no_watch_reported() {
     let shop = Kubectl::new(plane.admin(), "shop");
     let natives = "networkpolicy.networking.k8s.io/deployment-drifted-egress\n\
                    networkpolicy.networking.k8s.io/deployment-labelled-egress\n";
-    shop.wait("the agent has handled all changes", |it| {
-        it.run("get networkpolicies -o name") == natives
-            && it.get(&format!("wnp/{}", name("created"))).is_some()
-            && it.run("get wnpp -o name").is_empty()
-    });
+    let is_handled = || {
+        shop.run("get networkpolicies -o name") == natives
+            && shop.get(&format!("wnp/{}", name("created"))).is_some()
+            && shop.run("get wnpp -o name").is_empty()
+    };
+    let condition = "the agent has handled all changes";
+    wait_for(RECOVERY_TIMEOUT, condition, || Ok(is_handled().then_some(()))).unwrap();
     shop.wait("the agent is ready again", |_| agent.is_ready());
     assert_eq!(lists(&agent), Some(2));
 }

@@ -134,6 +134,7 @@ where
         let mut events = pin!(watcher(api, config));
         let mut backoff = DefaultBackoff::default();
         let mut listed = Some(ObjectNames::default());
+        let mut was_expired = false;
         loop {
             let event = match timeout(QUIET_PERIOD, events.next()).await {
                 Ok(Some(event)) => event,
@@ -154,6 +155,13 @@ where
                     if let Some(reason) = self.handle_error(&error) {
                         return reason;
                     }
+                    // The server answers again, so the new list does not wait as long as the last
+                    // retry of an outage did.
+                    let is_expired = status(&error).is_some_and(|status| status.code == 410);
+                    if is_expired && !was_expired {
+                        backoff = DefaultBackoff::default();
+                    }
+                    was_expired = is_expired;
                     sleep(backoff.next().unwrap_or(QUIET_PERIOD)).await;
                 }
             }
