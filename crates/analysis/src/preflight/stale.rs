@@ -11,7 +11,8 @@ use netenf_policy::{
 use netenf_proposals::lifecycle::{MatchedEvidence, Resource, rules_with_evidence};
 
 use super::cluster::warning;
-use super::{Check, CheckName, expected, find_missed_pods, network_policy};
+use super::selectors::missed_pods;
+use super::{Check, CheckName, expected, network_policy};
 use crate::query::qualified_name;
 
 /// Kinds whose pods are expected to end.
@@ -21,8 +22,9 @@ const SHORT_LIVED: [&str; 4] = ["CronJob", "Job", "Pod", "Pods"];
 /// endpoints of Services and of the API server, and workloads that were replaced. It looks at this
 /// policy alone.
 pub fn find_stale_rules(index: &Index, object: &Resource) -> Vec<String> {
-    let mut found = find_missed_pods(index, object);
-    let Some(policy) = network_policy(object) else { return found };
+    let policy = network_policy(object);
+    let mut found = missed_pods(index, object, policy.as_ref());
+    let Some(policy) = policy else { return found };
     let rules = rules_with_evidence(object);
     let rules = rules.iter().filter(|rule| rule.direction == netenf_api::Direction::Egress);
     let evidence = rules.flat_map(|rule| match &rule.evidence {
@@ -49,7 +51,7 @@ pub(super) fn check(index: &Index, object: &Resource, policy: &Policy) -> Option
     let details = without_pods(index, object, policy);
     // Selectors that miss the pods of a known workload fail a check of their own.
     let check = warning(CheckName::Stale, "selectors that match no running pod", details)
-        .filter(|_| find_missed_pods(index, object).is_empty())?;
+        .filter(|_| missed_pods(index, object, Some(policy)).is_empty())?;
     let hint = "select the new pods by labels that stay, remove what is gone, or accept with --accept stale";
     Some(Check { hint: Some(hint.to_owned()), ..check })
 }
