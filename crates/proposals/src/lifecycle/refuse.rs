@@ -84,11 +84,25 @@ pub(super) fn remove_rule(object: &mut Resource, key: &RuleKey) -> Result<(), Re
     }
     match (object.capabilities().peers, extended::of_evidence(&object.evidence()[position])) {
         (PeerKind::Network, Some(target)) => remove_extended(object, key, &target)?,
-        (PeerKind::Network, None) => remove_port(object, key)?,
+        (PeerKind::Network, None) => match remove_port(object, key) {
+            Err(RefusalReason::UnknownRule { .. }) if shares_refused_rule(object, position) => {}
+            result => result?,
+        },
         (PeerKind::Identity, _) => remove_principal(object, key)?,
     }
     object.evidence_mut()[position].refused = true;
     Ok(())
+}
+
+/// Whether the entry's rule was refused for another peer with the same selector.
+fn shares_refused_rule(object: &Resource, position: usize) -> bool {
+    let entry = &object.evidence()[position];
+    let ports = |entry: &RuleEvidence| (entry.protocol, entry.port, entry.end_port);
+    entry.selector.is_some()
+        && object.evidence().iter().filter(|other| other.refused).any(|other| {
+            (&other.selector, &other.peer.namespace) == (&entry.selector, &entry.peer.namespace)
+                && ports(other) == ports(entry)
+        })
 }
 
 fn remove_port(object: &mut Resource, key: &RuleKey) -> Result<(), RefusalReason> {

@@ -74,3 +74,19 @@ fn fails_for_a_port_inside_a_range() {
     let reason = *refuse(&object, &key(&object, "ftp", 21)).unwrap_err().reason;
     assert_eq!(reason, RefusalReason::WiderRule { rule: "StatefulSet/shop/ftp 21/TCP".to_owned() });
 }
+
+#[test]
+fn two_peers_that_share_a_rule_can_both_be_refused() {
+    let mut object: Resource = policy().into();
+    let position = key(&object, "db", 5432).position(object.evidence()).unwrap();
+    let selector = serde_json::json!({"matchLabels": {"app": "db"}});
+    object.evidence_mut()[position].selector = serde_json::from_value(selector).unwrap();
+    let mut canary = object.evidence()[position].clone();
+    canary.peer.name = Some("db-canary".to_owned());
+    object.evidence_mut().push(canary);
+    for name in ["db", "db-canary"] {
+        object = refuse(&object, &key(&object, name, 5432)).unwrap();
+    }
+    assert!(rules(&object).is_empty());
+    assert!(object.evidence().iter().all(|entry| entry.refused));
+}
