@@ -331,6 +331,7 @@ impl Term {
             (self.counts_collected, self.has_new_counts) = (Instant::now(), false);
         }
         let started = Instant::now();
+        self.learner.resolve_unknown_pods();
         let snapshot = self.learner.snapshot();
         self.learning.metrics.observe_pause(started.elapsed());
         FlushTask {

@@ -33,6 +33,7 @@ mod connection;
 mod deleted_workload;
 mod denial;
 mod endpoint;
+mod late_objects;
 mod observe;
 mod service;
 mod snapshot;

@@ -37,6 +37,10 @@ pub(crate) struct IdentityRecord {
     pub(crate) left_out: crate::label::Keys,
     /// The workload before its latest deletion.
     pub(crate) deleted: Option<Arc<DeletedWorkload>>,
+    /// Some of its pods, if it is only known by their labels.
+    pub(crate) unknown_pods: Vec<Arc<crate::observation::ReportedIdentity>>,
+    /// The workload of those pods, if its objects arrived later.
+    pub(crate) found_workload: Option<u32>,
     /// DNS names.
     pub(crate) names: BTreeSet<Arc<str>>,
     /// Notes for the reviewer.

@@ -15,7 +15,7 @@ enum Deletion {
 }
 
 /// A workload, unless its kind is not watched, and its pod, which has more labels than the selector.
-fn objects(kind: &str, name: &str) -> Vec<Object> {
+pub(super) fn objects(kind: &str, name: &str) -> Vec<Object> {
     let labels = format!("labels: {{app: {name}, version: one}}");
     let version = if kind == "Job" { "batch/v1" } else { "apps/v1" };
     let owner =

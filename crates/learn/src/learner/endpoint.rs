@@ -54,6 +54,8 @@ pub(super) struct IdentityCacheKey {
 /// A cached result of resolving an endpoint.
 pub(super) struct CachedIdentity {
     result: Result<u32, SkipReason>,
+    /// Whether it is a workload whose object is known. Later objects can change any other result.
+    pub(super) has_object: bool,
     /// Keeps the memory of the key in use, so that no other identity gets the same address.
     _reported_identity: Arc<ReportedIdentity>,
 }
@@ -158,7 +160,10 @@ impl<D: ClusterLookup> Learner<D> {
         if self.identity_cache.len() >= MAX_CACHED_IDENTITIES {
             self.identity_cache.clear();
         }
-        let cached = CachedIdentity { result, _reported_identity: endpoint.identity.clone() };
+        let workload = result.ok().and_then(|id| self.identities[id as usize].identity.workload());
+        let has_object = workload.is_some_and(|workload| self.cluster.has_object(workload));
+        let cached =
+            CachedIdentity { result, has_object, _reported_identity: endpoint.identity.clone() };
         self.identity_cache.insert(key, cached);
     }
 
@@ -208,6 +213,12 @@ impl<D: ClusterLookup> Learner<D> {
         if let Some(labels) = labels {
             record.add_labels(labels);
         }
+        if matches!(record.identity, Identity::Pods { .. })
+            && record.unknown_pods.len() < MAX_SET_SIZE
+            && record.unknown_pods.iter().all(|known| known.pod != endpoint.identity.pod)
+        {
+            record.unknown_pods.push(endpoint.identity.clone());
+        }
         record.notes.extend(note);
         record.notes.extend(is_waypoint.then_some(WAYPOINT));
         let entities = endpoint.identity.entities;
@@ -220,7 +231,7 @@ impl<D: ClusterLookup> Learner<D> {
         Ok(id)
     }
 
-    fn identity_id(&mut self, identity: Identity) -> Result<u32, SkipReason> {
+    pub(super) fn identity_id(&mut self, identity: Identity) -> Result<u32, SkipReason> {
         if let Some(&id) = self.identity_ids.get(&identity) {
             return Ok(id);
         }
@@ -305,6 +316,8 @@ impl IdentityRecord {
             labels: None,
             left_out: Keys::new(),
             deleted: None,
+            unknown_pods: Vec::new(),
+            found_workload: None,
             names: BTreeSet::new(),
             notes: BTreeSet::new(),
             nodes: BTreeSet::new(),

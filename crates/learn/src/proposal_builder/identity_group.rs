@@ -131,7 +131,8 @@ fn find_representatives<D: ClusterLookup>(learner: &Learner<D>) -> Vec<u32> {
         _ => None,
     };
     let count = u32::try_from(learner.identities.len()).unwrap_or(u32::MAX);
-    (0..count).map(|id| representative(id).unwrap_or(id)).collect()
+    let found = |id: u32| learner.identities[id as usize].found_workload;
+    (0..count).map(|id| found(id).or_else(|| representative(id)).unwrap_or(id)).collect()
 }
 
 /// The labels that all members of each group have.
