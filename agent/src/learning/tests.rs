@@ -26,6 +26,7 @@ use crate::test_flow::opened_connection;
 
 mod answers;
 mod deleted_workload;
+mod dns_cache;
 mod late_objects;
 
 const SOURCE: &str = "replay:/recording";

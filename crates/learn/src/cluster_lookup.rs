@@ -229,6 +229,8 @@ pub struct DnsTarget {
     pub port: u16,
     /// The addresses of the Service in front of the pods, sorted.
     pub addresses: Vec<IpAddr>,
+    /// The addresses on which a cache on each node answers instead of the pods, sorted.
+    pub caches: Vec<IpAddr>,
 }
 
 /// The endpoints of the API server.

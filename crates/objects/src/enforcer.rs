@@ -272,7 +272,8 @@ pub fn detection_fields(container: &Container) -> (Option<String>, Option<Vec<St
     let is_known = |image: &&String| IMAGES.iter().any(|name| is_image(image, name));
     let is_flag = |one: &&String| FLAGS.iter().any(|flag| value(one, flag).is_some());
     let arguments = container.command.iter().chain(&container.args).flatten();
-    let arguments: Vec<String> = arguments.filter(is_flag).cloned().collect();
+    let cache = crate::dns_cache::local_ip(container).map(|list| format!("-localip={list}"));
+    let arguments: Vec<String> = arguments.filter(is_flag).cloned().chain(cache).collect();
     let image = container.image.as_ref().filter(is_known).cloned();
     (image, (!arguments.is_empty()).then_some(arguments))
 }

@@ -116,6 +116,8 @@ pub struct Index {
     detected_plugins: BTreeMap<(Kind, ObjectKey), DetectedPlugin>,
     /// The number of nodes of each `DaemonSet`.
     node_counts: BTreeMap<ObjectKey, usize>,
+    /// The addresses on which each `DaemonSet` answers DNS queries.
+    dns_caches: BTreeMap<ObjectKey, Vec<IpAddr>>,
     /// Which pods and nodes these plugins match by address; `None` if none enforces policies.
     address_matching: Option<AddressMatching>,
     istio: IstioObjects,

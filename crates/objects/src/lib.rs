@@ -10,6 +10,7 @@
 //! Everything here is pure: no client, no clock, no I/O.
 
 pub mod diagnostic;
+mod dns_cache;
 pub mod enforcer;
 pub mod index;
 pub mod istio;

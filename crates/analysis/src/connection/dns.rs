@@ -80,12 +80,13 @@ pub(crate) fn assumed_pod(
 impl<'a> Dns<'a> {
     /// The servers of `target`, which is the DNS that the objects show.
     pub fn new(index: &'a Index, reach: &'a Reachability, target: Option<DnsTarget>) -> Self {
-        let DnsTarget { namespace, selector, port, addresses } =
+        let DnsTarget { namespace, selector, port, addresses, caches } =
             target.unwrap_or_else(|| DnsTarget {
                 namespace: NAMESPACE.into(),
                 selector: cluster_dns::most_usual_selector(),
                 port: PORT,
                 addresses: index.service_addresses(NAMESPACE, "kube-dns"),
+                caches: Vec::new(),
             });
         let routes = addresses
             .iter()
@@ -106,11 +107,18 @@ impl<'a> Dns<'a> {
         if !is_known {
             servers.push((assumed_pod(index, &namespace, selector.labels.clone(), port), port));
         }
-        let has_cache = index
-            .workload_labels(&NAMESPACE.into())
-            .any(|(workload, _)| workload.name.replace('-', "").contains("localdns"));
-        if has_cache {
-            // The cache answers on its own address and on that of the Service.
+        let has_cache = !caches.is_empty()
+            || index
+                .workload_labels(&NAMESPACE.into())
+                .any(|(workload, _)| workload.name.replace('-', "").contains("localdns"));
+        if !caches.is_empty() {
+            // A cache takes the address of the Service so that pods can go on asking that.
+            let (taken, own): (Vec<_>, Vec<_>) =
+                caches.into_iter().partition(|cache| addresses.contains(cache));
+            let asked = if taken.is_empty() { own } else { taken };
+            servers = asked.into_iter().map(|address| (Endpoint::Address(address), PORT)).collect();
+        } else if has_cache {
+            // Its addresses are unknown. Usually it has its own and that of the Service.
             servers.extend(
                 addresses
                     .into_iter()

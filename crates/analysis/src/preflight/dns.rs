@@ -24,6 +24,10 @@ pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
         return Some(item(CheckName::Dns, CheckResult::Pass, "DNS is allowed".to_owned()));
     }
     let next = match input.dns {
+        Some(servers) if !servers.caches.is_empty() => format!(
+            "allow UDP and TCP port 53 to the nodes' DNS cache at {}",
+            servers.caches.iter().map(ToString::to_string).collect::<Vec<_>>().join(" and ")
+        ),
         Some(servers) => format!(
             "allow UDP and TCP port {} to the DNS pods in the namespace {}",
             servers.port, servers.namespace

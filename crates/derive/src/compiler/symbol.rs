@@ -53,16 +53,19 @@ fn dns(inventory: &Inventory<'_>) -> Vec<Binding> {
     let Some(dns) = inventory.index.dns() else { return Vec::new() };
     let pods = EdgeEnd::Pods(dns.namespace, dns.selector.labels);
     let mut bindings = vec![Binding { peer: pods, port: Some(Port::tcp(dns.port)) }];
-    // The cache listens on the node, also at the address of the DNS Service.
-    if inventory
-        .workloads
-        .keys()
-        .any(|id| (&*id.kind, &*id.name) == ("DaemonSet", "node-local-dns"))
+    let mut caches = dns.caches;
+    // Unless the objects show otherwise, the cache also listens at the address of the DNS Service.
+    if caches.is_empty()
+        && inventory
+            .workloads
+            .keys()
+            .any(|id| (&*id.kind, &*id.name) == ("DaemonSet", "node-local-dns"))
     {
-        let addresses = dns.addresses.into_iter().chain([NODE_LOCAL_DNS.into()]);
-        bindings
-            .extend(addresses.map(|it| Binding { peer: EdgeEnd::Block(it.into()), port: None }));
+        caches = dns.addresses.into_iter().chain([NODE_LOCAL_DNS.into()]).collect();
     }
+    bindings.extend(
+        caches.into_iter().map(|cache| Binding { peer: EdgeEnd::Block(cache.into()), port: None }),
+    );
     bindings
 }
 

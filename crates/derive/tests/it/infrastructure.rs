@@ -37,6 +37,11 @@ fn binding(subject: &str) -> String {
     &(dns("kube-system", "coredns", 53) + &workload("DaemonSet", "kube-system/node-local-dns", "", "hostNetwork: true")),
     "kube-system/coredns 53 53u, 10.96.0.10/32 53 53u, 169.254.20.10/32 53 53u"
 )]
+#[case::kubespray(
+    "",
+    &(dns("kube-system", "coredns", 53) + &workload("DaemonSet", "kube-system/nodelocaldns", "args: [-localip, 169.254.25.10]", "hostNetwork: true")),
+    "kube-system/coredns 53 53u, 169.254.25.10/32 53 53u"
+)]
 #[case::own_servers("dnsPolicy: None, dnsConfig: {nameservers: [192.0.2.53]}", &dns("kube-system", "coredns", 53), "192.0.2.53/32 53 53u")]
 #[case::servers_of_the_node("dnsPolicy: Default", &dns("kube-system", "coredns", 53), "!Ambiguous, !Ambiguous")]
 #[case::host_network("hostNetwork: true", "", "no policy")]

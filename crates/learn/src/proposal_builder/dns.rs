@@ -42,7 +42,8 @@ impl ClusterDns {
         }
         let in_objects = learner.cluster.dns();
         let service = in_objects.as_ref().map(|target| &*target.addresses);
-        let node_addresses = find_node_addresses(learner, &queried, service);
+        let mut node_addresses = find_node_addresses(learner, &queried, service);
+        node_addresses.extend(in_objects.iter().flat_map(|target| &target.caches));
         // The cache asks the pods with the usual label, and so do clients while it restarts.
         let is_behind_cache =
             !node_addresses.is_empty() && !learner.cluster.has_objects_in(NAMESPACE);
@@ -51,6 +52,7 @@ impl ClusterDns {
             selector: cluster_dns::most_usual_selector(),
             port: PORT,
             addresses: Vec::new(),
+            caches: Vec::new(),
         };
         let pods = in_objects
             .or_else(|| find_in_flows(learner, groups, &queried))
@@ -134,7 +136,8 @@ fn find_in_flows<D: ClusterLookup>(
         };
         let port = ports.and_then(dns_port).unwrap_or(PORT);
         let namespace = namespace.clone();
-        let target = DnsTarget { namespace, selector, port, addresses: Vec::new() };
+        let target =
+            DnsTarget { namespace, selector, port, addresses: Vec::new(), caches: Vec::new() };
         Some(((!is_usual, rank, port != PORT, port), target))
     });
     let order = |(order, target): &(_, DnsTarget)| {

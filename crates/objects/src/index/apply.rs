@@ -52,6 +52,7 @@ impl Index {
         if let Object::DaemonSet(set) = &object {
             self.node_counts
                 .insert(key.clone(), crate::enforcer::node_count(set).unwrap_or(usize::MAX));
+            self.dns_caches.insert(key.clone(), crate::dns_cache::addresses(set));
         }
         match object {
             Object::Pod(pod) => self.apply_pod(pod),
@@ -161,6 +162,7 @@ impl Index {
         }
         if *kind == Kind::DaemonSet {
             self.node_counts.remove(key);
+            self.dns_caches.remove(key);
         }
         self.check_translation(kind, key);
     }

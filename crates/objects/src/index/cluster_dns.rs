@@ -1,6 +1,7 @@
 //! Finds the cluster's DNS among the objects. Distributions and Helm charts use different names,
 //! namespaces and labels.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use netenf_learn::cluster_dns::{self, NAMESPACE, PORT};
@@ -102,6 +103,7 @@ impl Index {
             selector,
             port: port.unwrap_or(PORT),
             addresses: service.addresses.iter().copied().collect(),
+            caches: self.dns_cache_addresses(),
         })
     }
 
@@ -137,7 +139,18 @@ impl Index {
             selector,
             port: declared_dns_port(entry).unwrap_or(PORT),
             addresses: Vec::new(),
+            caches: self.dns_cache_addresses(),
         })
+    }
+
+    /// Cilium translates the DNS Service before a cache on the node sees the query, and matches no
+    /// address of a node by a block. There, flows show what pods ask.
+    fn dns_cache_addresses(&self) -> Vec<IpAddr> {
+        if self.is_for_cilium() {
+            return Vec::new();
+        }
+        let addresses: BTreeSet<_> = self.dns_caches.values().flatten().copied().collect();
+        addresses.into_iter().collect()
     }
 }
 

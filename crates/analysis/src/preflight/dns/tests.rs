@@ -41,9 +41,43 @@ fn to(namespace: &str, labels: &str, port: &str) -> String {
 #[case::a_server_elsewhere(to("shop", "k8s-app: kube-dns", "5353"), false)]
 #[case::the_address_of_the_service("{to: [{ipBlock: {cidr: 10.96.0.10/32}}], ports: [{port: 53, protocol: UDP}]}".to_owned(), false)]
 fn a_rule_must_reach_the_clusters_dns(#[case] rule: String, #[case] is_allowed: bool) {
-    let (objects, diagnostics) = parse_objects("test", DNS);
+    let found = check_rule(DNS, &rule);
+    assert_eq!(found.result == CheckResult::Pass, is_allowed, "{found:?}");
+    let hint = "allow UDP and TCP port 5353 to the DNS pods in the namespace kube-system, or accept with --accept dns";
+    assert_eq!(found.hint.as_deref(), (!is_allowed).then_some(hint));
+}
+
+#[rstest]
+#[case::only_the_pods("169.254.20.10,10.96.0.10", None, false)]
+#[case::the_service("169.254.20.10,10.96.0.10", Some("10.96.0.10"), true)]
+#[case::the_unused_address("169.254.20.10,10.96.0.10", Some("169.254.20.10"), false)]
+#[case::kubespray("169.254.25.10", Some("169.254.25.10"), true)]
+#[case::the_usual_address("169.254.25.10", Some("169.254.20.10"), false)]
+fn a_rule_must_reach_the_cache_on_the_nodes(
+    #[case] listed: &str,
+    #[case] allowed: Option<&str>,
+    #[case] passes: bool,
+) {
+    let pod = json!({"hostNetwork": true, "containers": [{"name": "cache", "args": ["-localip", listed]}]});
+    let labels = json!({"app": "cache"});
+    let set = json!({
+        "kind": "DaemonSet", "metadata": {"name": "cache", "namespace": "kube-system"},
+        "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}},
+    });
+    let rule = match allowed {
+        Some(address) => format!("{{to: [{{ipBlock: {{cidr: {address}/32}}}}]}}"),
+        None => to("kube-system", "k8s-app: kube-dns", "5353"),
+    };
+    let found = check_rule(&format!("{DNS}---\n{set}"), &rule);
+    assert_eq!(found.result == CheckResult::Pass, passes, "{found:?}");
+    let hint = found.hint.unwrap_or_default();
+    assert_eq!(listed.split(',').all(|address| hint.contains(address)), !passes);
+}
+
+fn check_rule(objects: &str, rule: &str) -> Check {
+    let (objects, diagnostics) = parse_objects("test", objects);
     assert_eq!(diagnostics, []);
-    let rule: serde_json::Value = serde_saphyr::from_str(&rule).unwrap();
+    let rule: serde_json::Value = serde_saphyr::from_str(rule).unwrap();
     // The evidence is from a time when the servers used port 53.
     let object: WorkloadNetworkPolicyProposal = serde_json::from_value(json!({
         "metadata": {"name": "deployment-web-egress", "namespace": "shop"},
@@ -54,7 +88,7 @@ fn a_rule_must_reach_the_clusters_dns(#[case] rule: String, #[case] is_allowed: 
     }))
     .unwrap();
     let index = Index::of(objects);
-    let found = check(&PreflightInput {
+    check(&PreflightInput {
         object: &object.into(),
         recorded: &RecordedTime::default(),
         denied: None,
@@ -67,8 +101,5 @@ fn a_rule_must_reach_the_clusters_dns(#[case] rule: String, #[case] is_allowed: 
         enforcer: Enforcer::Unknown,
         reach: None,
     })
-    .unwrap();
-    assert_eq!(found.result == CheckResult::Pass, is_allowed, "{found:?}");
-    let hint = "allow UDP and TCP port 5353 to the DNS pods in the namespace kube-system, or accept with --accept dns";
-    assert_eq!(found.hint.as_deref(), (!is_allowed).then_some(hint));
+    .unwrap()
 }

@@ -84,6 +84,7 @@ fn finds_dns_behind_a_service_without_a_selector() {
         selector: Selector::of_labels(labels("app=names")),
         port: 5300,
         addresses: vec!["10.96.0.10".parse().unwrap()],
+        caches: Vec::new(),
     };
     assert_eq!(index.dns(), Some(expected));
 }
