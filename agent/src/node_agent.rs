@@ -10,7 +10,7 @@ use axum::routing::get;
 use netenf_flows::live::State;
 use netenf_flows::node;
 use netenf_node::enforcer::Denials;
-use netenf_node::{Observer, Outbox, Problem, SocketLister};
+use netenf_node::{Names, Observer, Outbox, Problem, SocketLister};
 use tokio::sync::watch;
 use tokio::task::{block_in_place, spawn_blocking};
 use tokio::time::timeout;
@@ -21,6 +21,7 @@ use crate::signal::stop_signal;
 use recording::record;
 
 mod enforcing;
+mod names_file;
 mod recording;
 
 /// Time for the last reports after SIGTERM or SIGINT. The controller acknowledges them after its
@@ -36,13 +37,15 @@ pub(crate) async fn run(arguments: &NodeArguments) -> anyhow::Result<()> {
     let (destination, outbox) =
         (arguments.destination()?, Outbox::new(&arguments.node_name()?, arguments.max_edges.get()));
     let (mut observer, mut denials) = (None::<Observing>, Denials::default());
+    let names = Names::new(&arguments.cluster_domain);
     let mut problem = watch::channel(None).1;
     if arguments.sockets {
         let (config, outbox) = (arguments.observer_config()?, outbox.clone());
         observer = Some(Box::new(move |stop| SocketLister::run(&config, &outbox, stop)));
     } else if let Some(destination) = &destination {
         denials = Denials::new(arguments.max_edges.get());
-        let started = start_observer(arguments, destination, &outbox, denials.clone())?;
+        let started =
+            start_observer(arguments, destination, &outbox, denials.clone(), names.clone())?;
         problem = started.problem();
         observer = Some(Box::new(|stop| started.run(stop)));
     }
@@ -74,7 +77,8 @@ pub(crate) async fn run(arguments: &NodeArguments) -> anyhow::Result<()> {
         if !enforces {
             return Ok(());
         }
-        enforcing::run(arguments, denials, outbox.clone(), &enforcer_fault, stop_enforcing).await
+        enforcing::run(arguments, denials, names, outbox.clone(), &enforcer_fault, stop_enforcing)
+            .await
     };
     tokio::try_join!(observing, enforcing).map(drop)
 }
@@ -84,9 +88,10 @@ fn start_observer(
     destination: &Destination,
     outbox: &Outbox,
     denials: Denials,
+    names: Names,
 ) -> anyhow::Result<Observer> {
     let config = arguments.observer_config()?;
-    let observer = block_in_place(|| Observer::start(config, outbox.clone(), denials))
+    let observer = block_in_place(|| Observer::start(config, outbox.clone(), denials, names))
         .context("cannot read DNS answers for --dns-names or --dns-servers")?;
     // A pod keeps trying, and the controller shows its problem. A person should see it at once. The
     // rules of the enforcer turn on connection tracking, if nothing else has.

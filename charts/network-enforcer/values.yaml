@@ -135,6 +135,8 @@ nodeAgent:
   failOpen: true
   # With enforce: the address on each node that serves metrics over HTTP; "0" turns them off.
   metricsAddress: 127.0.0.1:9447
+  # With enforce: the folder of each node in which domain names outlast a restart of the agent; "" turns that off.
+  stateDirectory: /run/network-enforcer
   # Accept the reports of a node agent only for the node of its token. Turn it off for an image that sends none.
   requireToken: true
   # Name outside peers by the DNS answers that pods get. This adds the capability NET_RAW.

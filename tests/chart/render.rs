@@ -144,6 +144,8 @@ fn installs_the_collector_that_the_tests_run() {
 #[case("nodeAgent.dnsNames=true", "/spec/containers/0/securityContext/readOnlyRootFilesystem", json!(true))]
 #[case("nodeAgent.enforce=true", "/spec/priorityClassName", json!("system-node-critical"))]
 #[case("nodeAgent.enforce=true nodeAgent.failOpen=false", "/spec/containers/0/args/4", json!("--fail-open=false"))]
+#[case("nodeAgent.enforce=true @tls.mode=insecure", "/spec/volumes/0/hostPath/path", json!("/run/network-enforcer"))]
+#[case("nodeAgent.enforce=true nodeAgent.stateDirectory=", "/spec/volumes/0/name", json!("tls"))]
 #[case("controller.imagePullSecrets[0].name=a", "/spec/imagePullSecrets/0/name", json!("a"))]
 #[case("@tls.mode=issuer", "/spec/volumes/0/csi/driver", json!("csi.cert-manager.io"))]
 #[case("@tls.mode=insecure", "/spec/containers/0/args/2", json!("--provider-tls-mode=insecure"))]
@@ -240,4 +242,14 @@ fn the_rules_for_labels_reach_the_agent() {
             "{option}"
         );
     }
+}
+
+#[rstest]
+#[case("1.33.5-gke.1080000", true)]
+#[case("1.33.5", false)]
+fn only_gke_gets_a_quota_for_the_enforcer(#[case] version: &str, #[case] has_quota: bool) {
+    let arguments = ["template", "network-enforcer", CHART, "--kube-version", version];
+    let values = "crds.enabled=false controller.provider.name=node nodeAgent.enforce=true";
+    let objects = documents(&run(&mut helm::command(&arguments, values)).unwrap());
+    assert_eq!(find(&objects, "ResourceQuota", "node-agent").is_some(), has_quota);
 }

@@ -2,6 +2,7 @@
 //! names and defaults.
 
 use std::net::IpAddr;
+use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -41,6 +42,10 @@ pub(crate) struct EnforcerArguments {
     /// Longest time that a packet waits for the address of a starting pod
     #[arg(long, env = "NETENF_NEW_POD_TIMEOUT", default_value = "30s", value_parser = duration::parse)]
     new_pod_timeout: Duration,
+
+    /// File in which the domain names that pods have looked up outlast a restart of the agent
+    #[arg(long, value_name = "FILE", env = "NETENF_NAMES_FILE")]
+    pub(crate) names_file: Option<PathBuf>,
 
     /// Start although the cluster has another enforcer of NetworkPolicies
     #[arg(long, env = "NETENF_ALLOW_OTHER_ENFORCER")]

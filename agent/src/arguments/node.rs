@@ -67,7 +67,7 @@ pub(crate) struct NodeArguments {
 
     /// DNS domain of the cluster
     #[arg(long, env = "NETENF_CLUSTER_DOMAIN", default_value = "cluster.local")]
-    cluster_domain: String,
+    pub(crate) cluster_domain: String,
 
     /// How often connections that stay open are reported again; 1m with --sockets
     #[arg(default_value_if("sockets", "true", "1m"))]
@@ -158,7 +158,6 @@ impl NodeArguments {
             max_edges: self.max_edges.get(),
             resolvers,
             open_interval: self.open_connections_interval,
-            cluster_domain: self.cluster_domain.clone(),
         })
     }
 }

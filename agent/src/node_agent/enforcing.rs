@@ -11,8 +11,8 @@ use k8s_openapi::api::apps::v1::DaemonSet;
 use kube::{Api, Client};
 use netenf_cluster::Kind;
 use netenf_cluster::watch::{self as watches, Change, States, Watches};
-use netenf_node::Outbox;
 use netenf_node::enforcer::{self, Denials, Enforcer, Urgency, remove_rules};
+use netenf_node::{Names, Outbox};
 use netenf_objects::enforcer::{resource_version, runs_enforcing_agent};
 use netenf_objects::index::ModelChange;
 use netenf_objects::{EngineFeed, Object, Plugin};
@@ -21,6 +21,7 @@ use tokio::sync::watch;
 use tokio::task::block_in_place;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep_until, timeout};
 
+use super::names_file::NamesFile;
 use crate::arguments::{DaemonSetName, NodeArguments};
 use crate::metrics::PREFIX;
 use crate::metrics_server::{Security, serve_metrics};
@@ -55,6 +56,7 @@ struct Enforcing {
 pub(super) async fn run(
     arguments: &NodeArguments,
     denials: Denials,
+    names: Names,
     outbox: Outbox,
     fault: &watch::Sender<Option<String>>,
     signal: impl Future<Output = ()>,
@@ -64,7 +66,9 @@ pub(super) async fn run(
     let config = flags.config(&node, arguments.resolvers())?;
     let mut registry = Registry::with_prefix(PREFIX);
     let metrics = enforcer::Metrics::new(&mut registry);
-    let enforcer = match Enforcer::new(config, denials, metrics) {
+    let mut names_file = NamesFile::new(flags.names_file.clone(), names.clone());
+    metrics.count_damaged_names(names_file.restore());
+    let enforcer = match Enforcer::new(config, denials, names, metrics) {
         Ok(enforcer) => enforcer,
         // A restart would not help, and would hide the cause from `/readyz`.
         Err(error) => {
@@ -92,8 +96,10 @@ pub(super) async fn run(
     };
     tokio::select! {
         Err(error) = enforcing.follow(Watches::start(&client, metrics), fault) => return Err(error),
+        never = names_file.save_periodically() => match never {},
         () = signal => {}
     }
+    names_file.save();
     if let Some(name) = &flags.daemon_set
         && is_uninstalled(client, name).await
     {
@@ -112,7 +118,7 @@ impl Enforcing {
     ) -> anyhow::Result<()> {
         let mut maintenance = interval(MAINTENANCE_INTERVAL);
         maintenance.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let (mut changes, mut obstacle) = (Vec::with_capacity(BATCH), None);
+        let (mut changes, mut obstacle) = (Vec::with_capacity(BATCH), Enforcer::find_obstacle());
         let (mut has_changes, mut next_update) = (false, Instant::now());
         loop {
             tokio::select! {

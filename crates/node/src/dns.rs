@@ -5,6 +5,7 @@
 use std::io::{self, IoSliceMut, Read as _};
 use std::net::IpAddr;
 use std::os::fd::AsRawFd as _;
+use std::time::SystemTime;
 
 use nix::errno::Errno;
 use nix::sys::socket::{
@@ -20,7 +21,7 @@ mod message;
 mod names;
 
 pub(crate) use message::{Messages, PORT, address_of, answered_name};
-pub(crate) use names::Names;
+pub use names::Names;
 
 /// The packet type of packets that the node sends or forwards.
 const OUTGOING: u32 = 4;
@@ -79,12 +80,13 @@ impl Capture {
     }
 
     /// Adds the waiting answers to `names`, and returns the number of lost ones.
-    pub(crate) fn read(&mut self, names: &mut Names) -> io::Result<u64> {
-        let before = self.drops;
+    pub(crate) fn read(&mut self, names: &Names) -> io::Result<u64> {
+        let (before, now) = (self.drops, SystemTime::now());
         let mut control = nix::cmsg_space!(u32);
         for _ in 0..MAX_PACKETS {
             let Some(length) = self.receive(&mut control)? else { break };
-            self.messages.add(&self.buffer[..length], |client, answer| names.add(client, answer));
+            self.messages
+                .add(&self.buffer[..length], |client, answer| names.add(client, answer, now));
         }
         Ok(self.drops.wrapping_sub(before).into())
     }

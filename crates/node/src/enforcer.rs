@@ -20,7 +20,7 @@
 //! | `ruleset`, `mark` | the chains of the table, and the bits by which they talk to the workers |
 //! | `table`, `nftables` | the table in the kernel, and the messages that change it |
 //! | `worker`, `held_packets`, `queue`, `header` | packets that wait for a verdict |
-//! | `answers` | DNS answers, for rules with domain names |
+//! | `answers`, `name_rules` | DNS answers, for rules with domain names |
 //! | `denials`, `metrics` | what is reported |
 
 use std::io;
@@ -28,13 +28,14 @@ use std::net::IpAddr;
 use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::thread::{self, JoinHandle};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use foldhash::HashSet;
 use ipnet::IpNet;
 use netenf_policy::dns::{CacheScope, CacheSettings};
 use netenf_policy::{Cluster, DomainCache, Engine, Packet};
 
+use crate::dns::Names;
 use crate::host;
 
 mod answers;
@@ -45,6 +46,7 @@ mod header;
 mod held_packets;
 mod mark;
 mod metrics;
+mod name_rules;
 mod nftables;
 mod queue;
 mod ruleset;
@@ -108,7 +110,7 @@ pub enum Error {
     MissingFeature(&'static str),
     /// A bridge would make the kernel drop packets instead of queueing them.
     #[error(
-        "the bridge {0} is promiscuous, so the kernel drops new connections between its pods; set \
+        "the bridge {0} is promiscuous, so new connections between its pods cannot be checked; set \
          promiscMode to false in the CNI configuration, and give tcpdump -p"
     )]
     PromiscuousBridge(String),
@@ -139,6 +141,8 @@ pub struct Enforcer {
     /// Empty until the first call of [`Self::publish`].
     workers: Vec<JoinHandle<io::Error>>,
     kernel: Kernel,
+    /// Whether all packets pass, since the kernel would drop them instead of queueing them.
+    is_suspended: bool,
 }
 
 /// When the kernel must check its open connections again.
@@ -206,11 +210,14 @@ impl Enforcer {
     ///
     /// # Errors
     /// Names the missing feature or privilege.
-    pub fn new(config: Config, denials: Denials, metrics: Metrics) -> Result<Self, Error> {
+    pub fn new(
+        config: Config,
+        denials: Denials,
+        names: Names,
+        metrics: Metrics,
+    ) -> Result<Self, Error> {
         let table = Table::open(&config)?;
-        if table.earlier_generation.is_none() {
-            check_bridges()?;
-        }
+        let is_suspended = must_suspend(&config);
         let dns = DomainCache::new(CacheSettings {
             scope: CacheScope::Pod,
             max_entries: MAX_NAME_ENTRIES,
@@ -222,6 +229,7 @@ impl Enforcer {
             view: RwLock::new(View::empty(
                 config.node.clone(),
                 table.earlier_generation.unwrap_or_else(Generation::random),
+                names,
             )),
             tuples: Mutex::default(),
             started: Instant::now(),
@@ -229,7 +237,13 @@ impl Enforcer {
             denials,
             metrics,
         };
-        Ok(Self { shared: Arc::new(shared), table, workers: Vec::new(), kernel: Kernel::Unknown })
+        Ok(Self {
+            shared: Arc::new(shared),
+            table,
+            workers: Vec::new(),
+            kernel: Kernel::Unknown,
+            is_suspended,
+        })
     }
 
     /// Changes the engine. DNS answers wait meanwhile.
@@ -256,8 +270,14 @@ impl Enforcer {
         let (shared, started) = (Arc::clone(&self.shared), Instant::now());
         let mut engine = lock(&shared.engine);
         let mut next = shared.view().next(&mut engine, pod_ranges);
+        if self.is_suspended {
+            next.diverted = Arc::new(next.diverted.suspended());
+        }
         let previous = std::mem::replace(&mut *shared.view_mut(), next.clone());
         drop(engine);
+        for address in previous.released_addresses(&next) {
+            next.names.release(address, SystemTime::now());
+        }
         let revoked = if self.kernel == Kernel::Unknown { None } else { shared.revoke(&next) };
         let can_wait = urgency == Urgency::Soon && next.diverted == previous.diverted;
         if can_wait && revoked.as_ref().is_some_and(Vec::is_empty) {
@@ -284,7 +304,7 @@ impl Enforcer {
     }
 
     /// Does the periodic work. Returns whether [`Self::publish`] must be called now: a change waits,
-    /// somebody changed the rules, or the set of known tuples is full.
+    /// somebody changed the rules or a bridge, or the set of known tuples is full.
     ///
     /// # Errors
     /// If a worker has ended.
@@ -306,7 +326,10 @@ impl Enforcer {
             shared.metrics.count_repair();
             self.kernel = Kernel::Unknown;
         }
-        Ok(self.kernel != Kernel::Current || tuples >= MAX_TUPLES)
+        let was_suspended = std::mem::replace(&mut self.is_suspended, must_suspend(&shared.config));
+        Ok(was_suspended != self.is_suspended
+            || self.kernel != Kernel::Current
+            || tuples >= MAX_TUPLES)
     }
 
     /// The setting of this node by which packets between its pods do not get their verdict, if any.
@@ -341,6 +364,10 @@ impl Shared {
 /// new connection is shared with a copy.
 fn check_bridges() -> Result<(), Error> {
     host::find_promiscuous_bridge().map_or(Ok(()), |name| Err(Error::PromiscuousBridge(name)))
+}
+
+fn must_suspend(config: &Config) -> bool {
+    config.failure == FailureMode::Open && check_bridges().is_err()
 }
 
 /// Starts a thread for each queue. They run until the process ends.

@@ -29,7 +29,7 @@ mod sockets;
 mod tracker;
 mod window;
 
-pub use dns::configured_resolvers;
+pub use dns::{Names, configured_resolvers};
 pub use observer::{Config, Observer};
 pub use outbox::Outbox;
 pub use problem::Problem;

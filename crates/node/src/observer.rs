@@ -43,8 +43,6 @@ pub struct Config {
     pub max_edges: usize,
     /// The servers whose DNS answers name outside peers; none turns that off.
     pub resolvers: Vec<IpAddr>,
-    /// The cluster's DNS domain. The names of its Services are not kept.
-    pub cluster_domain: String,
 }
 
 /// Turns the connections of this network namespace into reports.
@@ -73,14 +71,19 @@ impl Observer {
     ///
     /// # Errors
     /// If DNS answers cannot be read.
-    pub fn start(config: Config, outbox: Outbox, denials: Denials) -> io::Result<Self> {
+    pub fn start(
+        config: Config,
+        outbox: Outbox,
+        denials: Denials,
+        names: Names,
+    ) -> io::Result<Self> {
         let capture = (!config.resolvers.is_empty()).then(|| Capture::open(&config.resolvers));
         let mut observer = Self {
             outbox,
             denials,
             subscription: None,
             capture: capture.transpose()?,
-            names: Names::new(&config.cluster_domain),
+            names,
             lost_answers: 0,
             tracker: Tracker::new(config.max_edges),
             window_start: round_down(now(), config.interval),
@@ -137,7 +140,7 @@ impl Observer {
             self.subscription = None;
             self.set_problem(Some(problem));
         }
-        match self.capture.as_mut().map_or(Ok(0), |capture| capture.read(&mut self.names)) {
+        match self.capture.as_mut().map_or(Ok(0), |capture| capture.read(&self.names)) {
             // Names make no rules, so this is no gap of the proposals.
             Ok(lost) => self.lost_answers += lost,
             Err(error) => {
@@ -182,7 +185,7 @@ impl Observer {
         self.denials.drain_into(&mut self.tracker.table);
         let mut window = self.tracker.table.close(start, end, problem);
         for (edge, totals) in window.edges.iter_mut().filter(|(edge, _)| edge.service.is_none()) {
-            totals.names = self.names.get(edge.client, edge.server.0);
+            totals.names = self.names.renew(edge.client, edge.server.0, SystemTime::now());
         }
         for (loss, count) in &window.losses {
             tracing::warn!(count, "lost {}", loss.reason());

@@ -77,6 +77,13 @@ impl Pod {
         !self.host_network && self.phase != Phase::Finished
     }
 
+    /// Its node, if it has one and still waits for an address.
+    pub fn starting_on(&self) -> Option<&Arc<str>> {
+        let is_starting =
+            !self.host_network && self.phase == Phase::Pending && self.addresses.is_empty();
+        self.node.as_ref().filter(|_| is_starting)
+    }
+
     /// The pod as a DNS client.
     pub fn dns_client(&self) -> DnsClient {
         DnsClient::Pod(self.namespace.clone(), self.name.clone())

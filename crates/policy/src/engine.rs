@@ -81,7 +81,7 @@ use pod_selector::PodSelectors;
 use rule_set::RuleSetUnion;
 use rule_table::{CompiledPolicy, SelectorIndex, direction_index};
 pub use search::Decision;
-pub use snapshot::{PodLocation, Snapshot, Verdict};
+pub use snapshot::{PodLocation, Snapshot, StartingPod, Verdict};
 
 /// The policies of a cluster in compiled form.
 #[derive(Debug, Default)]

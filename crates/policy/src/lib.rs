@@ -73,7 +73,8 @@ pub use direction::Direction;
 pub use dns::{DomainCache, DomainPattern, NameGlob};
 pub use endpoint::{Connection, Endpoint, PodEndpoint, PodTraits, Waypoint};
 pub use engine::{
-    CompiledEndpoint, Decision, Engine, MatchingRules, PairRules, Snapshot, SubjectRules, Verdict,
+    CompiledEndpoint, Decision, Engine, MatchingRules, PairRules, Snapshot, StartingPod,
+    SubjectRules, Verdict,
 };
 pub use explanation::{
     DecisionReason, Doubt, ExplainedDecision, Explanation, Mismatch, NearestRule, RuleId,

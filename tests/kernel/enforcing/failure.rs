@@ -166,9 +166,6 @@ fn an_agent_that_cannot_enforce_says_why() {
     let Some(cluster) = Cluster::create() else { return };
     add_daemon_set(&cluster, "calico-node", "");
     cluster.spawn_agent("+net_admin", "").process.ends(3, &["Calico already enforces"]);
-    cluster.node.host.shell("ip link set cni0 promisc on");
-    cluster.spawn_agent("+net_admin", "").process.expect("cni0 is promiscuous");
-    cluster.node.host.shell("ip link set cni0 promisc off");
     assert!(!cluster.has_rules());
     let unprivileged = cluster.spawn_agent("+net_raw", "");
     wait("the self-test fails", || unprivileged.get("health", "/readyz").contains("NET_ADMIN"));
@@ -181,4 +178,21 @@ fn an_agent_that_cannot_enforce_says_why() {
     wait("the bypass is found", || first.get("health", "/readyz").contains("br_netfilter"));
     cluster.request("DELETE", "/api/v1/nodes/node-1", &json!(null));
     wait("the node is missed", || first.get("health", "/readyz").contains("no node node-1"));
+}
+
+#[rstest]
+fn a_promiscuous_bridge_fails_open_until_it_is_normal(#[values(true, false)] is_first: bool) {
+    let Some(cluster) = Cluster::create() else { return };
+    let Node { host, web, dns, .. } = &cluster.node;
+    cluster.set_policy("db", WEB_TO_DB);
+    let early = (!is_first).then(|| cluster.start_agent(""));
+    host.shell("ip link set cni0 promisc on");
+    let agent = early.unwrap_or_else(|| cluster.spawn_agent("+net_admin", ""));
+    agent.process.expect("cni0 is promiscuous");
+    wait("no pod is checked", || agent.metric("selected_addresses") == 0);
+    assert_eq!([web, dns].map(|client| agent.allows(client, SERVICE)), [true, true]);
+
+    agent.await_update(|| drop(host.shell("ip link set cni0 promisc off")));
+    assert_eq!([web, dns].map(|client| agent.allows(client, SERVICE)), [true, false]);
+    wait("the agent is ready", || agent.get("health", "/readyz").ends_with("ok"));
 }

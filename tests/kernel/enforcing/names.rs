@@ -7,13 +7,15 @@ use std::process::Command;
 
 use netenf_testkit::background::Background;
 use netenf_testkit::binary::peer_program;
+use netenf_testkit::compatibility::recorded;
 use rustix::process::Signal;
 use serde_json::json;
 use tempfile::NamedTempFile;
 
-use super::cluster::{Cluster, assert_cut, open, transfer};
+use super::cluster::{Cluster, POLICIES, assert_cut, open, transfer, yaml};
 use crate::namespace::exchange;
 use crate::node::Node;
+use crate::wait;
 
 const RESOLVER: &str = "10.96.0.10:53";
 const FLAGS: &str = "--dns-servers=10.96.0.10";
@@ -142,4 +144,45 @@ fn a_connection_to_a_name_outlasts_a_restart_and_ends_with_its_rule() {
     look_up();
     agent.await_update(|| allow_only(&cluster, "other.example.test"));
     assert_cut(&agent, &client, &server);
+}
+
+#[test]
+fn a_name_counts_before_its_pod_has_an_address() {
+    let Some(cluster) = Cluster::create() else { return };
+    let Node { web, dns, .. } = &cluster.node;
+    allow_only(&cluster, "api.example.test");
+    cluster.delete_pod("web");
+    cluster.schedule_pod("web");
+    let agent = cluster.start_agent(&format!("{FLAGS} --new-pod-timeout=1h"));
+    assert!(!agent.allows(web, "192.0.2.2:443"));
+    exchange(&web.udp(0), RESOLVER, &dns.udp(5353), &answer("api.example.test", 1));
+    assert!(agent.allows(web, "192.0.2.2:443"));
+    agent.await_update(|| cluster.set_address("web", 2));
+    assert!(agent.allows(web, "192.0.2.2:443"));
+}
+
+/// As nginx does, the client looks up its server only once.
+#[test]
+fn a_name_from_before_protect_mode_counts_and_outlasts_a_crash() {
+    let Some(cluster) = Cluster::create() else { return };
+    let Node { web, dns, .. } = &cluster.node;
+    let folder = tempfile::tempdir().unwrap();
+    let [saved, recording] = ["names", "flows"].map(|name| folder.path().join(name));
+    let flags = format!("{FLAGS} --names-file={} -o {}", saved.display(), recording.display());
+    let first = cluster.start_agent(&flags);
+    exchange(&web.udp(0), RESOLVER, &dns.udp(5353), &answer("u.test", 1));
+    let text = || fs::read_to_string(&saved).unwrap_or_default();
+    wait("the name is saved", || text().contains("u.test"));
+    let policy = fs::read_to_string(recorded("02cbc483").join("enforcer/exported.yaml")).unwrap();
+    first.await_update(|| drop(cluster.request("POST", POLICIES, &yaml(&policy))));
+    let servers = ["192.0.2.2:443", "192.0.2.2:80"];
+    assert_eq!(servers.map(|server| first.allows(web, server)), [true, false]);
+
+    first.process.stop(Signal::KILL);
+    fs::write(&saved, text() + "damaged\n").unwrap();
+    let agent = cluster.start_agent(&flags);
+    assert_eq!(servers.map(|server| agent.allows(web, server)), [true, false]);
+    assert_eq!(agent.metric("damaged_names_total"), 1);
+    cluster.delete_pod("web");
+    wait("the name ends with its pod", || !text().contains("u.test"));
 }

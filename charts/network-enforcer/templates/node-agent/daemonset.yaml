@@ -20,10 +20,22 @@
   {{- $added := append (dig "containerSecurityContext" "capabilities" "add" list $values) "NET_RAW" }}
   {{- $values = mergeOverwrite $values (dict "containerSecurityContext" (dict "capabilities" (dict "add" $added))) }}
 {{- end }}
+{{- $savesNames := and $values.enforce $values.stateDirectory }}
 apiVersion: v1
 kind: ServiceAccount
 {{ include "netenf.metadata" $agent }}
 automountServiceAccountToken: {{ $values.enforce | default false }}
+{{- if and (contains "-gke" .Capabilities.KubeVersion.Version) (hasPrefix "system-" ($values.priorityClassName | default "")) }}
+---
+# Outside kube-system, GKE admits pods of this class only within a quota.
+apiVersion: v1
+kind: ResourceQuota
+{{ include "netenf.metadata" $agent }}
+spec:
+  hard: {pods: 1G}
+  scopeSelector:
+    matchExpressions: [{scopeName: PriorityClass, operator: In, values: [{{ quote $values.priorityClassName }}]}]
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: DaemonSet
@@ -82,6 +94,9 @@ spec:
         # An older image would refuse the flag.
         - {name: NETENF_PROVIDER_TOKEN_FILE, value: /var/run/network-enforcer/token}
         {{- end }}
+        {{- if $savesNames }}
+        - {name: NETENF_NAMES_FILE, value: /var/lib/network-enforcer/names}
+        {{- end }}
         - {name: NETENF_LOG_LEVEL, value: {{ quote .Values.controller.logLevel }}}
         livenessProbe:
           httpGet: {host: 127.0.0.1, path: /healthz, port: {{ int $values.healthPort }}}
@@ -91,11 +106,22 @@ spec:
           httpGet: {host: 127.0.0.1, path: /readyz, port: {{ int $values.healthPort }}}
           periodSeconds: 5
           timeoutSeconds: 5
-      {{- if ne $settings.tlsMode "insecure" }}
+      {{- if or $savesNames (ne $settings.tlsMode "insecure") }}
         volumeMounts:
+        {{- if $savesNames }}
+        - {name: state, mountPath: /var/lib/network-enforcer}
+        {{- end }}
+        {{- if ne $settings.tlsMode "insecure" }}
         - {name: tls, mountPath: {{ quote $settings.tlsFolder }}, readOnly: true}
         - {name: token, mountPath: /var/run/network-enforcer, readOnly: true}
+        {{- end }}
       volumes:
+      {{- end }}
+      {{- if $savesNames }}
+      - name: state
+        hostPath: {path: {{ quote $values.stateDirectory }}, type: DirectoryOrCreate}
+      {{- end }}
+      {{- if ne $settings.tlsMode "insecure" }}
       - name: tls
         {{- if eq $settings.tlsMode "issuer" }}
         {{- include "netenf.certificateVolume" (dict "component" $agent "values" $values "usage" "client auth" "issuer" $tls.issuerRef) | nindent 8 }}

@@ -1,19 +1,31 @@
 //! Remembers under which names each client looked up an address.
 //!
+//! The observer reports connections with these names, and the enforcer allows them by the same
+//! names. So monitor mode shows what protect mode would drop.
+//!
 //! Names are kept by client: many names share the addresses of a CDN, and a pod must not name the
 //! peers of another.
 
 use std::net::IpAddr;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, SystemTime};
 
 use simple_dns::Packet;
 
 use super::message::{address_of, answered_name};
 use crate::generations::Generations;
 
-/// At most twice as many pairs of a client and an address are kept. TTLs are not used, since
-/// programs keep addresses for longer.
+mod saved;
+
+/// At most twice as many pairs of a client and an address are kept.
 const MAX_PAIRS: usize = 3_500;
+
+/// How long a pair is kept after its last lookup or connection. TTLs are not used, since programs
+/// keep addresses for longer.
+const LIFETIME: Duration = Duration::from_hours(7 * 24);
+
+/// How long a pair is kept after its pod has ended, for the reports of its last connections.
+const GRACE: Duration = Duration::from_mins(1);
 
 /// The most names of one pair; the latest are kept.
 const MAX_NAMES: usize = 4;
@@ -21,51 +33,98 @@ const MAX_NAMES: usize = 4;
 /// The most addresses that are read from one answer.
 const MAX_ADDRESSES: usize = 64;
 
-pub(crate) struct Names {
-    by_pair: Generations<(IpAddr, IpAddr), Vec<Arc<str>>>,
+/// The names that the pods of this node have looked up. Clones share them.
+#[derive(Debug, Clone)]
+pub struct Names {
+    by_pair: Arc<Mutex<Pairs>>,
     /// The end of the names of Services, which would only crowd out others.
-    service_suffix: String,
+    service_suffix: Arc<str>,
+}
+
+type Pairs = Generations<(IpAddr, IpAddr), Entry>;
+
+#[derive(Debug)]
+struct Entry {
+    /// The latest comes first.
+    names: Vec<Arc<str>>,
+    expires: SystemTime,
+    has_pod: bool,
 }
 
 // === impl Names ===
 
 impl Names {
-    pub(crate) fn new(cluster_domain: &str) -> Self {
+    /// No names. Those of the Services in `cluster_domain` are never kept.
+    pub fn new(cluster_domain: &str) -> Self {
         Self {
-            by_pair: Generations::new(MAX_PAIRS),
-            service_suffix: format!(".svc.{cluster_domain}"),
+            by_pair: Arc::new(Mutex::new(Generations::new(MAX_PAIRS))),
+            service_suffix: format!(".svc.{cluster_domain}").into(),
         }
     }
 
     /// Adds a DNS message to `client`. Anything but an answer about an outside name is left out.
-    pub(crate) fn add(&mut self, client: IpAddr, message: &[u8]) {
+    pub(crate) fn add(&self, client: IpAddr, message: &[u8], now: SystemTime) {
         let Ok(answer) = Packet::parse(message) else { return };
-        let Some(name) = asked_name(&answer).filter(|it| !it.ends_with(&self.service_suffix))
+        let Some(name) = asked_name(&answer).filter(|name| !name.ends_with(&*self.service_suffix))
         else {
             return;
         };
+        let mut pairs = self.lock();
         for address in answer.answers.iter().filter_map(address_of).take(MAX_ADDRESSES) {
-            let mut names = self.by_pair.remove(&(client, address)).unwrap_or_default();
+            let known = pairs.remove(&(client, address));
+            let known = known.filter(|entry| entry.has_pod && now < entry.expires);
+            let mut names = known.map(|entry| entry.names).unwrap_or_default();
             names.retain(|known| *known != name);
             names.truncate(MAX_NAMES - 1);
             names.insert(0, Arc::clone(&name));
-            self.by_pair.insert((client, address), names, drop);
+            let entry = Entry { names, expires: now + LIFETIME, has_pod: true };
+            pairs.insert((client, address), entry, drop);
         }
     }
 
-    /// The names of `address` for `client`, sorted.
-    pub(crate) fn get(&self, client: IpAddr, address: IpAddr) -> Box<[Arc<str>]> {
-        let mut names = self.by_pair.get(&(client, address)).cloned().unwrap_or_default();
+    /// Records that `client` uses `address`, and returns its names for it, sorted.
+    pub(crate) fn renew(
+        &self,
+        client: IpAddr,
+        address: IpAddr,
+        now: SystemTime,
+    ) -> Box<[Arc<str>]> {
+        let mut pairs = self.lock();
+        let Some(mut entry) = pairs.remove(&(client, address)).filter(|entry| now < entry.expires)
+        else {
+            return Box::default();
+        };
+        if entry.has_pod {
+            entry.expires = now + LIFETIME;
+        }
+        let mut names = entry.names.clone();
+        pairs.insert((client, address), entry, drop);
         names.sort();
         names.into()
+    }
+
+    /// Lets the names of a pod that has ended expire, since another pod will get its address.
+    pub(crate) fn release(&self, client: IpAddr, now: SystemTime) {
+        for (_, entry) in self.lock().iter_mut().filter(|((owner, _), _)| *owner == client) {
+            entry.has_pod = false;
+            entry.expires = entry.expires.min(now + GRACE);
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Pairs> {
+        self.by_pair.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// The name that was asked for, in lower case, if it is valid and has records.
 fn asked_name(answer: &Packet<'_>) -> Option<Arc<str>> {
     let name = answered_name(answer).filter(|_| !answer.answers.is_empty())?.to_ascii_lowercase();
-    let is_valid = name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
-    (is_valid && !name.is_empty()).then(|| name.into())
+    is_valid(&name).then(|| name.into())
+}
+
+fn is_valid(name: &str) -> bool {
+    !name.is_empty()
+        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
 }
 
 #[cfg(test)]

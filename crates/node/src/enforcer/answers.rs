@@ -2,7 +2,7 @@
 
 use std::io;
 use std::net::IpAddr;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use netenf_policy::dns::{Answer, DnsClient, Record, RecordData};
 use simple_dns::rdata::RData;
@@ -46,16 +46,32 @@ fn step(shared: &Shared, queue: &mut Queue, messages: &mut Messages) -> io::Resu
 
 fn add(shared: &Shared, resolver: IpAddr, client: IpAddr, message: &[u8]) {
     let Some((question, records)) = parse(message) else { return };
-    let pod = shared.view().snapshot.pod_at(client).map(|pod| pod.key.clone());
-    let Some((namespace, name)) = pod else { return };
-    let answer = Answer {
-        resolver,
-        client: DnsClient::Pod(namespace, name),
-        question: &question,
-        records: records.iter().map(OwnedRecord::borrow).collect(),
+    let view = shared.view();
+    view.names.add(client, message, SystemTime::now());
+    // An unknown client may be any starting pod. Each can use only the names of its own rules.
+    let pods: Vec<_> = match view.snapshot.pod_at(client) {
+        Some(pod) => vec![pod.key.clone()],
+        None => view
+            .snapshot
+            .starting_pods(&shared.config.node)
+            .map(|pod| pod.location().key.clone())
+            .collect(),
     };
+    drop(view);
+    if pods.is_empty() {
+        return;
+    }
     let mut engine = lock(&shared.engine);
-    if engine.apply_dns_answer(&answer, shared.started.elapsed()).is_ok() {
+    let cached = pods.into_iter().try_for_each(|(namespace, name)| {
+        let answer = Answer {
+            resolver,
+            client: DnsClient::Pod(namespace, name),
+            question: &question,
+            records: records.iter().map(OwnedRecord::borrow).collect(),
+        };
+        engine.apply_dns_answer(&answer, shared.started.elapsed())
+    });
+    if cached.is_ok() {
         let snapshot = engine.publish();
         shared.view_mut().snapshot = snapshot;
         shared.metrics.count_answer();

@@ -1,13 +1,15 @@
 //! Holds first packets while one of their addresses may be that of a pod that has just started.
 //!
 //! A pod connects before the API server has its address. Without the wait, its own policies would
-//! not apply to that connection, and those of its peers would deny it.
+//! not apply to that connection, and those of its peers would deny it. A client does not wait if it
+//! makes no difference which of the starting pods it is.
 
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
 use foldhash::{HashMap, HashSet};
 
+use super::mark::Generation;
 use super::view::{Query, View};
 
 /// The wait if no pod of the address's node is starting, which covers the delay of the watch.
@@ -28,16 +30,18 @@ pub(super) struct HeldPackets<T> {
     packets: Vec<(Instant, Query, T)>,
     per_source: HashMap<IpAddr, usize>,
     /// Addresses for which a packet waited in vain, each with whether it was the source. They are
-    /// not waited for again until other pods are starting.
-    unclaimed: HashSet<(IpAddr, bool)>,
-    /// [`View::starting_pods`] when these were found.
-    starting_pods: u64,
+    /// not waited for again until other pods are starting on their node.
+    unclaimed: HashSet<(IpAddr, bool, Option<u64>)>,
+    /// The generation in which they were last checked.
+    generation: Option<Generation>,
+    /// The start of the engine's time.
+    started: Instant,
 }
 
 impl<T> HeldPackets<T> {
-    pub(super) fn new(timeout: Duration) -> Self {
+    pub(super) fn new(timeout: Duration, started: Instant) -> Self {
         let (per_source, unclaimed) = (HashMap::default(), HashSet::default());
-        Self { timeout, packets: Vec::new(), per_source, unclaimed, starting_pods: 0 }
+        Self { timeout, packets: Vec::new(), per_source, unclaimed, generation: None, started }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -46,15 +50,26 @@ impl<T> HeldPackets<T> {
 
     /// Whether a packet that has waited this long must go on waiting.
     pub(super) fn must_wait(&mut self, view: &View, query: &Query, waited: Duration) -> bool {
-        if self.starting_pods != view.starting_pods || self.unclaimed.len() >= MAX_UNCLAIMED {
-            self.starting_pods = view.starting_pods;
+        if self.unclaimed.len() >= MAX_UNCLAIMED {
             self.unclaimed.clear();
+        }
+        // The next pod with one of these addresses waits again.
+        if self.generation.replace(view.generation) != Some(view.generation) {
+            self.unclaimed.retain(|(address, ..)| view.snapshot.pod_at(*address).is_none());
         }
         let mut must_wait = false;
         for (address, range) in view.unknown_addresses(&query.tuple) {
-            let limit =
-                if range.has_starting_pod { self.timeout } else { self.timeout.min(SHORT_WAIT) };
-            let key = (address, address == query.tuple.source);
+            let is_source = address == query.tuple.source;
+            if is_source && view.verdict_for_starting_pods(query, self.started.elapsed()).is_some()
+            {
+                continue;
+            }
+            let limit = if range.starting_pods.is_some() {
+                self.timeout
+            } else {
+                self.timeout.min(SHORT_WAIT)
+            };
+            let key = (address, is_source, range.starting_pods);
             if waited >= limit {
                 self.unclaimed.insert(key);
             }

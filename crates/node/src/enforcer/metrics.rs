@@ -26,6 +26,7 @@ pub struct Metrics {
     update_duration: Histogram,
     repairs: Counter,
     answers: Counter,
+    damaged_names: Counter,
 }
 
 /// What became of a packet.
@@ -71,6 +72,7 @@ impl Metrics {
             update_duration: Histogram::new(exponential_buckets(0.001, 2.0, 12)),
             repairs: Counter::default(),
             answers: Counter::default(),
+            damaged_names: Counter::default(),
         };
         registry.register("packets", "Packets that got a verdict", metrics.packets.clone());
         for (name, help, histogram) in [
@@ -95,10 +97,16 @@ impl Metrics {
             ("queue_drops", "Packets that a full queue dropped", &metrics.queue_drops),
             ("repairs", "Times that changed rules were restored", &metrics.repairs),
             ("dns_answers", "DNS answers that were cached", &metrics.answers),
+            ("damaged_names", "Lines of saved names that were discarded", &metrics.damaged_names),
         ] {
             registry.register(name, help, counter.clone());
         }
         metrics
+    }
+
+    /// Counts lines of saved names that could not be restored.
+    pub fn count_damaged_names(&self, lines: usize) {
+        self.damaged_names.inc_by(lines.try_into().unwrap_or(u64::MAX));
     }
 
     /// Counts a packet; `header` is `None` if it cannot be read.

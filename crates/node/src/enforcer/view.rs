@@ -1,19 +1,22 @@
 //! One state of the cluster as this node enforces it. It decides about packets, without I/O.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::hash::{BuildHasher as _, Hash as _, Hasher as _};
+use std::hash::BuildHasher as _;
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::Arc;
 use std::time::Duration;
 
-use foldhash::HashSet;
 use foldhash::fast::FixedState;
 use ipnet::IpNet;
-use netenf_policy::cluster::{Phase, Pod};
+use netenf_policy::cluster::Pod;
 use netenf_policy::peer::PodLabels;
-use netenf_policy::{Cluster, Decision, Direction, Engine, Packet, Policy, Snapshot, Transport};
+use netenf_policy::{
+    Cluster, Decision, Direction, Engine, Packet, Snapshot, StartingPod, Transport,
+};
 
 use super::mark::{Generation, Record, State};
+use super::name_rules::{NameRules, has_names};
+use crate::dns::Names;
 use crate::edge::Denier;
 
 /// Each pod also has one of these addresses, which the API server does not know.
@@ -29,8 +32,8 @@ pub(super) struct View {
     pub(super) snapshot: Arc<Snapshot>,
     pub(super) generation: Generation,
     pub(super) diverted: Arc<Diverted>,
-    /// Changes with the set of pods that have a node and no address yet.
-    pub(super) starting_pods: u64,
+    pub(super) names: Names,
+    name_rules: Arc<NameRules>,
     /// The NetworkPolicy of each pod of this node that only one isolates in a direction.
     sole_policies: Arc<BTreeMap<(IpAddr, Direction), Denier>>,
     node: Arc<str>,
@@ -59,8 +62,9 @@ pub(super) struct PodRange {
     addresses: IpNet,
     /// Whether it belongs to this node.
     pub(super) is_local: bool,
-    /// Whether a pod of its node has no address yet.
-    pub(super) has_starting_pod: bool,
+    node: Arc<str>,
+    /// A hash of the pods of its node that have no address yet, if there are any.
+    pub(super) starting_pods: Option<u64>,
 }
 
 /// What a packet's verdict depends on.
@@ -82,31 +86,24 @@ pub(super) enum Verdict {
 
 impl View {
     /// The view before any object is known.
-    pub(super) fn empty(node: Arc<str>, generation: Generation) -> Self {
+    pub(super) fn empty(node: Arc<str>, generation: Generation, names: Names) -> Self {
         let (snapshot, diverted, ranges) = (Arc::default(), Arc::default(), Arc::default());
-        let sole_policies = Arc::default();
-        Self { snapshot, generation, diverted, starting_pods: 0, sole_policies, node, ranges }
+        let (sole_policies, name_rules) = (Arc::default(), Arc::default());
+        Self { snapshot, generation, diverted, names, name_rules, sole_policies, node, ranges }
     }
 
     /// The state of `engine`, in the same generation.
     pub(super) fn next(&self, engine: &mut Engine, pod_ranges: &[(Arc<str>, IpNet)]) -> Self {
         let snapshot = engine.publish();
         let cluster = engine.cluster();
-        let (mut local_pods, mut starting_nodes) = (Vec::new(), HashSet::default());
-        let mut starting_pods = FixedState::default().build_hasher();
-        for pod in cluster.pods.values().filter(|pod| pod.owns_addresses()) {
-            let Some(node) = &pod.node else { continue };
-            if pod.addresses.is_empty() && pod.phase == Phase::Pending {
-                starting_nodes.insert(node);
-                (&pod.namespace, &pod.name).hash(&mut starting_pods);
-            } else if *node == self.node {
-                local_pods.push(pod);
-            }
-        }
+        let is_local = |pod: &&Pod| pod.owns_addresses() && pod.node.as_ref() == Some(&self.node);
+        let local_pods: Vec<_> = cluster.pods.values().filter(is_local).collect();
+        let hash = |pod: StartingPod<'_>| FixedState::default().hash_one(pod.location().key);
         let range = |(node, addresses): &(Arc<str>, IpNet)| PodRange {
             addresses: addresses.trunc(),
             is_local: *node == self.node,
-            has_starting_pod: starting_nodes.contains(node),
+            node: node.clone(),
+            starting_pods: snapshot.starting_pods(node).map(hash).reduce(u64::wrapping_add),
         };
         let mut ranges: Vec<_> = pod_ranges.iter().map(range).collect();
         ranges.sort_unstable_by_key(|range| range.addresses);
@@ -114,7 +111,8 @@ impl View {
             snapshot,
             generation: self.generation,
             diverted: Arc::new(Diverted::find(cluster, &local_pods, &ranges)),
-            starting_pods: starting_pods.finish(),
+            names: self.names.clone(),
+            name_rules: Arc::new(NameRules::find(cluster, &local_pods)),
             sole_policies: Arc::new(sole_policies(cluster, &local_pods)),
             node: self.node.clone(),
             ranges: ranges.into(),
@@ -123,8 +121,43 @@ impl View {
 
     /// The verdict at the engine's time `now`.
     pub(super) fn verdict(&self, query: &Query, now: Duration) -> Verdict {
+        self.verdict_as(None, query, now)
+    }
+
+    /// The verdict for an unknown client, if it is the same for all starting pods of its node. A
+    /// connection that is open has passed that test, and goes on when another pod starts.
+    pub(super) fn verdict_for_starting_pods(
+        &self,
+        query: &Query,
+        now: Duration,
+    ) -> Option<Verdict> {
+        let source = query.tuple.source;
+        let (_, range) =
+            self.unknown_addresses(&query.tuple).find(|(address, _)| *address == source)?;
+        let pods = self.snapshot.starting_pods(&range.node);
+        let mut verdicts = pods.map(|pod| self.verdict_as(Some(pod), query, now));
+        let first = verdicts.next()?;
+        let accepts = |verdict: &Verdict| matches!(verdict, Verdict::Accept(_));
+        match verdicts.find(|other| accepts(other) != accepts(&first)) {
+            None => Some(first),
+            Some(other) if query.state.is_open() => [first, other].into_iter().find(accepts),
+            Some(_) => None,
+        }
+    }
+
+    /// The addresses of this node's pods that have another owner, or none, in `next`.
+    pub(super) fn released_addresses(&self, next: &Self) -> impl Iterator<Item = IpAddr> {
+        let addresses = self.diverted.selected.union(&self.diverted.unselected).copied();
+        addresses.filter(|address| {
+            let owner = next.snapshot.pod_at(*address);
+            owner.is_none() || owner != self.snapshot.pod_at(*address)
+        })
+    }
+
+    /// The verdict if `client` is the source; without it, the pod that owns the address.
+    fn verdict_as(&self, client: Option<StartingPod<'_>>, query: &Query, now: Duration) -> Verdict {
         let Query { tuple, state, was_allowed_by_name } = *query;
-        let Some(denial) = self.denial(&tuple, AFTER_ALL_NAMES) else {
+        let Some(denial) = self.denial(client, &tuple, AFTER_ALL_NAMES) else {
             return Verdict::Accept(match state {
                 _ if !self.can_be_known(&tuple) => Record::Connection,
                 State::New | State::Established => Record::Tuple,
@@ -132,16 +165,25 @@ impl View {
                 State::Invalid => Record::Connection,
             });
         };
-        if !self.diverted.with_names.contains(&tuple.source) {
+        if client.is_none() && !self.diverted.with_names.contains(&tuple.source) {
             return Verdict::Deny(denial.0, denial.1);
         }
         // A connection may last longer than the name that it was opened to.
         let now = if state.is_open() || was_allowed_by_name { Duration::ZERO } else { now };
         // The name is unknown after a restart, or if the connection is hours old.
         let denial = if was_allowed_by_name && !self.snapshot.has_name(&tuple) {
-            self.denial_in(&tuple, &[Direction::Ingress], now)
+            self.denial_in(client, &tuple, &[Direction::Ingress], now)
         } else {
-            self.denial(&tuple, now)
+            let pod =
+                client.map(StartingPod::location).or_else(|| self.snapshot.pod_at(tuple.source));
+            let has_kept_name =
+                || pod.is_some_and(|pod| self.name_rules.allow(pod.key, &tuple, &self.names));
+            match self.denial(client, &tuple, now) {
+                Some((Direction::Egress, Decision::Isolated(_))) if has_kept_name() => {
+                    self.denial_in(client, &tuple, &[Direction::Ingress], now)
+                }
+                denial => denial,
+            }
         };
         denial.map_or(Verdict::Accept(Record::ByName), |(side, why)| Verdict::Deny(side, why))
     }
@@ -162,7 +204,7 @@ impl View {
 
     /// Whether the kernel may go on accepting a tuple.
     pub(super) fn keeps(&self, tuple: &Packet) -> bool {
-        self.can_be_known(tuple) && self.denial(tuple, AFTER_ALL_NAMES).is_none()
+        self.can_be_known(tuple) && self.denial(None, tuple, AFTER_ALL_NAMES).is_none()
     }
 
     /// The addresses of a tuple that are in the range of a node, and of no known pod.
@@ -187,24 +229,37 @@ impl View {
             && self.unknown_addresses(tuple).next().is_none()
     }
 
-    fn denial(&self, tuple: &Packet, now: Duration) -> Option<(Direction, Decision)> {
-        self.denial_in(tuple, &Direction::BOTH, now)
+    fn denial(
+        &self,
+        client: Option<StartingPod<'_>>,
+        tuple: &Packet,
+        now: Duration,
+    ) -> Option<(Direction, Decision)> {
+        self.denial_in(client, tuple, &Direction::BOTH, now)
     }
 
     /// The first denial by the policies of a pod of this node. Other nodes decide for their pods.
     fn denial_in(
         &self,
+        client: Option<StartingPod<'_>>,
         tuple: &Packet,
         directions: &[Direction],
         now: Duration,
     ) -> Option<(Direction, Decision)> {
-        let verdict = self.snapshot.verdict(tuple, now);
+        let verdict =
+            client.map_or_else(|| self.snapshot.verdict(tuple, now), |pod| pod.verdict(tuple, now));
+        let is_local = |direction| match (direction, client) {
+            (Direction::Egress, Some(pod)) => pod.location().node == Some(&self.node),
+            (Direction::Egress, None) | (Direction::Ingress, _) => {
+                self.is_local(subject(tuple, direction))
+            }
+        };
         directions.iter().find_map(|direction| {
             let decision = match direction {
                 Direction::Egress => verdict.egress,
                 Direction::Ingress => verdict.ingress,
             };
-            let is_denied = !decision.is_allowed() && self.is_local(subject(tuple, *direction));
+            let is_denied = !decision.is_allowed() && is_local(*direction);
             is_denied.then_some((*direction, decision))
         })
     }
@@ -222,12 +277,19 @@ impl View {
 }
 
 impl Diverted {
+    /// The same pods, of which only DNS answers are diverted.
+    pub(super) fn suspended(&self) -> Self {
+        Self {
+            unselected: &self.selected | &self.unselected,
+            with_names: self.with_names.clone(),
+            has_names: self.has_names,
+            ..Self::default()
+        }
+    }
+
     fn find(cluster: &Cluster, local_pods: &[&Pod], ranges: &[PodRange]) -> Self {
         let mut diverted = Self::default();
         let policies = || cluster.policies.values();
-        let has_names = |policy: &Policy| {
-            policy.peers(Direction::Egress).any(|peer| !peer.domains().is_empty())
-        };
         let with_names: Vec<_> = policies().filter(|policy| has_names(policy)).collect();
         diverted.has_names = !with_names.is_empty();
         let selects_all = policies().any(|policy| policy.object.namespace.is_none());

@@ -32,7 +32,7 @@ struct Queued {
 
 /// Runs until the queue fails.
 pub(super) fn run(shared: &Shared, queue: Queue) -> io::Error {
-    let held = HeldPackets::new(shared.config.new_pod_timeout);
+    let held = HeldPackets::new(shared.config.new_pod_timeout, shared.started);
     let mut worker = Worker { shared, queue, held, next_release: Instant::now() };
     loop {
         if let Err(error) = worker.step() {
@@ -92,14 +92,19 @@ impl Worker<'_> {
 
     fn decide(&self, view: &View, query: &Query, packet: Queued) -> io::Result<()> {
         let Shared { config, started, .. } = self.shared;
-        let is_unknown_here =
-            || view.unknown_addresses(&query.tuple).any(|(_, range)| range.is_local);
+        let now = started.elapsed();
+        let for_starting_pods = view.verdict_for_starting_pods(query, now);
+        let is_starting = |address| for_starting_pods.is_some() && address == query.tuple.source;
+        let is_unknown_here = || {
+            view.unknown_addresses(&query.tuple)
+                .any(|(address, range)| range.is_local && !is_starting(address))
+        };
         if LINK_LOCAL.contains(&query.tuple.destination)
             || (config.failure == FailureMode::Closed && is_unknown_here())
         {
             return self.drop(packet, Outcome::UnknownPod);
         }
-        match view.verdict(query, started.elapsed()) {
+        match for_starting_pods.unwrap_or_else(|| view.verdict(query, now)) {
             Verdict::Accept(record) => self.accept(view, query, packet, record),
             Verdict::Deny(direction, decision) => {
                 self.report(view, query, packet.header, direction, decision);

@@ -39,6 +39,7 @@ impl Engine {
         let key = (pod.namespace.clone(), pod.name.clone());
         let owns_addresses = pod.owns_addresses();
         let (addresses, phase) = (pod.addresses.clone(), pod.phase);
+        let starting_on = pod.starting_on().cloned();
         self.cluster.pods.insert(key.clone(), pod);
         if !owns_addresses {
             return;
@@ -46,6 +47,9 @@ impl Engine {
         if let Some(owner) = self.pod_at_address(&key) {
             for address in addresses {
                 self.claim(address, phase, &owner);
+            }
+            if let Some(node) = starting_on {
+                Arc::make_mut(&mut self.snapshot.starting).entry(node).or_default().push(owner);
             }
         }
     }
@@ -117,6 +121,14 @@ impl Engine {
         let Some(pod) = self.cluster.pods.remove(key) else { return };
         if !pod.owns_addresses() {
             return;
+        }
+        if let Some(node) = pod.starting_on() {
+            let starting = Arc::make_mut(&mut self.snapshot.starting);
+            let pods = starting.entry(node.clone()).or_default();
+            pods.retain(|other| other.details.key != *key);
+            if pods.is_empty() {
+                starting.remove(node);
+            }
         }
         for address in &pod.addresses {
             let Some(contested) = self.address_claims.contested.get_mut(address) else {

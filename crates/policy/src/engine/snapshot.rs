@@ -1,6 +1,7 @@
 //! Finds the verdict on a packet, without locks and allocations.
 
 use std::cmp::Ordering;
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,6 +28,15 @@ pub struct Snapshot {
     pub(super) tables: [Arc<RuleTable>; 2],
     /// The egress rules for each class of names.
     pub(super) name_classes: ChunkedVec<Arc<RuleSet>>,
+    /// The pods that wait for an address, by node.
+    pub(super) starting: Arc<BTreeMap<Arc<str>, Vec<PodAtAddress>>>,
+}
+
+/// A pod that has a node and no address yet.
+#[derive(Debug, Clone, Copy)]
+pub struct StartingPod<'a> {
+    snapshot: &'a Snapshot,
+    pod: &'a PodAtAddress,
 }
 
 /// The pod, the nodes and the domain names at an address. The fields are small, so that a lookup
@@ -98,7 +108,21 @@ impl Snapshot {
     /// Finds the verdict of the network layer on a packet. Only resolved domain names depend on
     /// `now`.
     pub fn verdict(&self, packet: &Packet, now: Duration) -> Verdict {
-        let source = self.addresses.value(&packet.source);
+        self.verdict_from(self.addresses.value(&packet.source), packet, now)
+    }
+
+    /// The pods of a node that have no address yet.
+    pub fn starting_pods(&self, node: &str) -> impl Iterator<Item = StartingPod<'_>> {
+        self.starting.get(node).into_iter().flatten().map(|pod| StartingPod { snapshot: self, pod })
+    }
+
+    #[inline]
+    fn verdict_from(
+        &self,
+        source: Option<&AddressOwners>,
+        packet: &Packet,
+        now: Duration,
+    ) -> Verdict {
         let destination = self.addresses.value(&packet.destination);
         let source_pod = source.and_then(|owners| owners.pod.as_ref());
         let destination_pod = destination.and_then(|owners| owners.pod.as_ref());
@@ -197,6 +221,19 @@ impl Snapshot {
             }),
         };
         search.decide(Layer::Network)
+    }
+}
+
+impl<'a> StartingPod<'a> {
+    /// Its name and its node.
+    pub fn location(self) -> PodLocation<'a> {
+        PodLocation { key: &self.pod.details.key, node: self.pod.details.node.as_ref() }
+    }
+
+    /// What [`Snapshot::verdict`] would find if this pod had the source address of the packet.
+    pub fn verdict(self, packet: &Packet, now: Duration) -> Verdict {
+        let source = AddressOwners { pod: Some(self.pod.clone()), ..AddressOwners::default() };
+        self.snapshot.verdict_from(Some(&source), packet, now)
     }
 }
 

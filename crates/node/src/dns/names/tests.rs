@@ -27,12 +27,70 @@ fn answer(name: &str) -> Vec<u8> {
 #[case::service("db.shop.svc.cluster.local", "")]
 #[case::control_bytes("a\x1b[2J.example.com", "")]
 fn keeps_the_names_that_a_client_asked_for(#[case] asked: &str, #[case] expected: &str) {
-    let mut names = Names::new("cluster.local");
+    let names = Names::new("cluster.local");
     for name in asked.split(' ') {
-        names.add(CLIENT.into(), &answer(name));
+        names.add(CLIENT.into(), &answer(name), day(0));
     }
-    assert_eq!(names.get(CLIENT.into(), ADDRESS.into()).join(" "), expected);
-    assert_eq!(names.get([10, 0, 0, 2].into(), ADDRESS.into()).len(), 0);
+    assert_eq!(names.renew(CLIENT.into(), ADDRESS.into(), day(0)).join(" "), expected);
+    assert_eq!(names.renew([10, 0, 0, 2].into(), ADDRESS.into(), day(0)).len(), 0);
+}
+
+fn day(number: u64) -> SystemTime {
+    SystemTime::UNIX_EPOCH + Duration::from_hours(24 * number)
+}
+
+fn looked_up() -> Names {
+    let names = Names::new("cluster.local");
+    names.add(CLIENT.into(), &answer("a.test"), day(0));
+    names
+}
+
+fn is_named(names: &Names, now: SystemTime) -> bool {
+    names.renew(CLIENT.into(), ADDRESS.into(), now).concat() == "a.test"
+}
+
+#[test]
+fn a_name_stays_until_its_address_is_unused_for_a_week() {
+    let names = looked_up();
+    assert_eq!([6, 12, 19].map(|number| is_named(&names, day(number))), [true, true, false]);
+}
+
+#[test]
+fn a_name_in_use_is_not_crowded_out() {
+    let (names, other) = (looked_up(), answer("b.test"));
+    for round in 0..40 {
+        for last in 0..=u8::MAX {
+            names.add([10, 1, round, last].into(), &other, day(0));
+        }
+        assert!(is_named(&names, day(0)));
+    }
+}
+
+#[test]
+fn the_names_of_an_ended_pod_last_only_for_its_reports() {
+    let names = looked_up();
+    names.release(CLIENT.into(), day(1));
+    assert_eq!([day(1), day(1) + GRACE].map(|now| is_named(&names, now)), [true, false]);
+}
+
+#[rstest]
+#[case::whole("a.test", "a.test", 0, true)]
+#[case::cut_off("st\n", "", 1, false)]
+#[case::other_version("names 1", "names 2", 2, false)]
+#[case::control_byte("a.test", "a\x1b.test", 1, false)]
+#[case::huge_time("604800", "18446744073709551615", 1, false)]
+#[case::expired("604800", "5", 0, false)]
+#[case::one_bad_line("1\n", "1\n\0\0\n", 1, true)]
+fn saved_names_are_restored_and_damaged_ones_are_counted(
+    #[case] from: &str,
+    #[case] to: &str,
+    #[case] damaged: usize,
+    #[case] is_restored: bool,
+) {
+    let (text, names) = (looked_up().to_text(), Names::new("cluster.local"));
+    assert_eq!(text, "netenf-names 1\n10.0.0.1 203.0.113.7 604800 a.test\n");
+    assert_eq!(names.restore(&text.replace(from, to), day(1)), damaged);
+    assert_eq!(is_named(&names, day(1)), is_restored);
 }
 
 proptest! {
@@ -43,13 +101,13 @@ proptest! {
         changes in proptest::collection::vec((0..64_usize, any::<u8>()), 0..4),
         length in 0..100_usize,
     ) {
-        let (mut names, mut message) = (Names::new("cluster.local"), answer("api.example.com"));
+        let (names, mut message) = (Names::new("cluster.local"), answer("api.example.com"));
         for (position, byte) in changes {
             message[position] = byte;
         }
         message.truncate(length);
-        names.add(CLIENT.into(), &message);
-        let found = names.get(CLIENT.into(), ADDRESS.into()).concat();
+        names.add(CLIENT.into(), &message, day(0));
+        let found = names.renew(CLIENT.into(), ADDRESS.into(), day(0)).concat();
         prop_assert!(found.bytes().all(|byte| byte.is_ascii_graphic()));
     }
 }

@@ -1,6 +1,8 @@
+use netenf_policy::cluster::Phase;
 use netenf_policy::dns::{Answer, CacheScope, CacheSettings, Record as DnsRecord, RecordData};
 use netenf_policy::{
-    Action, DomainCache, DomainPattern, Peer, PodSet, PolicyObject, Protocol, Rule, Selector, Tier,
+    Action, DomainCache, DomainPattern, Peer, PodSet, Policy, PolicyObject, Protocol, Rule,
+    Selector, Tier,
 };
 use rstest::rstest;
 
@@ -57,7 +59,7 @@ fn allow_name(name: &str) -> Policy {
 fn view(engine: &mut Engine) -> View {
     let ranges = [("there", "10.0.2.0/24"), ("here", "10.0.1.0/24"), ("here", "fd00::/64")];
     let ranges = ranges.map(|(node, range)| (node.into(), range.parse().unwrap()));
-    View::empty("here".into(), Generation::of(0)).next(engine, &ranges)
+    View::empty("here".into(), Generation::of(0), Names::new("cluster.local")).next(engine, &ranges)
 }
 
 fn query(source: &str, destination: &str) -> Query {
@@ -161,7 +163,7 @@ fn a_name_allows_connections_of_the_pod_that_looked_it_up(
 #[case::starting_there("10.0.2.9", Some("there"), 30)]
 #[case::ipv6("fd00::2", Some("here"), 30)]
 fn a_packet_waits_once_for_an_address_that_a_new_pod_may_have(
-    #[case] source: &str,
+    #[case] server: &str,
     #[case] starting_on: Option<&str>,
     #[case] seconds: u64,
 ) {
@@ -169,20 +171,23 @@ fn a_packet_waits_once_for_an_address_that_a_new_pod_may_have(
     if let Some(node) = starting_on {
         engine.apply_pod(pod("new", node, None));
     }
-    let (view, query) = (view(&mut engine), query(source, DB));
-    let mut held = HeldPackets::<()>::new(TIMEOUT);
+    let (view, query) = (view(&mut engine), query(DB, server));
+    let mut held = HeldPackets::<()>::new(TIMEOUT, std::time::Instant::now());
     let end = (0..99).find(|waited| !held.must_wait(&view, &query, Duration::from_secs(*waited)));
     assert_eq!(end, Some(seconds));
     assert!(!held.must_wait(&view, &query, Duration::ZERO));
 
+    engine.apply_pod(pod("unrelated", "elsewhere", None));
+    assert!(!held.must_wait(&self::view(&mut engine), &query, Duration::ZERO));
     engine.apply_pod(pod("newer", "here", None));
+    engine.apply_pod(pod("newest", "there", None));
     assert_eq!(held.must_wait(&self::view(&mut engine), &query, Duration::ZERO), seconds > 0);
 }
 
 #[test]
 fn held_packets_leave_in_order_and_one_source_cannot_take_all_room() {
     let (mut engine, now) = (engine(), std::time::Instant::now());
-    let mut held = HeldPackets::new(TIMEOUT);
+    let mut held = HeldPackets::new(TIMEOUT, std::time::Instant::now());
     let kept = (0..99).filter(|number| held.hold(query("10.0.1.9", DB), *number, now).is_ok());
     let kept: Vec<u32> = kept.collect();
     assert_eq!((kept.len(), held.hold(query("10.0.1.8", DB), 99, now)), (64, Ok(())));
@@ -192,4 +197,63 @@ fn held_packets_leave_in_order_and_one_source_cannot_take_all_room() {
     let released = held.release(&view(&mut engine), now);
     assert_eq!(released.into_iter().map(|(_, number)| number).collect::<Vec<_>>(), kept);
     assert!(!held.is_empty());
+}
+
+#[rstest]
+#[case::no_pod_is_starting("here", "", "", State::New, None)]
+#[case::no_policy("here", "one two", "", State::New, Some(true))]
+#[case::all_are_denied("here", "one two", "one two", State::New, Some(false))]
+#[case::the_server_denies_all("here", "one two", "one db", State::New, Some(false))]
+#[case::they_differ("here", "one two", "two", State::New, None)]
+#[case::open_before_they_differed("here", "one two", "one", State::Reply, Some(true))]
+#[case::their_own_node_decides("there", "one two", "one", State::New, Some(true))]
+fn an_unknown_client_gets_the_verdict_that_all_starting_pods_share(
+    #[case] node: &str,
+    #[case] starting: &str,
+    #[case] isolated: &str,
+    #[case] state: State,
+    #[case] is_allowed: Option<bool>,
+) {
+    let mut engine = engine();
+    for name in starting.split_whitespace().chain(["deleted"]) {
+        engine.apply_pod(pod(name, node, None));
+    }
+    for name in isolated.split_whitespace().chain(["deleted"]) {
+        engine.apply_policy(isolation(name));
+    }
+    engine.delete_pod("deleted", "deleted");
+    let source = if node == "here" { "10.0.1.9" } else { "10.0.2.9" };
+    let (view, query) = (view(&mut engine), Query { state, ..query(source, DB) });
+    let verdict = view.verdict_for_starting_pods(&query, Duration::ZERO);
+    assert_eq!(verdict.map(|verdict| verdict == Verdict::Accept(Record::Connection)), is_allowed);
+    let mut held = HeldPackets::<()>::new(TIMEOUT, std::time::Instant::now());
+    assert_eq!(held.must_wait(&view, &query, Duration::ZERO), is_allowed.is_none());
+}
+
+#[rstest]
+#[case::own_rule("a.test", None, true)]
+#[case::other_name("b.test", None, false)]
+#[case::cluster_wide_rule("b.test", Some(Action::Accept), false)]
+#[case::both("a.test", Some(Action::Accept), true)]
+#[case::denied_above("a.test", Some(Action::Deny), false)]
+fn only_an_extended_rule_keeps_an_address_after_its_ttl(
+    #[case] own_name: &str,
+    #[case] admin: Option<Action>,
+    #[case] is_allowed: bool,
+) {
+    let mut engine = engine();
+    engine.apply_policy(Policy { egress: allow_name(own_name).egress, ..isolation("web") });
+    if let Some(action) = admin {
+        let mut policy = allow_name("a.test");
+        if action == Action::Deny {
+            let rule = &mut policy.egress.as_mut().unwrap()[0];
+            (rule.action, rule.peers) = (action, vec![Peer::Entity(netenf_policy::Entity::All)]);
+        }
+        engine.apply_policy(policy);
+    }
+    let view = view(&mut engine);
+    let saved = format!("netenf-names 1\n{WEB} {OUTSIDE} 99999999999 a.test\n");
+    assert_eq!(view.names.restore(&saved, std::time::SystemTime::now()), 0);
+    let expected = if is_allowed { Ok(Record::ByName) } else { Err(Direction::Egress) };
+    assert_eq!(outcome(&view, &query(WEB, OUTSIDE), 3600), expected);
 }

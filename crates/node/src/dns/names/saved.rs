@@ -1,0 +1,57 @@
+//! The text in which names outlast a restart of the agent.
+//!
+//! After the header, each line is `CLIENT ADDRESS EXPIRY NAME...`, with the expiry in seconds since
+//! 1970.
+
+use std::fmt::Write as _;
+use std::net::IpAddr;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use super::{Entry, LIFETIME, MAX_NAMES, Names, is_valid};
+
+const HEADER: &str = "netenf-names 1\n";
+
+impl Names {
+    /// The text for [`Self::restore`].
+    pub fn to_text(&self) -> String {
+        let mut text = HEADER.to_owned();
+        for ((client, address), entry) in self.lock().iter_mut().filter(|(_, entry)| entry.has_pod)
+        {
+            let expires = entry.expires.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
+            let _ = writeln!(text, "{client} {address} {expires} {}", entry.names.join(" "));
+        }
+        text
+    }
+
+    /// Adds saved names, except for pairs that are known. Returns the number of damaged lines.
+    pub fn restore(&self, text: &str, now: SystemTime) -> usize {
+        let Some(lines) = text.strip_prefix(HEADER) else { return text.lines().count() };
+        let (mut pairs, mut damaged) = (self.lock(), 0);
+        for line in lines.split_inclusive('\n') {
+            match parse(line, now) {
+                Some((pair, entry)) if pairs.get(&pair).is_none() => {
+                    pairs.insert(pair, entry, drop);
+                }
+                Some(_) => {}
+                None => damaged += 1,
+            }
+        }
+        damaged
+    }
+}
+
+fn parse(line: &str, now: SystemTime) -> Option<((IpAddr, IpAddr), Entry)> {
+    // A line without its end may have only the start of a name.
+    let words: Vec<_> = line.strip_suffix('\n')?.split(' ').collect();
+    let [client, address, expires, names @ ..] = &*words else { return None };
+    if !(1..=MAX_NAMES).contains(&names.len()) || !names.iter().copied().all(is_valid) {
+        return None;
+    }
+    let expires = UNIX_EPOCH.checked_add(Duration::from_secs(expires.parse().ok()?))?;
+    let entry = Entry {
+        names: names.iter().copied().map(Into::into).collect(),
+        expires: expires.min(now + LIFETIME),
+        has_pod: true,
+    };
+    Some(((client.parse().ok()?, address.parse().ok()?), entry))
+}
