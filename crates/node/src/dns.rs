@@ -85,8 +85,9 @@ impl Capture {
         let mut control = nix::cmsg_space!(u32);
         for _ in 0..MAX_PACKETS {
             let Some(length) = self.receive(&mut control)? else { break };
-            self.messages
-                .add(&self.buffer[..length], |client, answer| names.add(client, answer, now));
+            self.messages.add(&self.buffer[..length], |client, answer| {
+                names.add_captured(client, answer, now);
+            });
         }
         Ok(self.drops.wrapping_sub(before).into())
     }

@@ -141,8 +141,8 @@ pub struct Enforcer {
     /// Empty until the first call of [`Self::publish`].
     workers: Vec<JoinHandle<io::Error>>,
     kernel: Kernel,
-    /// Whether all packets pass, since the kernel would drop them instead of queueing them.
-    is_suspended: bool,
+    /// The networks of promiscuous bridges, if they fail open.
+    unchecked: Vec<IpNet>,
 }
 
 /// When the kernel must check its open connections again.
@@ -217,7 +217,7 @@ impl Enforcer {
         metrics: Metrics,
     ) -> Result<Self, Error> {
         let table = Table::open(&config)?;
-        let is_suspended = must_suspend(&config);
+        let unchecked = unchecked_networks(&config);
         let dns = DomainCache::new(CacheSettings {
             scope: CacheScope::Pod,
             max_entries: MAX_NAME_ENTRIES,
@@ -242,7 +242,7 @@ impl Enforcer {
             table,
             workers: Vec::new(),
             kernel: Kernel::Unknown,
-            is_suspended,
+            unchecked,
         })
     }
 
@@ -270,9 +270,7 @@ impl Enforcer {
         let (shared, started) = (Arc::clone(&self.shared), Instant::now());
         let mut engine = lock(&shared.engine);
         let mut next = shared.view().next(&mut engine, pod_ranges);
-        if self.is_suspended {
-            next.diverted = Arc::new(next.diverted.suspended());
-        }
+        Arc::make_mut(&mut next.diverted).unchecked.clone_from(&self.unchecked);
         let previous = std::mem::replace(&mut *shared.view_mut(), next.clone());
         drop(engine);
         for address in previous.released_addresses(&next) {
@@ -299,6 +297,7 @@ impl Enforcer {
         }
         self.table.update(&next, revoked.as_deref()).map_err(Error::Table)?;
         self.kernel = Kernel::Current;
+        next.names.set_queued(next.diverted.has_names);
         shared.metrics.observe_update(started.elapsed(), next.diverted.selected.len());
         Ok(())
     }
@@ -326,10 +325,8 @@ impl Enforcer {
             shared.metrics.count_repair();
             self.kernel = Kernel::Unknown;
         }
-        let was_suspended = std::mem::replace(&mut self.is_suspended, must_suspend(&shared.config));
-        Ok(was_suspended != self.is_suspended
-            || self.kernel != Kernel::Current
-            || tuples >= MAX_TUPLES)
+        let before = std::mem::replace(&mut self.unchecked, unchecked_networks(&shared.config));
+        Ok(before != self.unchecked || self.kernel != Kernel::Current || tuples >= MAX_TUPLES)
     }
 
     /// The setting of this node by which packets between its pods do not get their verdict, if any.
@@ -363,11 +360,16 @@ impl Shared {
 /// A promiscuous bridge passes a copy of each packet up to the node. The kernel queues no packet whose
 /// new connection is shared with a copy.
 fn check_bridges() -> Result<(), Error> {
-    host::find_promiscuous_bridge().map_or(Ok(()), |name| Err(Error::PromiscuousBridge(name)))
+    host::promiscuous_bridges().pop().map_or(Ok(()), |name| Err(Error::PromiscuousBridge(name)))
 }
 
-fn must_suspend(config: &Config) -> bool {
-    config.failure == FailureMode::Open && check_bridges().is_err()
+fn unchecked_networks(config: &Config) -> Vec<IpNet> {
+    if config.failure == FailureMode::Closed {
+        return Vec::new();
+    }
+    let bridges = host::promiscuous_bridges();
+    let networks = bridges.iter().flat_map(|bridge| host::networks_of(bridge));
+    networks.filter(|network| !view::LINK_LOCAL.contains(network)).collect()
 }
 
 /// Starts a thread for each queue. They run until the process ends.

@@ -5,7 +5,6 @@ use std::hash::Hash;
 use foldhash::HashMap;
 
 /// Entries are added to the young generation, and leave at the second rotation after that.
-#[derive(Debug)]
 pub(crate) struct Generations<K, V> {
     young: HashMap<K, V>,
     old: HashMap<K, V>,
@@ -22,11 +21,6 @@ impl<K: Hash + Eq, V> Generations<K, V> {
 
     pub(crate) fn get(&self, key: &K) -> Option<&V> {
         self.young.get(key).or_else(|| self.old.get(key))
-    }
-
-    /// The old entries, and then the young ones.
-    pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = (&K, &mut V)> {
-        self.old.iter_mut().chain(&mut self.young)
     }
 
     pub(crate) fn remove(&mut self, key: &K) -> Option<V> {

@@ -10,7 +10,7 @@ use crate::problem::Problem;
 
 mod bridge;
 
-pub(crate) use bridge::find_promiscuous_bridge;
+pub(crate) use bridge::{networks_of, promiscuous_bridges};
 
 /// Network plugins that may forward packets with eBPF, by an interface that they create.
 const EBPF_PLUGINS: [(&str, &str); 2] = [("cilium_host", "Cilium"), ("bpfin.cali", "Calico")];

@@ -183,16 +183,20 @@ fn an_agent_that_cannot_enforce_says_why() {
 #[rstest]
 fn a_promiscuous_bridge_fails_open_until_it_is_normal(#[values(true, false)] is_first: bool) {
     let Some(cluster) = Cluster::create() else { return };
-    let Node { host, web, dns, .. } = &cluster.node;
+    let Node { host, web, dns, outside, .. } = &cluster.node;
     cluster.set_policy("db", WEB_TO_DB);
     let early = (!is_first).then(|| cluster.start_agent(""));
     host.shell("ip link set cni0 promisc on");
     let agent = early.unwrap_or_else(|| cluster.spawn_agent("+net_admin", ""));
     agent.process.expect("cni0 is promiscuous");
-    wait("no pod is checked", || agent.metric("selected_addresses") == 0);
+    let rules = || host.shell("nft list chain inet netenf postrouting");
+    wait("the bridge is not checked", || rules().contains("/24 accept"));
+    outside.shell("ip route add default via 192.0.2.1");
+    assert!(!agent.allows(outside, "10.244.0.3:8080"));
     assert_eq!([web, dns].map(|client| agent.allows(client, SERVICE)), [true, true]);
 
-    agent.await_update(|| drop(host.shell("ip link set cni0 promisc off")));
+    host.shell("ip link set cni0 promisc off");
+    wait("the bridge is checked", || !rules().contains("/24 accept"));
     assert_eq!([web, dns].map(|client| agent.allows(client, SERVICE)), [true, false]);
     wait("the agent is ready", || agent.get("health", "/readyz").ends_with("ok"));
 }

@@ -175,13 +175,13 @@ fn a_name_from_before_protect_mode_counts_and_outlasts_a_crash() {
     wait("the name is saved", || text().contains("u.test"));
     let policy = fs::read_to_string(recorded("02cbc483").join("enforcer/exported.yaml")).unwrap();
     first.await_update(|| drop(cluster.request("POST", POLICIES, &yaml(&policy))));
-    let servers = ["192.0.2.2:443", "192.0.2.2:80"];
-    assert_eq!(servers.map(|server| first.allows(web, server)), [true, false]);
+    let servers = ["192.0.2.2:443", "192.0.2.2:80", "192.0.2.3:443"];
+    assert_eq!(servers.map(|server| first.allows(web, server)), [true, false, false]);
 
     first.process.stop(Signal::KILL);
     fs::write(&saved, text() + "damaged\n").unwrap();
     let agent = cluster.start_agent(&flags);
-    assert_eq!(servers.map(|server| agent.allows(web, server)), [true, false]);
+    assert_eq!(servers.map(|server| agent.allows(web, server)), [true, false, false]);
     assert_eq!(agent.metric("damaged_names_total"), 1);
     cluster.delete_pod("web");
     wait("the name ends with its pod", || !text().contains("u.test"));

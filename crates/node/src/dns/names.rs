@@ -6,19 +6,21 @@
 //! Names are kept by client: many names share the addresses of a CDN, and a pod must not name the
 //! peers of another.
 
+use std::cmp::Reverse;
 use std::net::IpAddr;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
+use foldhash::HashMap;
 use simple_dns::Packet;
 
 use super::message::{address_of, answered_name};
-use crate::generations::Generations;
 
 mod saved;
 
-/// At most twice as many pairs of a client and an address are kept.
-const MAX_PAIRS: usize = 3_500;
+/// The most pairs of a client and an address.
+const MAX_PAIRS: usize = 7_000;
 
 /// How long a pair is kept after its last lookup or connection. TTLs are not used, since programs
 /// keep addresses for longer.
@@ -37,11 +39,13 @@ const MAX_ADDRESSES: usize = 64;
 #[derive(Debug, Clone)]
 pub struct Names {
     by_pair: Arc<Mutex<Pairs>>,
+    /// Whether the answers pass the queue of the enforcer.
+    is_queued: Arc<AtomicBool>,
     /// The end of the names of Services, which would only crowd out others.
     service_suffix: Arc<str>,
 }
 
-type Pairs = Generations<(IpAddr, IpAddr), Entry>;
+type Pairs = HashMap<(IpAddr, IpAddr), Entry>;
 
 #[derive(Debug)]
 struct Entry {
@@ -57,8 +61,22 @@ impl Names {
     /// No names. Those of the Services in `cluster_domain` are never kept.
     pub fn new(cluster_domain: &str) -> Self {
         Self {
-            by_pair: Arc::new(Mutex::new(Generations::new(MAX_PAIRS))),
+            by_pair: Arc::default(),
+            is_queued: Arc::default(),
             service_suffix: format!(".svc.{cluster_domain}").into(),
+        }
+    }
+
+    /// Sets whether the enforcer adds the answers. Unlike a capture, it gets only those that belong to
+    /// a query.
+    pub(crate) fn set_queued(&self, is_queued: bool) {
+        self.is_queued.store(is_queued, Ordering::Relaxed);
+    }
+
+    /// Adds a captured message, unless the enforcer adds the answers.
+    pub(crate) fn add_captured(&self, client: IpAddr, message: &[u8], now: SystemTime) {
+        if !self.is_queued.load(Ordering::Relaxed) {
+            self.add(client, message, now);
         }
     }
 
@@ -78,7 +96,8 @@ impl Names {
             names.truncate(MAX_NAMES - 1);
             names.insert(0, Arc::clone(&name));
             let entry = Entry { names, expires: now + LIFETIME, has_pod: true };
-            pairs.insert((client, address), entry, drop);
+            make_room(&mut pairs, now);
+            pairs.insert((client, address), entry);
         }
     }
 
@@ -90,7 +109,7 @@ impl Names {
         now: SystemTime,
     ) -> Box<[Arc<str>]> {
         let mut pairs = self.lock();
-        let Some(mut entry) = pairs.remove(&(client, address)).filter(|entry| now < entry.expires)
+        let Some(entry) = pairs.get_mut(&(client, address)).filter(|entry| now < entry.expires)
         else {
             return Box::default();
         };
@@ -98,7 +117,6 @@ impl Names {
             entry.expires = now + LIFETIME;
         }
         let mut names = entry.names.clone();
-        pairs.insert((client, address), entry, drop);
         names.sort();
         names.into()
     }
@@ -113,6 +131,26 @@ impl Names {
 
     fn lock(&self) -> MutexGuard<'_, Pairs> {
         self.by_pair.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Frees a quarter of a full table. The clients with the most pairs lose their oldest, so that a
+/// crawler takes no names from its neighbors.
+fn make_room(pairs: &mut Pairs, now: SystemTime) {
+    if pairs.len() < MAX_PAIRS {
+        return;
+    }
+    pairs.retain(|_, entry| now < entry.expires);
+    let mut by_client: Vec<_> = pairs
+        .iter()
+        .map(|((client, address), entry)| (*client, Reverse(entry.expires), *address))
+        .collect();
+    by_client.sort_unstable();
+    let clients = by_client.chunk_by(|left, right| left.0 == right.0);
+    let mut ranked: Vec<_> = clients.flat_map(|pairs| pairs.iter().enumerate()).collect();
+    ranked.sort_unstable_by_key(|(rank, (_, age, _))| (*rank, *age));
+    for (_, (client, _, address)) in ranked.into_iter().skip(MAX_PAIRS / 4 * 3) {
+        pairs.remove(&(*client, *address));
     }
 }
 

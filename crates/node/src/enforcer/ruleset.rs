@@ -7,6 +7,7 @@ use std::convert::identity;
 use std::net::IpAddr;
 use std::ops::Range;
 
+use ipnet::IpNet;
 use netenf_policy::Protocol;
 
 use super::header::number_of;
@@ -76,7 +77,9 @@ pub(super) struct Chain {
 pub(super) fn chains(view: &View, config: &Config, statement: QueueStatement) -> Vec<Chain> {
     let generation = view.generation.bits();
     let bypass = if config.failure == FailureMode::Open { BYPASS } else { 0 };
-    let mut postrouting = diversion(view, config, &[Field::Source, Field::Destination]);
+    let mut postrouting: Vec<_> =
+        view.diverted.unchecked.iter().copied().map(pass_within).collect();
+    postrouting.extend(diversion(view, config, &[Field::Source, Field::Destination]));
     if !view.diverted.selected.is_empty() {
         let is_link_local =
             Rule::of(Family::V6).in_range(Field::Destination(Family::V6), LINK_LOCAL);
@@ -195,6 +198,14 @@ fn diversion(view: &View, config: &Config, ends: &[fn(Family) -> Field]) -> Vec<
         }
     }
     rules
+}
+
+fn pass_within(network: IpNet) -> Rule {
+    let family = Family::of(network.addr());
+    Rule::of(family)
+        .in_range(Field::Source(family), network)
+        .in_range(Field::Destination(family), network)
+        .then(Accept)
 }
 
 fn selected() -> Vec<Rule> {

@@ -42,7 +42,7 @@ pub(super) struct View {
 }
 
 /// The addresses whose packets are checked.
-#[derive(Debug, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Diverted {
     /// The pods of this node that a policy selects; all of them beside a cluster-wide policy.
     pub(super) selected: BTreeSet<IpAddr>,
@@ -50,6 +50,8 @@ pub(super) struct Diverted {
     pub(super) unselected: BTreeSet<IpAddr>,
     /// Its ranges, in which an unknown address may be that of a new pod. Empty without policies.
     pub(super) ranges: Vec<IpNet>,
+    /// The networks within which all packets pass, since the kernel cannot queue them.
+    pub(super) unchecked: Vec<IpNet>,
     /// The selected pods for which a rule has domain names.
     pub(super) with_names: BTreeSet<IpAddr>,
     /// Whether any rule has domain names. A new pod looks one up before it is among those.
@@ -171,7 +173,7 @@ impl View {
         // A connection may last longer than the name that it was opened to.
         let now = if state.is_open() || was_allowed_by_name { Duration::ZERO } else { now };
         // The name is unknown after a restart, or if the connection is hours old.
-        let denial = if was_allowed_by_name && !self.snapshot.has_name(&tuple) {
+        let denial = if was_allowed_by_name && client.is_none() && !self.snapshot.has_name(&tuple) {
             self.denial_in(client, &tuple, &[Direction::Ingress], now)
         } else {
             let pod =
@@ -277,16 +279,6 @@ impl View {
 }
 
 impl Diverted {
-    /// The same pods, of which only DNS answers are diverted.
-    pub(super) fn suspended(&self) -> Self {
-        Self {
-            unselected: &self.selected | &self.unselected,
-            with_names: self.with_names.clone(),
-            has_names: self.has_names,
-            ..Self::default()
-        }
-    }
-
     fn find(cluster: &Cluster, local_pods: &[&Pod], ranges: &[PodRange]) -> Self {
         let mut diverted = Self::default();
         let policies = || cluster.policies.values();

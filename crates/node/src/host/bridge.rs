@@ -2,9 +2,12 @@
 //!
 //! The numbers are those of `linux/if_link.h`.
 
+use std::net::IpAddr;
 use std::{fs, io};
 
-use nix::sys::socket::SockProtocol;
+use ipnet::IpNet;
+use nix::ifaddrs::getifaddrs;
+use nix::sys::socket::{SockProtocol, SockaddrStorage};
 
 use super::setting;
 use crate::netlink::{Netlink, Progress, array, attribute, fixed};
@@ -58,16 +61,26 @@ pub(super) fn find_untracked() -> io::Result<Option<Problem>> {
     }))
 }
 
-/// The name of a promiscuous bridge that has a pod.
-pub(crate) fn find_promiscuous_bridge() -> Option<String> {
-    let links = read_links().ok()?;
-    let mut pods = links.iter().filter(|link| link.kind == "veth");
-    let bridge = pods.find_map(|pod| {
-        links.iter().find(|link| {
-            Some(link.index) == pod.master && link.kind == "bridge" && link.is_promiscuous
-        })
-    });
-    bridge.map(|bridge| bridge.name.clone())
+/// The names of the promiscuous bridges that have a pod.
+pub(crate) fn promiscuous_bridges() -> Vec<String> {
+    let links = read_links().unwrap_or_default();
+    let has_pod = |bridge: &&Link| {
+        links.iter().any(|link| link.kind == "veth" && link.master == Some(bridge.index))
+    };
+    let bridges = links.iter().filter(|link| link.kind == "bridge" && link.is_promiscuous);
+    bridges.filter(has_pod).map(|bridge| bridge.name.clone()).collect()
+}
+
+/// The networks in which an interface has an address.
+pub(crate) fn networks_of(interface: &str) -> impl Iterator<Item = IpNet> {
+    let ip = |address: SockaddrStorage| match address.as_sockaddr_in() {
+        Some(ipv4) => Some(IpAddr::from(ipv4.ip())),
+        None => address.as_sockaddr_in6().map(|ipv6| ipv6.ip().into()),
+    };
+    let entries =
+        getifaddrs().into_iter().flatten().filter(move |entry| entry.interface_name == interface);
+    entries
+        .filter_map(move |entry| IpNet::with_netmask(ip(entry.address?)?, ip(entry.netmask?)?).ok())
 }
 
 fn read_links() -> io::Result<Vec<Link>> {

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use std::net::IpAddr;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use super::{Entry, LIFETIME, MAX_NAMES, Names, is_valid};
+use super::{Entry, LIFETIME, MAX_NAMES, Names, is_valid, make_room};
 
 const HEADER: &str = "netenf-names 1\n";
 
@@ -15,8 +15,7 @@ impl Names {
     /// The text for [`Self::restore`].
     pub fn to_text(&self) -> String {
         let mut text = HEADER.to_owned();
-        for ((client, address), entry) in self.lock().iter_mut().filter(|(_, entry)| entry.has_pod)
-        {
+        for ((client, address), entry) in self.lock().iter().filter(|(_, entry)| entry.has_pod) {
             let expires = entry.expires.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
             let _ = writeln!(text, "{client} {address} {expires} {}", entry.names.join(" "));
         }
@@ -29,10 +28,10 @@ impl Names {
         let (mut pairs, mut damaged) = (self.lock(), 0);
         for line in lines.split_inclusive('\n') {
             match parse(line, now) {
-                Some((pair, entry)) if pairs.get(&pair).is_none() => {
-                    pairs.insert(pair, entry, drop);
+                Some((pair, entry)) => {
+                    make_room(&mut pairs, now);
+                    pairs.entry(pair).or_insert(entry);
                 }
-                Some(_) => {}
                 None => damaged += 1,
             }
         }

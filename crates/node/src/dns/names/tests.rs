@@ -56,14 +56,22 @@ fn a_name_stays_until_its_address_is_unused_for_a_week() {
 }
 
 #[test]
-fn a_name_in_use_is_not_crowded_out() {
-    let (names, other) = (looked_up(), answer("b.test"));
-    for round in 0..40 {
-        for last in 0..=u8::MAX {
-            names.add([10, 1, round, last].into(), &other, day(0));
-        }
-        assert!(is_named(&names, day(0)));
+fn a_crawler_takes_no_names_from_an_idle_client() {
+    let (names, mut message) = (looked_up(), answer("b.test"));
+    for address in 0..10_000_u32 {
+        *message.last_chunk_mut().unwrap() = address.to_be_bytes();
+        names.add([10, 0, 0, 2].into(), &message, day(1));
     }
+    assert!((5_000..=MAX_PAIRS).contains(&names.lock().len()));
+    assert!(is_named(&names, day(2)));
+}
+
+#[rstest]
+fn a_captured_answer_counts_only_while_none_is_queued(#[values(true, false)] is_queued: bool) {
+    let names = Names::new("cluster.local");
+    names.set_queued(is_queued);
+    names.add_captured(CLIENT.into(), &answer("a.test"), day(0));
+    assert_eq!(is_named(&names, day(0)), !is_queued);
 }
 
 #[test]

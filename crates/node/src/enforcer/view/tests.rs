@@ -225,7 +225,8 @@ fn an_unknown_client_gets_the_verdict_that_all_starting_pods_share(
     let source = if node == "here" { "10.0.1.9" } else { "10.0.2.9" };
     let (view, query) = (view(&mut engine), Query { state, ..query(source, DB) });
     let verdict = view.verdict_for_starting_pods(&query, Duration::ZERO);
-    assert_eq!(verdict.map(|verdict| verdict == Verdict::Accept(Record::Connection)), is_allowed);
+    assert_eq!(verdict.map(|verdict| matches!(verdict, Verdict::Accept(_))), is_allowed);
+    assert_ne!(verdict, Some(Verdict::Accept(Record::Tuple)));
     let mut held = HeldPackets::<()>::new(TIMEOUT, std::time::Instant::now());
     assert_eq!(held.must_wait(&view, &query, Duration::ZERO), is_allowed.is_none());
 }
