@@ -10,7 +10,7 @@ use netenf_testkit::command::run;
 use netenf_testkit::foreign_crds;
 use serde_json::{Value, json};
 
-use crate::namespace::{POLICY, pod};
+use crate::namespace::{POLICY, connect_once, pod};
 use crate::release::agent_archive;
 use crate::{REPOSITORY, condition, wait};
 
@@ -41,6 +41,7 @@ fn a_cluster_without_an_enforcer_is_protected_until_the_uninstall() {
     user.kubectl(&format!("create -f {}", admin_policies.display())).unwrap();
     user.start_workloads();
     user.learn_and_protect();
+    user.start_with_a_hook();
     user.allow_one_name();
 
     user.kubectl("create namespace applied").unwrap();
@@ -103,6 +104,15 @@ impl User {
         });
         self.connect("web", "db:8080", "20s").unwrap();
         assert!(!violations.text().contains("do not see"), "{}", violations.text());
+    }
+
+    /// The kubelet publishes the pod's address only after the hook has reached the protected server.
+    fn start_with_a_hook(&self) {
+        let mut spec = pod("node-1", "exec /agnhost pause");
+        let command = ["sh", "-c", &connect_once("db 8080")];
+        spec["containers"][0]["lifecycle"] = json!({"postStart": {"exec": {"command": command}}});
+        self.deploy("web", &spec);
+        self.kubectl("rollout status deployment/web --timeout=3m").unwrap();
     }
 
     fn allow_one_name(&self) {

@@ -149,7 +149,10 @@ impl Index {
         if self.is_for_cilium() {
             return Vec::new();
         }
-        let addresses: BTreeSet<_> = self.dns_caches.values().flatten().copied().collect();
+        let running =
+            self.dns_caches.iter().filter(|(key, _)| self.node_counts.get(*key) != Some(&0));
+        let addresses: BTreeSet<_> =
+            running.flat_map(|(_, addresses)| addresses).copied().collect();
         addresses.into_iter().collect()
     }
 }
