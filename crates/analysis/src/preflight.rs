@@ -8,6 +8,7 @@ use netenf_policy::{Layer, Policy};
 use netenf_proposals::lifecycle::Resource;
 
 use crate::monitor::DeniedTraffic;
+use crate::reachability::Reachability;
 use crate::root_policy::Reach;
 
 mod blind_spots;
@@ -84,6 +85,8 @@ pub struct PreflightInput<'a> {
     pub index: &'a Index,
     /// The DNS servers among them. Finding them reads every Service, so the caller does it once.
     pub dns: Option<&'a DnsTarget>,
+    /// The egress rules of all policies after the promotion; `None` if the object decides alone.
+    pub egress: Option<&'a Reachability>,
     /// The values of `--cluster-state`, which hints repeat.
     pub cluster_state: &'a [String],
     /// The other flags that hints repeat, each quoted and after a space.

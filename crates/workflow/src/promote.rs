@@ -222,6 +222,7 @@ impl PromoteRequest {
                 is_recorded: !traffic.is_complete || workloads.contain(object),
                 index,
                 dns: dns.as_ref(),
+                egress: Some(outlook.egress()),
                 cluster_state: &self.cluster_state,
                 other_flags: &other_flags,
                 is_live: store.is_cluster(),

@@ -96,28 +96,23 @@ fn is_allowed_alone(input: &PreflightInput<'_>, policy: &Policy) -> bool {
     let mut for_all = policy.clone();
     for_all.subject.pods = Selector::default();
     let pod = Endpoint::Pod(input.index.pod_in(&policy.object.key().0.into()));
-    is_allowed(input, policy, &[for_all.into()], vec![pod])
+    is_allowed(input, policy, &Reachability::new([&Arc::new(for_all)]), vec![pod])
 }
 
 /// The cluster's policies add up with this one.
 fn is_allowed_by_others(input: &PreflightInput<'_>, policy: &Policy) -> bool {
-    let (index, clients) = (input.index, selected_pods(input.index, policy));
-    if clients.is_empty() {
-        return false;
-    }
-    let mut policies = index.policies_beside(&Arc::new(policy.clone()));
-    policies.retain(|policy| clients.iter().any(|client| policy.selects(client)));
-    is_allowed(input, policy, &policies, clients)
+    let clients = selected_pods(input.index, policy);
+    !clients.is_empty() && input.egress.is_some_and(|all| is_allowed(input, policy, all, clients))
 }
 
 fn is_allowed(
     input: &PreflightInput<'_>,
     policy: &Policy,
-    all: &[Arc<Policy>],
+    reach: &Reachability,
     clients: Vec<Endpoint>,
 ) -> bool {
-    let (index, reach) = (input.index, Reachability::new(all));
-    let mut dns = Dns::new(index, &reach, input.dns.cloned());
+    let index = input.index;
+    let mut dns = Dns::new(index, reach, input.dns.cloned());
     let mut pods =
         vec![(cluster_dns::NAMESPACE, cluster_dns::most_usual_selector().labels, DNS_PORTS[1])];
     let evidence = input

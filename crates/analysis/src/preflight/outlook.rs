@@ -34,6 +34,7 @@ pub struct Outlook<'a> {
     promoted: BTreeMap<String, Vec<Arc<Policy>>>,
     /// The policies that decide beside them.
     others: OtherPolicies<'a>,
+    egress: Reachability,
     recorded: RecordedEnds<'a>,
     /// What each promoted policy has to do with denied connections, by its namespace and name.
     findings: BTreeMap<(String, String), Vec<Finding>>,
@@ -77,22 +78,22 @@ impl<'a> Outlook<'a> {
         let all = index.policies_with(&ours);
         let is_new: HashSet<_> = new.iter().map(|policy| &policy.object).collect();
         let others = all.iter().filter(|policy| !is_new.contains(&policy.object));
+        let context = QueryContext::new(index, &all);
+        let sides = Direction::BOTH.map(|direction| Side::new(direction, context, &all));
+        let [egress, ingress] = &sides;
         let mut outlook = Self {
             index,
             promoted: BTreeMap::new(),
             others: OtherPolicies::new(index, others),
+            egress: egress.reach.clone(),
             recorded: RecordedEnds::new(index, traffic.0),
             findings: BTreeMap::new(),
-            closed_dns: BTreeMap::new(),
+            closed_dns: dns::closed_servers(index, &ingress.reach, &new),
         };
         for policy in &new {
             let namespace = policy.object.key().0.to_owned();
             outlook.promoted.entry(namespace).or_default().push(Arc::clone(policy));
         }
-        let context = QueryContext::new(index, &all);
-        let sides = Direction::BOTH.map(|direction| Side::new(direction, context, &all));
-        let [_, ingress] = &sides;
-        outlook.closed_dns = dns::closed_servers(index, &ingress.reach, &new);
         let outside: Vec<Endpoint> =
             sides.iter().flat_map(|side| side.reach.external_endpoints(index)).collect();
         let mut known = HashSet::new();
@@ -104,6 +105,11 @@ impl<'a> Outlook<'a> {
             }
         }
         outlook
+    }
+
+    /// The egress rules of all policies in force after the promotion.
+    pub fn egress(&self) -> &Reachability {
+        &self.egress
     }
 
     /// The checks of one of the promoted policies. `denied` is the recorded traffic that it denies,

@@ -35,32 +35,15 @@ impl Index {
         &self,
         ours: impl IntoIterator<Item = &'a Arc<Policy>> + Clone,
     ) -> Vec<Arc<Policy>> {
-        self.relevant_policies_with(ours, |_| true)
-    }
-
-    /// The same for one of ours, without the policies for the pods of other namespaces.
-    pub fn policies_beside(&self, ours: &Arc<Policy>) -> Vec<Arc<Policy>> {
-        let (namespace, _) = ours.object.key();
-        self.relevant_policies_with([ours], |policy| {
-            policy.subject.only_namespace().is_none_or(|only| only == namespace)
-        })
-    }
-
-    fn relevant_policies_with<'a>(
-        &self,
-        ours: impl IntoIterator<Item = &'a Arc<Policy>> + Clone,
-        is_relevant: impl Fn(&Policy) -> bool,
-    ) -> Vec<Arc<Policy>> {
         let names = native_names(ours.clone());
-        let others = self.policies.values().filter(|policy| is_relevant(&policy.model));
-        let others = others.filter(|policy| !is_replaced(policy, &names));
+        let others = self.policies.values().filter(|policy| !is_replaced(policy, &names));
         let ours = ours.into_iter().filter_map(|policy| self.adapt(&self.with_mesh_scope(policy)));
         let of_plugins = self.translation().output.policies.iter().filter(|policy| {
             let key = policy.object.key();
             let is_companion = *policy.object.kind == *COMPANION_KIND
                 && names.contains(&key)
                 && self.has_companion(key);
-            !is_companion && is_relevant(policy)
+            !is_companion
         });
         others
             .filter_map(|policy| self.adapt_indexed(policy))

@@ -95,6 +95,7 @@ fn check_rule(objects: &str, rule: &str) -> Check {
         is_recorded: true,
         index: &index,
         dns: index.dns().as_ref(),
+        egress: None,
         cluster_state: &["state.yaml".to_owned()],
         other_flags: "",
         is_live: false,
