@@ -5,7 +5,7 @@ use std::{env, fs};
 
 use anyhow::{Context as _, ensure};
 use netenf_testkit::binary::peer_program;
-use netenf_testkit::cluster::{Cluster, Enforcer, Name, Options, host};
+use netenf_testkit::cluster::{Cluster, Dns, Enforcer, Name, Network, Options, host};
 use serde_json::Value;
 
 use results::{Column, Outcome, Results};
@@ -69,13 +69,18 @@ fn the_upstream_suites_run_with_each_enforcer() -> anyhow::Result<()> {
 
 #[test]
 #[ignore = "needs a cluster; run `make test-e2e`"]
-fn our_enforcer_passes_a_selection() -> anyhow::Result<()> {
+fn our_enforcer_passes_a_selection_in_an_overlay() -> anyhow::Result<()> {
     if !host::is_supported() {
         return Ok(());
     }
     let logs = Path::new(ROOT).join(LOGS).join("selection");
     fs::create_dir_all(&logs)?;
-    let options = Options { enforcer: Enforcer::Netenf, ..Options::default() };
+    let options = Options {
+        enforcer: Enforcer::Netenf,
+        network: Network::Vxlan,
+        dns: Dns::NodeLocal,
+        ..Options::default()
+    };
     let cluster = Cluster::start(&Name::unique(), options)?;
     let tests = format!("-test.run=TestConformance/^({})$", SELECTION.join("|"));
     let results = policy_api::run_with(&cluster, Sctp::detect(), &logs, &[&tests, "-patient"])?;

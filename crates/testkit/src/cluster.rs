@@ -22,13 +22,14 @@ use forward::Forwarder;
 use sandbox::Sandbox;
 
 pub use node::Node;
-pub use options::{Enforcer, IpFamily, Name, Options};
+pub use options::{Dns, Enforcer, IpFamily, Name, Network, Options};
 
 mod addon;
 pub mod cilium;
 mod control_plane;
 mod daemon;
 mod features;
+mod flannel;
 mod forward;
 pub mod host;
 pub mod image;
@@ -82,6 +83,11 @@ impl Cluster {
     /// # Errors
     /// If the machine lacks something, or a part does not start. Nothing of the cluster is left then.
     pub fn start(name: &Name, options: Options) -> anyhow::Result<Self> {
+        anyhow::ensure!(
+            options.enforcer != Enforcer::Cilium
+                || (options.network, options.dns) == Default::default(),
+            "Cilium has its own network; leave out POD_NETWORK and POD_DNS"
+        );
         host::check()?;
         let programs = programs();
         let sandbox = Sandbox::create(name)?;

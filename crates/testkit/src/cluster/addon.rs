@@ -2,7 +2,7 @@
 
 use netenf_image::agent;
 
-use super::options::{Enforcer, IpFamily};
+use super::options::{Dns, Enforcer, IpFamily};
 use super::{Cluster, cilium, image, network};
 use crate::binary::workspace_program;
 
@@ -24,6 +24,9 @@ pub(super) fn install(cluster: &Cluster) -> anyhow::Result<()> {
     ])?;
     cluster.apply(include_str!("files/addon-rbac.yaml"))?;
     cluster.apply(include_str!("files/coredns.yaml"))?;
+    if cluster.options().dns == Dns::NodeLocal {
+        cluster.apply(include_str!("files/dns-cache.yaml"))?;
+    }
     match cluster.options().enforcer {
         Enforcer::KubeRouter => {
             let image = image::of_program("kube-router", &programs.join("kube-router"))?;

@@ -10,9 +10,9 @@ use anyhow::Context as _;
 use serde_json::{Value, json};
 
 use super::daemon::Daemon;
-use super::options::{Enforcer, IpFamily, Options};
+use super::options::{Dns, Enforcer, Network, Options};
 use super::sandbox::Sandbox;
-use super::{cilium, control_plane, features, host, network};
+use super::{cilium, control_plane, features, flannel, host, network};
 use crate::command::run;
 use crate::control_plane::certificate::{Authority, Subject};
 use crate::control_plane::{Client, START_TIMEOUT};
@@ -74,9 +74,12 @@ impl<'a> Node<'a> {
         let subject = Subject { user: &format!("system:node:{name}"), group: Some("system:nodes") };
         control_plane::write_kubeconfig(authority, &subject, self.file("kubelet.kubeconfig"))?;
         let pods = network::each(options.ip_family, |ranges| ranges.pods_of_node(self.number));
-        let object = json!({
+        let mut object = json!({
             "apiVersion": "v1", "kind": "Node", "metadata": {"name": name}, "spec": {"podCIDRs": pods},
         });
+        if options.network == Network::Vxlan {
+            object["metadata"]["annotations"] = json!({flannel::ANNOTATION: "vxlan"});
+        }
         admin.kubectl_with_input(&object.to_string(), &["create", "-f=-"])?;
         self.daemon.start("bash", &[format!("{name}/node.sh"), name.into(), addresses.join(",")])
     }
@@ -101,23 +104,31 @@ impl<'a> Node<'a> {
 
     fn write_configuration(&self, options: Options) -> anyhow::Result<()> {
         let pods = network::each(options.ip_family, |ranges| ranges.pods).join(",");
-        let kubelet = include_str!("files/kubelet.yaml").replace("$NODE", self.name());
+        let (dns, cache) = match options.dns {
+            Dns::Service => ("10.96.0.10", ""),
+            Dns::NodeLocal => ("169.254.20.10", include_str!("files/dns-cache.sh")),
+        };
+        let overlay = match options.network {
+            Network::Routed => String::new(),
+            Network::Vxlan => flannel::script(self.number, options),
+        };
+        let kubelet =
+            include_str!("files/kubelet.yaml").replace("$NODE", self.name()).replace("$DNS", dns);
         let proxy = include_str!("files/kube-proxy.yaml").replace("$PODS", &pods);
         fs::create_dir(self.file(""))?;
         if options.enforcer == Enforcer::Cilium {
             cilium::prepare_node(&self.file(""))?;
         } else {
             symlink(host::cni_plugins()?, self.file("cni-plugins"))?;
-            fs::write(
-                self.file("cni.conflist"),
-                self.cni_configuration(options.ip_family).to_string(),
-            )?;
+            fs::write(self.file("cni.conflist"), self.cni_configuration(options).to_string())?;
         }
         for (name, content) in [
             ("node.sh", include_str!("files/node.sh")),
             ("containerd.toml", include_str!("files/containerd.toml")),
             ("kubelet.yaml", &(kubelet + features::kubelet_settings())),
             ("kube-proxy.yaml", &(proxy + features::kube_proxy_settings())),
+            ("overlay.sh", &overlay),
+            ("dns-cache.sh", cache),
             ("network", &self.ip_commands(options)),
         ] {
             fs::write(self.file(name), content)?;
@@ -125,14 +136,16 @@ impl<'a> Node<'a> {
         Ok(())
     }
 
-    fn cni_configuration(&self, family: IpFamily) -> Value {
+    fn cni_configuration(&self, options: Options) -> Value {
+        let family = options.ip_family;
+        let mtu = if options.network == Network::Vxlan { flannel::MTU } else { 1500 };
         let ipam = json!({
             "type": "host-local",
             "ranges": network::each(family, |it| json!([{"subnet": it.pods_of_node(self.number)}])),
             "routes": network::each(family, |it| json!({"dst": it.all})),
         });
         json!({"cniVersion": "1.0.0", "name": "pods", "plugins": [
-            {"type": "bridge", "isGateway": true, "hairpinMode": true, "ipam": ipam},
+            {"type": "bridge", "isGateway": true, "hairpinMode": true, "mtu": mtu, "ipam": ipam},
             {"type": "portmap", "capabilities": {"portMappings": true}},
         ]})
     }
@@ -141,8 +154,11 @@ impl<'a> Node<'a> {
         let commands = network::each(options.ip_family, |ranges| {
             let address = format!("{}/{}", ranges.node(self.number), ranges.prefix_length);
             // Cilium reaches the other nodes through its tunnel.
-            let is_routed =
-                |node: &u8| *node != self.number && options.enforcer != Enforcer::Cilium;
+            let is_routed = |node: &u8| {
+                *node != self.number
+                    && options.enforcer != Enforcer::Cilium
+                    && options.network == Network::Routed
+            };
             let routes = ranges.routes((1..=options.nodes).filter(is_routed));
             format!(
                 "address add {address} dev eth0\nroute add {} via {}\n{routes}",

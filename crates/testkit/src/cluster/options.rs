@@ -24,6 +24,34 @@ pub struct Options {
     /// What enforces NetworkPolicies
     #[arg(long, env = "ENFORCER", value_enum, default_value_t)]
     pub enforcer: Enforcer,
+    /// How pods reach those of other nodes
+    #[arg(long, env = "POD_NETWORK", value_enum, default_value_t)]
+    #[serde(default)]
+    pub network: Network,
+    /// Which DNS server pods ask
+    #[arg(long, env = "POD_DNS", value_enum, default_value_t)]
+    #[serde(default)]
+    pub dns: Dns,
+}
+
+/// How pods reach those of other nodes.
+#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Serialize, ValueEnum)]
+pub enum Network {
+    /// By routes, with their own addresses everywhere
+    #[default]
+    Routed,
+    /// Through VXLAN, with masquerading, as flannel sets it up
+    Vxlan,
+}
+
+/// Which DNS server pods ask.
+#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Serialize, ValueEnum)]
+pub enum Dns {
+    /// The Service kube-dns
+    #[default]
+    Service,
+    /// A cache on their node at 169.254.20.10, without connection tracking
+    NodeLocal,
 }
 
 /// The addresses of pods and Services.
@@ -83,15 +111,31 @@ impl fmt::Display for Name {
 
 impl Default for Options {
     fn default() -> Self {
-        Self { nodes: 2, ip_family: IpFamily::default(), enforcer: Enforcer::default() }
+        Self {
+            nodes: 2,
+            ip_family: IpFamily::default(),
+            enforcer: Enforcer::default(),
+            network: Network::default(),
+            dns: Dns::default(),
+        }
     }
 }
 
 /// Writes the variables of `make cluster`.
 impl fmt::Display for Options {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let values = [self.ip_family.to_possible_value(), self.enforcer.to_possible_value()];
-        let [family, enforcer] = values.map(|it| it.unwrap_or_default().get_name().to_owned());
-        write!(formatter, "NODES={} IP_FAMILY={family} ENFORCER={enforcer}", self.nodes)
+        let values = [
+            self.ip_family.to_possible_value(),
+            self.enforcer.to_possible_value(),
+            self.network.to_possible_value(),
+            self.dns.to_possible_value(),
+        ];
+        let [family, enforcer, network, dns] =
+            values.map(|it| it.unwrap_or_default().get_name().to_owned());
+        write!(
+            formatter,
+            "NODES={} IP_FAMILY={family} ENFORCER={enforcer} POD_NETWORK={network} POD_DNS={dns}",
+            self.nodes
+        )
     }
 }

@@ -4,7 +4,7 @@ authentication: {x509: {clientCAFile: ../pki/cluster-authority.crt}}
 tlsCertFile: ../pki/$NODE.crt
 tlsPrivateKeyFile: ../pki/$NODE.key
 clusterDomain: cluster.local
-clusterDNS: [10.96.0.10]
+clusterDNS: [$DNS]
 resolvConf: /dev/null
 volumePluginDir: /var/lib/kubelet/volume-plugins
 failSwapOn: false

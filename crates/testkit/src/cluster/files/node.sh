@@ -41,6 +41,8 @@ connect() {
   ip link set lo up
   ip link set eth0 up
   ip -batch network
+  bash -eu overlay.sh
+  bash -eu dns-cache.sh
 }
 
 # Runs as the first process of the node, while /proc is still that of the cluster.
