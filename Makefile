@@ -89,7 +89,7 @@ demo: toolchain ## Run the tutorial on a recording in this repository: no cluste
 local-cluster: toolchain
 	@$(CARGO) build --locked -p netenf-testkit --bin local-cluster
 
-cluster: deps local-cluster ## Start a Kubernetes cluster on this machine, as root: CLUSTER=netenf NODES=2 IP_FAMILY=ipv4|dual ENFORCER=kube-router|netenf|cilium|none
+cluster: deps local-cluster ## Start a Kubernetes cluster on this machine, as root: CLUSTER=netenf NODES=2 IP_FAMILY=ipv4|dual ENFORCER=kube-router|netenf|cilium|none POD_NETWORK=routed|vxlan POD_DNS=service|node-local
 	@[ "$(ENFORCER)" != netenf ] || $(CARGO) build --locked -p netenf-agent
 	@$(LOCAL_CLUSTER) up
 
@@ -167,7 +167,7 @@ test-upgrade: deps ## The node agent of RELEASE, built from the history, with to
 	release=$$(tests/compat/build-release.sh $(RELEASE)); \
 	  $(CARGO) build --locked $(ALL) --bins --test kernel; \
 	  CI=1 NETENF_TEST_RELEASE=$$release $(CARGO) test --locked $(ALL) --bins --test kernel -- --include-ignored \
-	    reporting:: $(if $(wildcard tests/compat/$(RELEASE)/enforcer),upgrade::open_connections)
+	    reporting:: $(if $(wildcard tests/compat/$(RELEASE)/enforcer),upgrade::open_connections takeover::each)
 
 test-image: deps image ## The tests of the Helm chart and the local cluster with the image of a release; not part of `make test-all`
 	$(CARGO) build --locked $(ALL) --bins --test chart

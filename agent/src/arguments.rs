@@ -42,6 +42,12 @@ pub(crate) enum Command {
     Node(Box<NodeArguments>),
     /// Remove the rules that `node --enforce` left on this node
     RemoveRules,
+    /// Fail unless `node --enforce` of this pod is ready; for a readiness probe
+    IsReady {
+        /// Its --readiness-file
+        #[arg(env = "NETENF_READINESS_FILE")]
+        file: std::path::PathBuf,
+    },
 }
 
 #[derive(Debug, Args)]

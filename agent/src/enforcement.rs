@@ -9,7 +9,7 @@ use netenf_analysis::connection::bypass;
 use netenf_analysis::preflight::{enforcer_of, find_missed_pods, find_stale_rules};
 use netenf_analysis::root_policy::{Reach, find_reach};
 use netenf_api::{Backend, Mode, WorkloadNetworkPolicy};
-use netenf_flows::node::PolicyVersions;
+use netenf_flows::node::AgentStates;
 use netenf_learn::{ClusterLookup as _, Provider};
 use netenf_objects::enforcer::{Enforcer, ExtendedSupport};
 use netenf_objects::istio::DryRunSupport;
@@ -24,7 +24,7 @@ pub(crate) struct Enforcement {
     provider: Option<Provider>,
     backend: Backend,
     /// `None` unless node agents report to this controller.
-    versions: Option<PolicyVersions>,
+    agents: Option<AgentStates>,
     last: Mutex<Facts>,
 }
 
@@ -47,26 +47,26 @@ impl Enforcement {
         provider: Option<Provider>,
         backend: Backend,
     ) -> Self {
-        Self { index, provider, backend, versions: None, last: Mutex::default() }
+        Self { index, provider, backend, agents: None, last: Mutex::default() }
     }
 
     /// Takes the acknowledgements of node agents into account.
-    pub(crate) fn with_node_agents(self, versions: Option<PolicyVersions>) -> Self {
-        Self { versions, ..self }
+    pub(crate) fn with_node_agents(self, agents: Option<AgentStates>) -> Self {
+        Self { agents, ..self }
     }
 
     /// What each node agent has put in force.
     pub(crate) fn policy_versions(&self) -> BTreeMap<Arc<str>, u64> {
-        let Some(versions) = self.versions.as_ref().filter(|_| self.waits_for_nodes()) else {
+        let Some(agents) = self.agents.as_ref().filter(|_| self.waits_for_nodes()) else {
             return BTreeMap::new();
         };
         let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
-        versions.by_node(index.nodes().map(|node| node.name.clone()), Instant::now())
+        agents.policy_versions(index.nodes().map(|node| node.name.clone()), Instant::now())
     }
 
     /// Whether the node agents enforce, and acknowledge each policy.
     pub(crate) fn waits_for_nodes(&self) -> bool {
-        self.versions.is_some()
+        self.agents.is_some()
             && self.enforcer() == Enforcer::Present { name: Plugin::NODE_AGENT.title }
     }
 
@@ -111,7 +111,7 @@ impl Enforcement {
 
     /// The nodes whose agents enforce policies, and do not know extended rules.
     pub(crate) fn outdated_nodes(&self) -> Vec<Arc<str>> {
-        self.versions.as_ref().map(PolicyVersions::outdated_nodes).unwrap_or_default()
+        self.agents.as_ref().map(AgentStates::outdated_nodes).unwrap_or_default()
     }
 
     /// Whether Istio reports dry runs instead of enforcing them.

@@ -1,6 +1,7 @@
 //! Serves `/healthz` and `/readyz`, and starts servers of HTTP.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use anyhow::Context as _;
 use axum::Router;
@@ -10,18 +11,40 @@ use axum::response::{IntoResponse, Json, Response};
 use axum::routing::{MethodRouter, get};
 use axum::serve::Listener;
 use tokio::net::TcpListener;
+use tokio::time::{Instant, sleep};
 
-use crate::listen_address::ListenAddress;
+use crate::listen_address::{BusyPort, ListenAddress};
 use crate::readiness::Readiness;
+
+/// How often a busy port is tried, and for how long.
+const PORT_PAUSE: Duration = Duration::from_millis(200);
+const PORT_TIMEOUT: Duration = Duration::from_hours(1);
 
 /// Serves `/healthz` and `/readyz` until the process ends.
 pub(crate) async fn serve_health(
     address: ListenAddress,
+    busy: BusyPort,
     readyz: MethodRouter,
 ) -> anyhow::Result<()> {
     let router = Router::new().route("/healthz", get(async || "ok")).route("/readyz", readyz);
-    if let Some(listener) = listen("health", address).await? {
-        serve("health", listener, router);
+    serve_at("health", address, busy, router).await
+}
+
+/// Serves `router` over plain HTTP until the process ends.
+pub(crate) async fn serve_at(
+    what: &'static str,
+    address: ListenAddress,
+    busy: BusyPort,
+    router: Router,
+) -> anyhow::Result<()> {
+    match listen(what, address).await {
+        Ok(Some(listener)) => serve(what, listener, router),
+        Ok(None) => {}
+        Err(error) if busy == BusyPort::Wait && is_in_use(&error) => {
+            tracing::info!(what, %address, "waiting for the port of the last agent");
+            tokio::spawn(serve_when_free(what, address, router));
+        }
+        Err(error) => return Err(error),
     }
     Ok(())
 }
@@ -56,6 +79,23 @@ where
             tracing::error!(what, %error, "serving failed");
         }
     });
+}
+
+async fn serve_when_free(what: &'static str, address: ListenAddress, router: Router) {
+    let deadline = Instant::now() + PORT_TIMEOUT;
+    while Instant::now() < deadline {
+        sleep(PORT_PAUSE).await;
+        if let Ok(Some(listener)) = listen(what, address).await {
+            return serve(what, listener, router);
+        }
+    }
+    tracing::error!(what, %address, "another program has the port; choose another address");
+}
+
+fn is_in_use(error: &anyhow::Error) -> bool {
+    error
+        .downcast_ref::<std::io::Error>()
+        .is_some_and(|error| error.kind() == std::io::ErrorKind::AddrInUse)
 }
 
 /// One line for a probe; the whole report with `?verbose`.

@@ -18,6 +18,14 @@ pub(crate) enum ListenAddress {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct LoopbackAddress(pub(crate) ListenAddress);
 
+/// What a server does if its port is in use.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum BusyPort {
+    Fail,
+    /// It starts once the last agent of the node has ended.
+    Wait,
+}
+
 // === impl ListenAddress ===
 
 impl FromStr for ListenAddress {

@@ -68,6 +68,10 @@ fn main() -> ExitCode {
             log::start(&arguments.log_level);
             run(threads.worker_threads(1), node_agent::run(&arguments))
         }
+        Command::IsReady { file } => {
+            log::start(&log::Level::default());
+            node_agent::readiness_file::check(&file)
+        }
         Command::RemoveRules => {
             log::start(&log::Level::default());
             netenf_node::enforcer::remove_rules().map_err(Into::into)

@@ -20,8 +20,8 @@ use prometheus_client::encoding::text::encode;
 use prometheus_client::registry::Registry;
 use tokio::sync::watch;
 
-use crate::http_server::{listen, serve};
-use crate::listen_address::ListenAddress;
+use crate::http_server::{listen, serve, serve_at};
+use crate::listen_address::{BusyPort, ListenAddress};
 use tls_listener::TlsListener;
 
 mod tls_listener;
@@ -58,9 +58,7 @@ pub(crate) async fn serve_metrics(
 ) -> anyhow::Result<()> {
     let router = metrics_router(registry);
     let Security::Authenticated(files) = security else {
-        let Some(listener) = listen("metrics", address).await? else { return Ok(()) };
-        serve("metrics", listener, router);
-        return Ok(());
+        return serve_at("metrics", address, BusyPort::Fail, router).await;
     };
     let tls = server_tls(files).context("cannot serve metrics with --metrics-secure")?;
     let Some(listener) = listen("metrics", address).await? else { return Ok(()) };
@@ -86,7 +84,7 @@ fn server_tls(files: Option<CertificateFiles>) -> anyhow::Result<ServerTls> {
     Ok(ServerTls::server(store, ClientAuth::None, "http/1.1")?)
 }
 
-fn metrics_router(registry: Registry) -> Router {
+pub(crate) fn metrics_router(registry: Registry) -> Router {
     Router::new().route("/metrics", get(metrics)).with_state(Arc::new(registry))
 }
 

@@ -22,6 +22,9 @@ use recording::record;
 
 mod enforcing;
 mod names_file;
+mod objects;
+mod pod_scanner;
+pub(crate) mod readiness_file;
 mod recording;
 
 /// Time for the last reports after SIGTERM or SIGINT. The controller acknowledges them after its
@@ -43,7 +46,9 @@ pub(crate) async fn run(arguments: &NodeArguments) -> anyhow::Result<()> {
         let (config, outbox) = (arguments.observer_config()?, outbox.clone());
         observer = Some(Box::new(move |stop| SocketLister::run(&config, &outbox, stop)));
     } else if let Some(destination) = &destination {
-        denials = Denials::new(arguments.max_edges.get());
+        if arguments.enforcer.enforce {
+            denials = Denials::new(arguments.max_edges.get());
+        }
         let started =
             start_observer(arguments, destination, &outbox, denials.clone(), names.clone())?;
         problem = started.problem();
@@ -67,20 +72,25 @@ pub(crate) async fn run(arguments: &NodeArguments) -> anyhow::Result<()> {
             None => (StatusCode::OK, "ok".to_owned()),
         })
     });
-    serve_health(arguments.health_probe_bind_address, readyz).await?;
+    serve_health(arguments.health_probe_bind_address, arguments.enforcer.busy_port(), readyz)
+        .await?;
 
     let observing = async {
         let Some((observer, destination)) = observer.zip(destination) else { return Ok(()) };
         observe(stop_observing, observer, (&outbox, destination), &connection).await
     };
+    let probed = readiness_file::follow(
+        arguments.enforcer.readiness_file.as_deref(),
+        enforcer_fault.subscribe(),
+    );
     let enforcing = async {
+        let fault = enforcer_fault;
         if !enforces {
             return Ok(());
         }
-        enforcing::run(arguments, denials, names, outbox.clone(), &enforcer_fault, stop_enforcing)
-            .await
+        enforcing::run(arguments, denials, names, outbox.clone(), &fault, stop_enforcing).await
     };
-    tokio::try_join!(observing, enforcing).map(drop)
+    tokio::try_join!(probed, observing, enforcing).map(drop)
 }
 
 fn start_observer(

@@ -44,7 +44,7 @@ pub(crate) trait Source: fmt::Debug + Send + Sync {
     fn certificates(&self) -> Option<&CertificateOrigin>;
 
     /// What the node agents behind it enforce; `None` for other sources.
-    fn policy_versions(&self) -> Option<node::PolicyVersions> {
+    fn agent_states(&self) -> Option<node::AgentStates> {
         None
     }
 

@@ -61,7 +61,22 @@ impl SourceReporter {
     /// cancelled write after the next one.
     async fn follow(&mut self, mut stopped: oneshot::Receiver<()>) {
         let (mut conditions, mut written) = (Vec::new(), None::<(FlowSourceStatus, Instant)>);
+        let agents = self.source.agent_states().unwrap_or_default();
+        let mut resolvers = agents.resolvers();
+        resolvers.mark_changed();
         loop {
+            if resolvers.has_changed().unwrap_or_default() {
+                let reported = resolvers
+                    .borrow_and_update()
+                    .iter()
+                    .copied()
+                    .take(flow_source::MAX_NODES)
+                    .collect();
+                self.index
+                    .write()
+                    .unwrap_or_else(PoisonError::into_inner)
+                    .set_node_resolvers(reported);
+            }
             let (state, started) = (self.state.borrow_and_update().clone(), Instant::now());
             let status = self.to_status(&state, &conditions);
             conditions.clone_from(&status.conditions);
@@ -78,6 +93,7 @@ impl SourceReporter {
                 biased;
                 _ = &mut stopped => return,
                 () = pause => {}
+                Ok(()) = resolvers.changed() => resolvers.mark_changed(),
             }
         }
     }
@@ -95,6 +111,7 @@ impl SourceReporter {
                 .take(flow_source::MAX_NODES)
                 .map(|node| node.name.to_string())
                 .collect(),
+            node_resolvers: index.node_resolvers().iter().map(ToString::to_string).collect(),
             provider: self.source.name().to_owned(),
             endpoint: self.source.endpoint(),
             conditions: conditions(state, status.last_observation, before, now()),

@@ -27,6 +27,7 @@ use crate::arguments::ControllerArguments;
 use crate::controller::Controller;
 use crate::grpc_server::{self, Service};
 use crate::http_server::{controller_readyz, serve_health};
+use crate::listen_address::BusyPort;
 use crate::metrics::{self, Election, Metrics};
 use crate::metrics_server::serve_metrics;
 use crate::object_key::ObjectKey;
@@ -74,7 +75,12 @@ pub(crate) async fn run(arguments: &ControllerArguments) -> anyhow::Result<()> {
     let election = if arguments.leader_elect { Election::Enabled } else { Election::Disabled };
     let metrics = Metrics::new(&mut registry, election);
     let mut parts = start(config, arguments, metrics)?;
-    serve_health(arguments.health_probe_bind_address, controller_readyz(parts.readiness)).await?;
+    serve_health(
+        arguments.health_probe_bind_address,
+        BusyPort::Fail,
+        controller_readyz(parts.readiness),
+    )
+    .await?;
     serve_metrics(arguments.metrics.metrics_bind_address, metrics_security, parts.client, registry)
         .await?;
     grpc_server::serve(arguments.grpc_bind_address, parts.service).await?;

@@ -137,6 +137,10 @@ nodeAgent:
   metricsAddress: 127.0.0.1:9447
   # With enforce: the folder of each node in which domain names outlast a restart of the agent; "" turns that off.
   stateDirectory: /run/network-enforcer
+  # With enforce: mount the node's /proc read-only, to find the addresses of pods before the kubelet publishes them.
+  readProc: true
+  # With enforce: in an upgrade, the new agent of a node takes over before the old one ends. Turn it off for an image before 0.2.0.
+  takeOver: true
   # Accept the reports of a node agent only for the node of its token. Turn it off for an image that sends none.
   requireToken: true
   # Name outside peers by the DNS answers that pods get. This adds the capability NET_RAW.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Usage: build-release.sh COMMIT
+# Usage: build-release.sh COMMIT [PROGRAM]
 #
 # Builds the plugin and the agent of a release from the history, and prints the folder for NETENF_TEST_RELEASE. The
 # programs are in its folder `bin`. They are optimized as that release was, so benchmarks can compare with them.
@@ -19,7 +19,7 @@ if [[ ! -d $folder ]]; then
   mv -T "$part" "$folder"
 fi
 cd "$folder"
-for program in kubectl-netenf netenf-agent; do
+for program in ${2:-kubectl-netenf netenf-agent}; do
   [[ ! -x bin/$program ]] || continue
   cargo build --locked --release --target-dir target -p $program >&2
   mkdir -p bin

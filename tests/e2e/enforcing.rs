@@ -1,11 +1,12 @@
-//! A cluster without any enforcer gets one from `kubectl netenf install --enforce`.
+//! A cluster without any enforcer gets one from `kubectl netenf install --enforce`. It has VXLAN and a
+//! DNS cache on each node.
 
 use std::process::Command;
 
 use netenf_image::agent;
 use netenf_testkit::background::Background;
 use netenf_testkit::binary::workspace_program;
-use netenf_testkit::cluster::{Cluster, Enforcer, Name, Options, host};
+use netenf_testkit::cluster::{Cluster, Dns, Enforcer, Name, Network, Options, host};
 use netenf_testkit::command::run;
 use netenf_testkit::foreign_crds;
 use serde_json::{Value, json};
@@ -13,6 +14,9 @@ use serde_json::{Value, json};
 use crate::namespace::{POLICY, connect_once, pod};
 use crate::release::agent_archive;
 use crate::{REPOSITORY, condition, wait};
+
+mod overlay;
+mod upgrade;
 
 /// Lets `guest` reach the gateway of the nodes only under one of its two names.
 const ONE_NAME: &str = "
@@ -26,7 +30,7 @@ spec:
   - {action: Allow, to: [{domainNames: [api.example.test]}]}
   - {action: Deny, to: [{networks: [172.30.0.254/32]}]}";
 
-/// A cluster of one node, with the commands of its user.
+/// A cluster with the commands of its user.
 pub(crate) struct User(pub(crate) Cluster);
 
 #[test]
@@ -35,24 +39,36 @@ fn a_cluster_without_an_enforcer_is_protected_until_the_uninstall() {
         return;
     }
     let Some(admin_policies) = foreign_crds::published("AdminNetworkPolicy") else { return };
-    let options = Options { nodes: 1, enforcer: Enforcer::None, ..Options::default() };
+    let options = Options {
+        network: Network::Vxlan,
+        dns: Dns::NodeLocal,
+        enforcer: Enforcer::None,
+        ..Options::default()
+    };
     let user = User(Cluster::start(&Name::unique(), options).unwrap());
     user.install();
     user.kubectl(&format!("create -f {}", admin_policies.display())).unwrap();
     user.start_workloads();
     user.learn_and_protect();
     user.start_with_a_hook();
+    overlay::protect_egress(&user);
+    overlay::admit_nodes(&user);
+    upgrade::send_during_a_rollout(&user);
     user.allow_one_name();
 
     user.kubectl("create namespace applied").unwrap();
     let apply = format!("apply -n applied -f {REPOSITORY}/docs/demo/shop.yaml --form native");
     Background::start(user.plugin(&apply)).ends(0, &["for node", "have put the policies in force"]);
+    assert!(
+        user.kubectl("get networkpolicies -n=applied -o=yaml").unwrap().contains(overlay::CACHE)
+    );
 
     run(user.0.command("helm").args(["uninstall", "-n=netenf", "network-enforcer"])).unwrap();
-    let node = user.0.nodes().next().unwrap();
-    wait("no rule is left", || {
-        !run(node.command("nft").unwrap().args(["list", "tables"])).unwrap().contains("netenf")
-    });
+    for node in user.0.nodes() {
+        wait("no rule is left", || {
+            !run(node.command("nft").unwrap().args(["list", "tables"])).unwrap().contains("netenf")
+        });
+    }
     user.connect("guest", "db:8080", "20s").unwrap();
 }
 
@@ -71,7 +87,8 @@ impl User {
     pub(crate) fn start_workloads(&self) {
         let idle = pod("node-1", "exec /agnhost pause");
         let server = pod("node-1", "httpd -p 8080; exec /agnhost pause");
-        for (name, spec) in [("db", server), ("web", idle.clone()), ("guest", idle)] {
+        let client = pod(self.0.nodes().last().unwrap().name(), "exec /agnhost pause");
+        for (name, spec) in [("db", server), ("web", client), ("guest", idle)] {
             self.deploy(name, &spec);
         }
         self.kubectl("expose deployment/db --port=8080").unwrap();
@@ -106,9 +123,13 @@ impl User {
         assert!(!violations.text().contains("do not see"), "{}", violations.text());
     }
 
-    /// The kubelet publishes the pod's address only after the hook has reached the protected server.
+    /// The kubelet publishes the pod's address only after the hook has reached the protected server on
+    /// the other node. A pod that the server does not allow never ends its start.
     fn start_with_a_hook(&self) {
-        let mut spec = pod("node-1", "exec /agnhost pause");
+        let mut spec = pod("node-2", "exec /agnhost pause");
+        spec["containers"][0]["lifecycle"] =
+            json!({"postStart": {"exec": {"command": ["sleep", "3600"]}}});
+        self.deploy("stranger", &spec);
         let command = ["sh", "-c", &connect_once("db 8080")];
         spec["containers"][0]["lifecycle"] = json!({"postStart": {"exec": {"command": command}}});
         self.deploy("web", &spec);

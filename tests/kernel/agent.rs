@@ -74,7 +74,7 @@ impl Recorder {
 }
 
 impl Recording {
-    fn read(file: &NamedTempFile) -> Self {
+    pub(crate) fn read(file: &NamedTempFile) -> Self {
         let text = fs::read_to_string(file).unwrap();
         let lines = text.split_inclusive('\n').filter(|line| line.ends_with('\n'));
         let lines = lines.map(|line| line.parse().unwrap()).collect();

@@ -92,7 +92,7 @@ impl NodeFlows for Reports {
         let responses = request.into_inner().map(move |report| {
             let report = report?;
             kept.lock().unwrap().extend(report.encode_length_delimited_to_vec());
-            Ok(ReportEdgesResponse { acknowledged_sequence: report.sequence })
+            Ok(ReportEdgesResponse { acknowledged_sequence: report.sequence, starting_pods: None })
         });
         Ok(Response::new(responses.boxed()))
     }

@@ -8,6 +8,7 @@ shift 3
 trap 'echo o >/proc/sysrq-trigger; sleep 60' EXIT
 mount -t proc proc /proc
 mount -t sysfs sys /sys
+mount -t cgroup2 cgroup2 /sys/fs/cgroup
 mount -t devtmpfs dev /dev
 ln -s /proc/self/fd /dev/fd
 mkdir -p /dev/shm /lib/modules

@@ -1,17 +1,16 @@
 //! The flags of `netenf-agent node --enforce`. Those that kube-network-policies also has keep their
-//! names and defaults.
+//! names.
 
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
-use anyhow::Context as _;
 use clap::{ArgAction, Args, value_parser};
-use netenf_node::enforcer::{Config, FailureMode};
+use netenf_node::enforcer::{Config, FailureMode, MarkMask};
 
 use crate::duration;
-use crate::listen_address::ListenAddress;
+use crate::listen_address::{BusyPort, ListenAddress};
 
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Enforcing")]
@@ -31,13 +30,28 @@ pub(crate) struct EnforcerArguments {
     #[arg(default_value_t = true, default_missing_value = "true")]
     strict_mode: bool,
 
-    /// Number of the first queue; the two after the last are for DNS answers and floods
-    #[arg(long, env = "NETENF_NFQUEUE_ID", default_value = "100")]
+    /// Lowest number of a queue; those that other programs read are skipped
+    #[arg(long, env = "NETENF_NFQUEUE_ID", default_value = "28000")]
     nfqueue_id: u16,
 
-    /// How many queues there are, each with a thread
-    #[arg(long, env = "NETENF_QUEUES", default_value = "4", value_parser = value_parser!(u16).range(1..=64))]
-    queues: u16,
+    /// How many queues there are, each with a thread that may run on any core [default: a queue and
+    /// a thread for each core]
+    #[arg(long, env = "NETENF_QUEUES", value_parser = value_parser!(u16).range(1..=64))]
+    queues: Option<u16>,
+
+    /// The twelve bits that are used in the marks of packets and connections
+    #[arg(long, env = "NETENF_MARK_MASK", default_value = "0xfff00000")]
+    mark_mask: MarkMask,
+
+    /// Where the node's /proc is, in which the addresses of pods are found before the kubelet
+    /// publishes them
+    #[arg(long, value_name = "FOLDER", env = "NETENF_PROC_ROOT")]
+    pub(crate) proc_root: Option<PathBuf>,
+
+    /// Start beside the last agent: wait for its ports, and write the answer of /readyz to this file; see
+    /// `is-ready`
+    #[arg(long, value_name = "FILE", env = "NETENF_READINESS_FILE")]
+    pub(crate) readiness_file: Option<PathBuf>,
 
     /// Longest time that a packet waits for the address of a starting pod
     #[arg(long, env = "NETENF_NEW_POD_TIMEOUT", default_value = "30s", value_parser = duration::parse)]
@@ -69,16 +83,25 @@ pub(crate) struct DaemonSetName {
 }
 
 impl EnforcerArguments {
-    pub(crate) fn config(&self, node: &str, resolvers: Vec<IpAddr>) -> anyhow::Result<Config> {
-        let end = self.nfqueue_id.checked_add(self.queues).filter(|end| *end < u16::MAX - 1);
-        Ok(Config {
+    pub(crate) fn config(&self, node: &str, resolvers: Vec<IpAddr>) -> Config {
+        Config {
             node: node.into(),
             failure: if self.fail_open { FailureMode::Open } else { FailureMode::Closed },
             is_strict: self.strict_mode,
-            queues: self.nfqueue_id..end.context("--nfqueue-id is too large for the queues")?,
+            first_queue: self.nfqueue_id,
+            queues: self.queues,
+            marks: self.mark_mask,
+            daemon_set: self
+                .daemon_set
+                .as_ref()
+                .map(|set| (set.namespace.as_str().into(), set.name.as_str().into())),
             new_pod_timeout: self.new_pod_timeout,
             resolvers,
-        })
+        }
+    }
+
+    pub(crate) fn busy_port(&self) -> BusyPort {
+        if self.readiness_file.is_some() { BusyPort::Wait } else { BusyPort::Fail }
     }
 }
 

@@ -157,6 +157,7 @@ impl NodeArguments {
             delay,
             max_edges: self.max_edges.get(),
             resolvers,
+            first_resolver: self.resolvers().first().copied(),
             open_interval: self.open_connections_interval,
         })
     }

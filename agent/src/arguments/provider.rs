@@ -145,7 +145,7 @@ impl ProviderArguments {
                 Arc::new(self.listener(Senders::LogShippers { ztunnel_namespace }, OTLP_ENDPOINT)?)
             }
             ProviderName::Node => Arc::new(self.listener(
-                Senders::NodeAgents(netenf_flows::node::PolicyVersions::default()),
+                Senders::NodeAgents(netenf_flows::node::AgentStates::default()),
                 NODE_ENDPOINT,
             )?),
             ProviderName::Replay => {
@@ -160,7 +160,7 @@ impl ProviderArguments {
     /// The server for node agents that list sockets, if it is turned on.
     pub(crate) fn sockets(&self) -> Option<Arc<dyn Source>> {
         Some(Arc::new(Listener {
-            senders: Senders::NodeAgents(netenf_flows::node::PolicyVersions::default()),
+            senders: Senders::NodeAgents(netenf_flows::node::AgentStates::default()),
             address: self.sockets_bind_address?,
             certificates: Some(CertificateOrigin::Folder(self.sockets_tls_cert_dir.clone()?)),
             client_auth: ClientAuth::Required,

@@ -1,37 +1,51 @@
 //! Keeps the domain names of this node's pods in a file, for the next agent.
 
-use std::convert::Infallible;
 use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
-use std::path::PathBuf;
-use std::time::{Duration, SystemTime};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant, SystemTime};
 
 use netenf_node::Names;
-use tokio::task::block_in_place;
-use tokio::time::sleep;
+use netenf_node::enforcer::Enforcer;
 
-/// A crash loses the names of this time.
-const INTERVAL: Duration = Duration::from_secs(5);
+/// How often the file is written without a new name, for the times of the last use.
+const REFRESH_INTERVAL: Duration = Duration::from_mins(1);
 
 /// More than the most names need.
-const MAX_BYTES: u64 = 8 << 20;
+const MAX_BYTES: u64 = 32 << 20;
 
 /// Does nothing without a path.
 pub(super) struct NamesFile {
     path: Option<PathBuf>,
     names: Names,
     has_failed: bool,
+    /// The time of the file that was last read or written.
+    restored: Option<SystemTime>,
+    saved: Instant,
+    /// Whether the file belongs to a newer agent.
+    is_handed_over: bool,
 }
 
 impl NamesFile {
     pub(super) fn new(path: Option<PathBuf>, names: Names) -> Self {
-        Self { path, names, has_failed: false }
+        Self {
+            path,
+            names,
+            has_failed: false,
+            restored: None,
+            saved: Instant::now(),
+            is_handed_over: false,
+        }
     }
 
-    /// Adds the names of the last agent. Returns the number of damaged lines.
-    pub(super) fn restore(&self) -> usize {
-        let Some(path) = &self.path else { return 0 };
+    /// Adds the names of the last agent, if it has saved new ones.
+    pub(super) fn restore(&mut self, enforcer: &Enforcer) {
+        let Some(path) = &self.path else { return };
+        let modified = modified(path);
+        if std::mem::replace(&mut self.restored, modified) == modified {
+            return;
+        }
         let mut bytes = Vec::new();
         if let Err(error) =
             File::open(path).and_then(|file| file.take(MAX_BYTES).read_to_end(&mut bytes))
@@ -39,31 +53,42 @@ impl NamesFile {
         {
             tracing::warn!(%error, ?path, "cannot read the saved names; pods must look them up again");
         }
-        let count = self.names.restore(&String::from_utf8_lossy(&bytes), SystemTime::now());
+        let count = enforcer.restore_names(&String::from_utf8_lossy(&bytes));
         if count > 0 {
             tracing::warn!(count, ?path, "discarded damaged names; pods must look them up again");
         }
-        count
     }
 
-    pub(super) async fn save_periodically(&mut self) -> Infallible {
-        loop {
-            sleep(INTERVAL).await;
-            block_in_place(|| self.save());
+    /// Saves what is new. Of two agents, the old one saves once more, and then only the new one does.
+    pub(super) fn update(&mut self, enforcer: &Enforcer) {
+        let is_replaced = enforcer.is_replaced();
+        let is_writer = if is_replaced { !self.is_handed_over } else { !enforcer.awaits_names() };
+        if is_writer
+            && (self.names.take_change()
+                || self.has_failed
+                || self.saved.elapsed() >= REFRESH_INTERVAL)
+        {
+            self.save(enforcer);
         }
+        self.is_handed_over = is_replaced && !self.has_failed;
     }
 
     /// Replaces the file in one step. Only the first of several failures in a row is logged.
-    pub(super) fn save(&mut self) {
+    fn save(&mut self, enforcer: &Enforcer) {
         let Some(path) = &self.path else { return };
-        let part = path.with_extension("part");
+        let part = path.with_extension(if enforcer.is_replaced() { "last" } else { "part" });
         let file = File::options().write(true).create(true).truncate(true).mode(0o600).open(&part);
         let result = file
-            .and_then(|mut file| file.write_all(self.names.to_text().as_bytes()))
+            .and_then(|mut file| file.write_all(enforcer.saved_names().as_bytes()))
             .and_then(|()| fs::rename(&part, path));
         if let (Err(error), false) = (&result, self.has_failed) {
             tracing::warn!(%error, ?path, "cannot save the names; a restart of the agent loses them");
         }
-        self.has_failed = result.is_err();
+        (self.has_failed, self.saved, self.restored) =
+            (result.is_err(), Instant::now(), modified(path));
     }
+}
+
+fn modified(path: &Path) -> Option<SystemTime> {
+    fs::metadata(path).and_then(|file| file.modified()).ok()
 }

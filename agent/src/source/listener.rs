@@ -31,7 +31,7 @@ pub(crate) struct Listener {
 /// The clients of a [`Listener`].
 #[derive(Debug)]
 pub(crate) enum Senders {
-    NodeAgents(node::PolicyVersions),
+    NodeAgents(node::AgentStates),
     LogShippers { ztunnel_namespace: String },
 }
 
@@ -60,9 +60,9 @@ impl Source for Listener {
         self.certificates.as_ref()
     }
 
-    fn policy_versions(&self) -> Option<node::PolicyVersions> {
+    fn agent_states(&self) -> Option<node::AgentStates> {
         match &self.senders {
-            Senders::NodeAgents(versions) => Some(versions.clone()),
+            Senders::NodeAgents(agents) => Some(agents.clone()),
             Senders::LogShippers { .. } => None,
         }
     }
@@ -111,11 +111,10 @@ impl Listener {
         }
         output.set_state(State::Streaming);
         let served = match &self.senders {
-            Senders::NodeAgents(versions) => {
+            Senders::NodeAgents(agents) => {
                 let tokens =
                     self.node_tokens.clone().map(|tokens| tokens as Arc<dyn node::Authenticator>);
-                node::serve(listener, tls, tokens, output.deliveries.clone(), versions.clone())
-                    .await
+                node::serve(listener, tls, tokens, output.deliveries.clone(), agents.clone()).await
             }
             Senders::LogShippers { ztunnel_namespace } => {
                 otlp::serve(listener, tls, ztunnel_namespace, output).await

@@ -77,7 +77,7 @@ pub(super) fn start(
     }
 
     let watches = Watches::start(&client, metrics.watch);
-    let server_health = health::start(client.clone(), metrics.health);
+    let server_health = health::start(client.clone(), health::Schedule::QUICK, metrics.health);
     let (lease_annotation, annotations) = watch::channel(None);
     let lease = (source.as_ref().map(initial_annotation), annotations);
     let (elector, leadership) = elect(&client, arguments, writer.clone(), lease, metrics.lease);
@@ -182,7 +182,7 @@ impl Shared {
         let index = Index::with_istio_root_namespace(arguments.istio_root_namespace.clone());
         let index = Arc::new(RwLock::new(index.with_label_rules(arguments.learning.label_rules())));
         let enforcer = arguments.provider.enforcer();
-        let versions = source.and_then(|source| source.policy_versions());
+        let versions = source.and_then(|source| source.agent_states());
         let enforcement =
             Enforcement::new(Arc::clone(&index), enforcer, backend).with_node_agents(versions);
         Self {

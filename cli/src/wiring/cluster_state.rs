@@ -105,6 +105,7 @@ impl ClusterObjects {
         let mut forbidden =
             cluster.list_objects(namespace, policy_resources(), |list| self.add_list(list))?;
         self.is_incomplete = !forbidden.is_empty();
+        self.index.set_node_resolvers(cluster.node_resolvers());
         forbidden.extend(self.fetch_referenced(cluster)?);
         if !forbidden.is_empty() {
             let message = format!(

@@ -103,6 +103,7 @@ enum UnknownClients {
 pub(crate) struct Inputs {
     pub(crate) manifests: Documents,
     cluster: Documents,
+    node_resolvers: Vec<std::net::IpAddr>,
     /// The resources of the cluster that the user may not list in all namespaces.
     pub(crate) forbidden: Vec<&'static str>,
 }
@@ -131,7 +132,11 @@ impl DeriveArgs {
         inputs: &'a Inputs,
         enforcer: Option<Plugin>,
     ) -> Result<Derivation<'a>, NoEnforcer> {
-        let options = Options { enforcer: self.enforcer.or(enforcer), ..self.options() };
+        let options = Options {
+            enforcer: self.enforcer.or(enforcer),
+            node_resolvers: inputs.node_resolvers.clone(),
+            ..self.options()
+        };
         netenf_derive::derive(&inputs.manifests, &inputs.cluster.objects, &options)
     }
 
@@ -154,6 +159,7 @@ impl DeriveArgs {
         ];
         Options {
             enforcer: None,
+            node_resolvers: Vec::new(),
             default_deny: match self.default_deny {
                 DefaultDeny::Both => netenf_derive::DefaultDeny::Both,
                 DefaultDeny::Ingress => netenf_derive::DefaultDeny::Ingress,
@@ -211,6 +217,7 @@ impl Inputs {
             &mut add,
         )?;
         cluster.list_route_classes(&mut add)?;
+        self.node_resolvers = cluster.node_resolvers();
         Ok(())
     }
 

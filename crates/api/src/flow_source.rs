@@ -92,6 +92,8 @@ pub struct FlowSourceStatus {
     pub lists_sockets: bool,
     /// The first 100 nodes whose list is missing or incomplete. The log of their agent says why.
     pub nodes_without_sockets: Vec<String>,
+    /// The first 100 addresses at which nodes answer the DNS queries of their pods themselves.
+    pub node_resolvers: Vec<String>,
     /// Flows that passed only because a policy is in audit mode (Cilium), staged (Calico) or a dry
     /// run (Istio), for the first 100 such policies.
     pub audited: Vec<AuditedPolicy>,

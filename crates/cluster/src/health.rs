@@ -11,11 +11,12 @@ use prometheus_client::registry::Registry;
 use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
-/// Time between two checks.
-const PERIOD: Duration = Duration::from_secs(2);
-
-/// Time limit of a check; much longer than a healthy server needs.
-const TIMEOUT: Duration = Duration::from_secs(3);
+/// How often the server is asked, and how long it may take.
+#[derive(Debug, Clone, Copy)]
+pub struct Schedule {
+    period: Duration,
+    limit: Duration,
+}
 
 /// The result of the last check.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,6 +35,14 @@ pub struct Metrics {
     answers: Gauge,
 }
 
+impl Schedule {
+    /// For the controller.
+    pub const QUICK: Self = Self { period: Duration::from_secs(2), limit: Duration::from_secs(3) };
+
+    /// For an agent on each node.
+    pub const SLOW: Self = Self { period: Duration::from_secs(15), limit: Duration::from_secs(10) };
+}
+
 impl Metrics {
     /// Registers the metrics.
     pub fn new(registry: &mut Registry) -> Self {
@@ -43,15 +52,19 @@ impl Metrics {
     }
 }
 
-/// Checks the server every two seconds, until all receivers are dropped.
-pub fn start(client: Client, metrics: Metrics) -> watch::Receiver<ServerHealth> {
+/// Checks the server until all receivers are dropped.
+pub fn start(
+    client: Client,
+    schedule: Schedule,
+    metrics: Metrics,
+) -> watch::Receiver<ServerHealth> {
     let (sender, receiver) = watch::channel(ServerHealth::Unknown);
     tokio::spawn(async move {
-        let mut period = interval(PERIOD);
+        let mut period = interval(schedule.period);
         period.set_missed_tick_behavior(MissedTickBehavior::Delay);
         while !sender.is_closed() {
             period.tick().await;
-            let health = check(&client).await;
+            let health = check(&client, schedule.limit).await;
             metrics.answers.set(i64::from(health == ServerHealth::Available));
             sender.send_if_modified(|known| {
                 let is_new = *known != health;
@@ -64,10 +77,10 @@ pub fn start(client: Client, metrics: Metrics) -> watch::Receiver<ServerHealth> 
 }
 
 /// Requests the version, which everybody may read (ClusterRole `system:public-info-viewer`).
-async fn check(client: &Client) -> ServerHealth {
-    match timeout(TIMEOUT, client.apiserver_version()).await {
+async fn check(client: &Client, limit: Duration) -> ServerHealth {
+    match timeout(limit, client.apiserver_version()).await {
         Ok(Ok(_)) => ServerHealth::Available,
         Ok(Err(error)) => ServerHealth::Unavailable(error.to_string()),
-        Err(_) => ServerHealth::Unavailable(format!("no answer in {} s", TIMEOUT.as_secs())),
+        Err(_) => ServerHealth::Unavailable(format!("no answer in {} s", limit.as_secs())),
     }
 }

@@ -24,6 +24,8 @@ pub struct Options {
     pub cluster_domain: String,
     /// Who the symbols are. They replace what the objects show.
     pub bindings: BTreeMap<Symbol, Vec<Binding>>,
+    /// The addresses at which nodes report that they answer DNS queries themselves.
+    pub node_resolvers: Vec<std::net::IpAddr>,
 }
 
 /// The directions that are denied for all pods of a namespace.
@@ -65,6 +67,7 @@ pub enum Hints {
 impl Default for Options {
     fn default() -> Self {
         Self {
+            node_resolvers: Vec::new(),
             enforcer: None,
             default_deny: DefaultDeny::default(),
             unknown_clients: UnknownClients::default(),

@@ -64,6 +64,7 @@ pub fn derive<'a>(
     options: &Options,
 ) -> Result<Derivation<'a>, NoEnforcer> {
     let mut inventory = Inventory::new(&manifests.objects, cluster, options);
+    inventory.index.set_node_resolvers(options.node_resolvers.clone());
     let enforcer = options.enforcer.map_or_else(|| find_plugin(&inventory.index), Ok)?;
     if cilium::is_base_of(enforcer) {
         inventory.remove_ignored_labels();

@@ -25,10 +25,11 @@ use tokio::sync::mpsc;
 use crate::{Delivery, grpc_server};
 use service::Service;
 
+mod agent_states;
 mod authenticator;
 mod connected_nodes;
 mod convert;
-mod policy_versions;
+mod pod_relay;
 mod recording;
 mod report_sequence;
 #[cfg(test)]
@@ -36,9 +37,10 @@ mod sample;
 mod sender;
 mod service;
 
+pub use agent_states::AgentStates;
 pub use authenticator::{Authenticator, TOKEN_AUDIENCE};
 pub use convert::{MAX_LOSSES, MAX_REPORT_EDGES};
-pub use policy_versions::PolicyVersions;
+pub use pod_relay::MAX_POD_ADDRESSES;
 pub use recording::recording_lines;
 pub use sender::{ReportQueue, send};
 
@@ -66,10 +68,10 @@ pub async fn serve(
     tls: Option<ServerTls>,
     authenticator: Option<Arc<dyn Authenticator>>,
     deliveries: mpsc::Sender<Delivery>,
-    versions: PolicyVersions,
+    agents: AgentStates,
 ) -> Result<(), tonic::transport::Error> {
-    versions.restart(std::time::Instant::now());
-    run(listener, tls, Service::new(deliveries, versions).with_authenticator(authenticator)).await
+    agents.restart(std::time::Instant::now());
+    run(listener, tls, Service::new(deliveries, agents).with_authenticator(authenticator)).await
 }
 
 async fn run(

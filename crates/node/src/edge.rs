@@ -21,6 +21,8 @@ pub(crate) struct NodeEdge {
     pub(crate) zone: u16,
     /// The side whose policies denied the connections, if the enforcer dropped them.
     pub(crate) denied: Option<Direction>,
+    /// Not reported. It is last, so that edges that differ only in it are sorted together.
+    pub(crate) is_masqueraded: bool,
 }
 
 /// What became of an attempt to connect.
@@ -86,6 +88,7 @@ impl NodeEdge {
             client_port: (may_be_reversed && service.is_none()).then_some(key.client.1),
             zone: key.zone,
             denied: None,
+            is_masqueraded: entry.is_masqueraded,
         })
     }
 }
@@ -113,6 +116,12 @@ impl Totals {
 
     pub(crate) fn connections(&self) -> u64 {
         self.counts.into_iter().map(u64::from).sum()
+    }
+
+    /// Counts all connections as unanswered.
+    pub(crate) fn remove_answers(&mut self) {
+        let all = std::mem::take(&mut self.counts).into_iter().fold(0, u32::saturating_add);
+        self.counts[Outcome::Unanswered as usize] = all;
     }
 
     pub(crate) fn merge(&mut self, other: &Self, merge: Merge) {

@@ -19,13 +19,12 @@
 //! | `view` | the verdict on a packet, and which pods are diverted |
 //! | `ruleset`, `mark` | the chains of the table, and the bits by which they talk to the workers |
 //! | `table`, `nftables` | the table in the kernel, and the messages that change it |
-//! | `worker`, `held_packets`, `queue`, `header` | packets that wait for a verdict |
-//! | `answers`, `name_rules` | DNS answers, for rules with domain names |
-//! | `denials`, `metrics` | what is reported |
+//! | `worker`, `held_packets`, `queue`, `queue_plan`, `header` | packets that wait for a verdict |
+//! | `answers`, `name_rules`, `saved_names` | DNS answers, for rules with domain names |
+//! | `handover` | two agents on a node during an upgrade |
+//! | `denials`, `fail_open`, `metrics` | what is reported |
 
 use std::io;
-use std::net::IpAddr;
-use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant, SystemTime};
@@ -39,9 +38,12 @@ use crate::dns::Names;
 use crate::host;
 
 mod answers;
+mod config;
 mod denials;
+mod fail_open;
 #[doc(hidden)]
 pub mod fuzzing;
+mod handover;
 mod header;
 mod held_packets;
 mod mark;
@@ -49,15 +51,21 @@ mod metrics;
 mod name_rules;
 mod nftables;
 mod queue;
+mod queue_plan;
 mod ruleset;
+mod saved_names;
 mod table;
 mod view;
 mod worker;
 
+pub use config::{Config, Error, FailureMode};
 pub use denials::Denials;
+use handover::Handover;
 use mark::Generation;
+pub use mark::MarkMask;
 pub use metrics::Metrics;
 use queue::{Purpose, Queue};
+use queue_plan::QueuePlan;
 use table::Table;
 use view::View;
 
@@ -73,64 +81,8 @@ const NAME_RETENTION: Duration = Duration::from_hours(1);
 /// The most pairs of a domain name and an address that are cached.
 const MAX_NAME_ENTRIES: usize = 32_768;
 
-/// The settings of an [`Enforcer`].
-#[derive(Debug, Clone)]
-pub struct Config {
-    /// The name of this node. Only the policies of its pods are enforced.
-    pub node: Arc<str>,
-    /// What happens to packets that get no verdict.
-    pub failure: FailureMode,
-    /// Whether a change also applies to connections that are open.
-    pub is_strict: bool,
-    /// The numbers of the queues for packets. The next two are for DNS answers and for floods.
-    pub queues: Range<u16>,
-    /// The longest time that a packet waits for the address of a starting pod.
-    pub new_pod_timeout: Duration,
-    /// The DNS servers whose answers count for rules with domain names.
-    pub resolvers: Vec<IpAddr>,
-}
-
-/// What happens to a packet while no agent runs, or while its pod is unknown.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum FailureMode {
-    /// It passes.
-    Open,
-    /// It is dropped.
-    Closed,
-}
-
-/// Why policies cannot be enforced.
-#[derive(Debug, thiserror::Error)]
-pub enum Error {
-    /// The process may not change rules.
-    #[error("cannot change the node's rules; the agent needs the capability NET_ADMIN")]
-    Privilege,
-    /// The self-test failed.
-    #[error("the kernel lacks {0}; load its module, or use another kernel")]
-    MissingFeature(&'static str),
-    /// A bridge would make the kernel drop packets instead of queueing them.
-    #[error(
-        "the bridge {0} is promiscuous, so new connections between its pods cannot be checked; set \
-         promiscMode to false in the CNI configuration, and give tcpdump -p"
-    )]
-    PromiscuousBridge(String),
-    /// A queue cannot be opened.
-    #[error(
-        "cannot read the queue {number}; if another program reads it, set another --nfqueue-id"
-    )]
-    Queue {
-        /// The number of the queue.
-        number: u16,
-        /// The kernel's answer.
-        source: io::Error,
-    },
-    /// The kernel refused a request.
-    #[error("cannot update the nftables table netenf")]
-    Table(#[source] io::Error),
-    /// A thread that reads a queue cannot start, or has ended.
-    #[error("cannot read packets")]
-    Worker(#[source] io::Error),
-}
+/// The time in which an agent that was replaced saves its last names.
+const NAMES_DELAY: Duration = Duration::from_secs(3);
 
 /// Keeps the node's rules and the verdicts of its workers up to date with an [`Engine`].
 ///
@@ -138,11 +90,20 @@ pub enum Error {
 pub struct Enforcer {
     shared: Arc<Shared>,
     table: Table,
-    /// Empty until the first call of [`Self::publish`].
-    workers: Vec<JoinHandle<io::Error>>,
+    /// `None` until the first call of [`Self::publish`].
+    workers: Option<Workers>,
     kernel: Kernel,
     /// The networks of promiscuous bridges, if they fail open.
     unchecked: Vec<IpNet>,
+    /// Another program's table with a flowtable.
+    offloading_table: Option<String>,
+}
+
+/// A thread for each queue. They run until the process ends.
+struct Workers {
+    queues: QueuePlan,
+    threads: Vec<JoinHandle<io::Error>>,
+    handover: Handover,
 }
 
 /// When the kernel must check its open connections again.
@@ -190,19 +151,9 @@ pub fn remove_rules() -> Result<(), Error> {
     table::remove()
 }
 
-impl Config {
-    fn dns_queue(&self) -> u16 {
-        self.queues.end
-    }
-
-    fn flood_queue(&self) -> u16 {
-        self.queues.end + 1
-    }
-
-    /// The numbers of the queues whose packets get a verdict.
-    fn verdict_queues(&self) -> impl Iterator<Item = u16> {
-        self.queues.clone().chain([self.flood_queue()])
-    }
+/// Whether an enforcer has rules on this node.
+pub fn has_rules() -> bool {
+    table::read_stamp().is_some()
 }
 
 impl Enforcer {
@@ -226,11 +177,7 @@ impl Enforcer {
         });
         let shared = Shared {
             engine: Mutex::new(Engine::new(Cluster { dns, ..Cluster::default() })),
-            view: RwLock::new(View::empty(
-                config.node.clone(),
-                table.earlier_generation.unwrap_or_else(Generation::random),
-                names,
-            )),
+            view: RwLock::new(View::empty(config.node.clone(), Generation::random(), names)),
             tuples: Mutex::default(),
             started: Instant::now(),
             config,
@@ -240,7 +187,8 @@ impl Enforcer {
         Ok(Self {
             shared: Arc::new(shared),
             table,
-            workers: Vec::new(),
+            workers: None,
+            offloading_table: None,
             kernel: Kernel::Unknown,
             unchecked,
         })
@@ -251,9 +199,44 @@ impl Enforcer {
         change(&mut lock(&self.shared.engine))
     }
 
-    /// Whether an earlier process left its rules on this node.
-    pub fn has_earlier_rules(&self) -> bool {
-        self.table.earlier_generation.is_some()
+    /// Whether another agent may run on this node, so that [`Self::check_writer`] is urgent.
+    pub fn is_handing_over(&self) -> bool {
+        self.workers.as_ref().is_some_and(|workers| workers.handover.is_under_way())
+    }
+
+    /// Whether a newer agent had the rules at the last check.
+    pub fn is_replaced(&self) -> bool {
+        self.workers.as_ref().is_some_and(|workers| workers.handover.is_replaced)
+    }
+
+    /// Whether another agent that runs has the rules.
+    pub fn is_on_standby(&self) -> bool {
+        self.is_replaced() || (self.workers.is_none() && has_running_writer())
+    }
+
+    /// Looks who has last written the rules. Returns whether [`Self::publish`] must be called now.
+    pub fn check_writer(&mut self) -> bool {
+        let Some(Workers { handover, .. }) = &mut self.workers else { return false };
+        // A missing table is restored by the maintenance.
+        let Some(stamp) = table::read_stamp().or_else(|| self.table.written()) else {
+            return false;
+        };
+        let was_replaced = handover.is_replaced;
+        handover.update(stamp.writer, &queue::used_numbers());
+        match (was_replaced, handover.is_replaced) {
+            (false, true) => tracing::info!("a newer agent has taken over"),
+            (true, false) => {
+                tracing::warn!("the newer agent has ended; taking over again");
+                self.shared.view_mut().generation = stamp.generation.far_ahead();
+            }
+            (false, false) | (true, true) => {}
+        }
+        let is_overwritten =
+            was_replaced || self.table.written().is_some_and(|written| written != stamp);
+        if is_overwritten {
+            self.kernel = Kernel::Unknown;
+        }
+        is_overwritten && !handover.is_replaced
     }
 
     /// Puts the state of the engine in force. `pod_ranges` are the address ranges of pods, each with
@@ -268,13 +251,22 @@ impl Enforcer {
         urgency: Urgency,
     ) -> Result<(), Error> {
         let (shared, started) = (Arc::clone(&self.shared), Instant::now());
+        self.check_writer();
         let mut engine = lock(&shared.engine);
         let mut next = shared.view().next(&mut engine, pod_ranges);
+        if self.workers.is_none() {
+            shared.continue_earlier_rules(&mut next);
+        }
         Arc::make_mut(&mut next.diverted).unchecked.clone_from(&self.unchecked);
         let previous = std::mem::replace(&mut *shared.view_mut(), next.clone());
+        let nodes = shared.config.enforcing_nodes(engine.cluster());
         drop(engine);
+        shared.denials.fail_open().set_policies(&next, nodes, &shared.metrics);
         for address in previous.released_addresses(&next) {
             next.names.release(address, SystemTime::now());
+        }
+        if self.is_replaced() {
+            return Ok(());
         }
         let revoked = if self.kernel == Kernel::Unknown { None } else { shared.revoke(&next) };
         let can_wait = urgency == Urgency::Soon && next.diverted == previous.diverted;
@@ -292,10 +284,11 @@ impl Enforcer {
         if std::mem::replace(&mut self.kernel, Kernel::Unknown) == Kernel::Unknown {
             self.table.forget();
         }
-        if self.workers.is_empty() {
-            self.workers = start_workers(&shared)?;
-        }
-        self.table.update(&next, revoked.as_deref()).map_err(Error::Table)?;
+        let workers = match &mut self.workers {
+            Some(workers) => workers,
+            none => none.insert(Workers::start(&shared)?),
+        };
+        self.table.update(&next, &workers.queues, revoked.as_deref()).map_err(Error::Table)?;
         self.kernel = Kernel::Current;
         next.names.set_queued(next.diverted.has_names);
         shared.metrics.observe_update(started.elapsed(), next.diverted.selected.len());
@@ -308,8 +301,13 @@ impl Enforcer {
     /// # Errors
     /// If a worker has ended.
     pub fn maintain(&mut self) -> Result<bool, Error> {
-        if let Some(position) = self.workers.iter().position(JoinHandle::is_finished) {
-            let cause = self.workers.swap_remove(position).join();
+        self.check_writer();
+        self.check_offloading();
+        let Some(Workers { queues, threads, handover }) = &mut self.workers else {
+            return Ok(false);
+        };
+        if let Some(position) = threads.iter().position(JoinHandle::is_finished) {
+            let cause = threads.swap_remove(position).join();
             return Err(Error::Worker(cause.unwrap_or_else(|_| io::Error::other("a panic"))));
         }
         let shared = &self.shared;
@@ -318,8 +316,11 @@ impl Enforcer {
         let tuples = lock(&shared.tuples).len();
         shared.metrics.set_kernel_state(
             tuples,
-            queue::statistics(&shared.config.verdict_queues().collect::<Vec<_>>()),
+            queue::statistics(&queues.packets().chain(queues.floods()).collect::<Vec<_>>()),
         );
+        if handover.is_replaced {
+            return Ok(false);
+        }
         if self.kernel != Kernel::Unknown && !self.table.is_intact() {
             tracing::warn!("somebody changed the nftables table netenf; restoring it");
             shared.metrics.count_repair();
@@ -332,11 +333,70 @@ impl Enforcer {
     /// The setting of this node by which packets between its pods do not get their verdict, if any.
     pub fn find_obstacle() -> Option<String> {
         let bypass = host::find_bypass().ok().flatten().map(|problem| problem.to_string());
-        bypass.or_else(|| check_bridges().err().map(|error| error.to_string()))
+        // Such a bridge passes a copy of each packet up to the node. The kernel queues no packet whose
+        // new connection is shared with a copy.
+        bypass.or_else(|| {
+            let name = host::promiscuous_bridges().pop()?;
+            Some(format!(
+                "the bridge {name} is promiscuous, so new connections between its pods cannot be \
+                 checked; set promiscMode to false in the CNI configuration, and give tcpdump -p"
+            ))
+        })
+    }
+
+    fn check_offloading(&mut self) {
+        let found = nftables::find_offloading_table().filter(|_| self.shared.config.is_strict);
+        if found.is_some() && found != self.offloading_table {
+            tracing::warn!(
+                table = found,
+                "a change of policies does not end offloaded connections; remove the flowtable"
+            );
+        }
+        self.offloading_table = found;
+    }
+}
+
+impl Workers {
+    fn start(shared: &Arc<Shared>) -> Result<Self, Error> {
+        let used = queue::used_numbers();
+        let queues = QueuePlan::find(shared.config.first_queue, shared.config.queues, &used)
+            .ok_or(Error::NoFreeQueues)?;
+        let start = |number| {
+            let (purpose, run): (_, fn(&Shared, Queue) -> io::Error) = if number == queues.answers()
+            {
+                (Purpose::Answers, answers::run)
+            } else {
+                (Purpose::Verdicts, worker::run)
+            };
+            let queue =
+                Queue::open(number, purpose).map_err(|source| Error::Queue { number, source })?;
+            let (shared, queues) = (Arc::clone(shared), queues.clone());
+            let work = move || {
+                queues.bind_thread(number);
+                run(&shared, queue)
+            };
+            thread::Builder::new()
+                .name(format!("queue-{number}"))
+                .spawn(work)
+                .map_err(Error::Worker)
+        };
+        let threads = queues.all().map(start).collect::<Result<_, _>>()?;
+        Ok(Self { handover: Handover::new(queues.answers(), used), queues, threads })
     }
 }
 
 impl Shared {
+    fn continue_earlier_rules(&self, view: &mut View) {
+        let Some(stamp) = table::read_stamp() else { return };
+        view.generation = stamp.generation.far_ahead();
+        if has_running_writer() {
+            self.denials.fail_open().follows_gap = false;
+            if stamp.writer.is_some() {
+                view.names_due = self.started.elapsed() + NAMES_DELAY;
+            }
+        }
+    }
+
     /// Takes out the tuples that `view` denies; `None` if the kernel must forget all.
     fn revoke(&self, view: &View) -> Option<Vec<Packet>> {
         // Workers go on adding tuples meanwhile, all of which this view allows.
@@ -357,10 +417,11 @@ impl Shared {
     }
 }
 
-/// A promiscuous bridge passes a copy of each packet up to the node. The kernel queues no packet whose
-/// new connection is shared with a copy.
-fn check_bridges() -> Result<(), Error> {
-    host::promiscuous_bridges().pop().map_or(Ok(()), |name| Err(Error::PromiscuousBridge(name)))
+/// Only for an agent without queues. One before 0.2.0 does not name its own, so any counts.
+fn has_running_writer() -> bool {
+    let used = queue::used_numbers();
+    table::read_stamp()
+        .is_some_and(|stamp| stamp.writer.map_or(!used.is_empty(), |writer| used.contains(&writer)))
 }
 
 fn unchecked_networks(config: &Config) -> Vec<IpNet> {
@@ -370,23 +431,6 @@ fn unchecked_networks(config: &Config) -> Vec<IpNet> {
     let bridges = host::promiscuous_bridges();
     let networks = bridges.iter().flat_map(|bridge| host::networks_of(bridge));
     networks.filter(|network| !view::LINK_LOCAL.contains(network)).collect()
-}
-
-/// Starts a thread for each queue. They run until the process ends.
-fn start_workers(shared: &Arc<Shared>) -> Result<Vec<JoinHandle<io::Error>>, Error> {
-    let config = &shared.config;
-    let start = |number| {
-        let (purpose, run): (_, fn(&Shared, Queue) -> io::Error) = if number == config.dns_queue() {
-            (Purpose::Answers, answers::run)
-        } else {
-            (Purpose::Verdicts, worker::run)
-        };
-        let queue =
-            Queue::open(number, purpose).map_err(|source| Error::Queue { number, source })?;
-        let (shared, name) = (Arc::clone(shared), format!("queue-{number}"));
-        thread::Builder::new().name(name).spawn(move || run(&shared, queue)).map_err(Error::Worker)
-    };
-    config.verdict_queues().chain([config.dns_queue()]).map(start).collect()
 }
 
 /// Ignores a panic of another thread: [`Enforcer::maintain`] reports it.

@@ -1,7 +1,7 @@
 //! Reads the settings of the node's kernel that decide what connection tracking sees.
 
 use std::fs;
-use std::net::{Ipv4Addr, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, UdpSocket};
 use std::path::Path;
 use std::time::Duration;
 
@@ -9,8 +9,10 @@ use crate::conntrack::entry::{ConntrackEntry, SCTP, TcpState, UDP};
 use crate::problem::Problem;
 
 mod bridge;
+mod route;
 
 pub(crate) use bridge::{networks_of, promiscuous_bridges};
+pub(crate) use route::{is_own_address, routes_to_pod};
 
 /// Network plugins that may forward packets with eBPF, by an interface that they create.
 const EBPF_PLUGINS: [(&str, &str); 2] = [("cilium_host", "Cilium"), ("bpfin.cali", "Calico")];
@@ -45,6 +47,14 @@ pub(crate) fn find_bypass() -> Result<Option<Problem>, Problem> {
         Some((_, plugin)) => Ok(Some(Problem::Ebpf(plugin))),
         None => bridge::find_untracked().map_err(|error| Problem::Kernel(error.to_string())),
     }
+}
+
+/// Whether pods reach a server on the node at this address. With IPVS, the node has those of all
+/// Services.
+pub(crate) fn serves_pods_at(address: IpAddr) -> bool {
+    !address.is_loopback()
+        && is_own_address(address)
+        && !networks_of("kube-ipvs0").any(|network| network.addr() == address)
 }
 
 /// Sends a packet to itself, so that the table is not empty if the kernel tracks connections.

@@ -18,6 +18,7 @@ mod edge;
 pub mod enforcer;
 mod generations;
 mod host;
+mod local_pods;
 mod netlink;
 mod observer;
 mod outbox;
@@ -30,6 +31,7 @@ mod tracker;
 mod window;
 
 pub use dns::{Names, configured_resolvers};
+pub use local_pods::LocalPods;
 pub use observer::{Config, Observer};
 pub use outbox::Outbox;
 pub use problem::Problem;

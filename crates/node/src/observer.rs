@@ -30,6 +30,9 @@ const TICK: Duration = Duration::from_millis(100);
 /// check after its start.
 const CHECK_INTERVAL: Duration = Duration::from_secs(3);
 
+/// How often the DNS server of pods is searched on this node.
+const RESOLVER_INTERVAL: Duration = Duration::from_secs(30);
+
 /// The settings of an [`Observer`].
 #[derive(Debug, Clone)]
 pub struct Config {
@@ -43,6 +46,8 @@ pub struct Config {
     pub max_edges: usize,
     /// The servers whose DNS answers name outside peers; none turns that off.
     pub resolvers: Vec<IpAddr>,
+    /// The DNS server that pods ask first. It is reported if this node has its address.
+    pub first_resolver: Option<IpAddr>,
 }
 
 /// Turns the connections of this network namespace into reports.
@@ -60,6 +65,7 @@ pub struct Observer {
     /// Closed windows, each with the time when it may be sent.
     delayed: VecDeque<(Instant, Window)>,
     next_check: Instant,
+    next_resolver_check: Instant,
     problem: watch::Sender<Option<Problem>>,
 }
 
@@ -89,6 +95,7 @@ impl Observer {
             window_start: round_down(now(), config.interval),
             delayed: VecDeque::new(),
             next_check: Instant::now(),
+            next_resolver_check: Instant::now(),
             problem: watch::Sender::default(),
             config,
         };
@@ -125,7 +132,7 @@ impl Observer {
             self.check(earlier);
         }
         let start = round_down(now, self.config.interval);
-        if start != self.window_start {
+        if start != self.window_start && !self.denials.fail_open().awaits_policies() {
             self.close_window(start);
         }
         while let Some((_, window)) = self.delayed.pop_front_if(|(due, _)| *due <= Instant::now()) {
@@ -153,6 +160,7 @@ impl Observer {
     /// Subscribes unless that is done, and checks that the kernel still reports everything.
     fn check(&mut self, now: Timestamp) {
         self.next_check = Instant::now() + CHECK_INTERVAL;
+        self.find_resolver();
         let subscribed = match self.subscription.take() {
             Some(subscription) => host::check_events().map(|()| subscription),
             None => Subscription::start(self.config.open_interval, &mut self.tracker, now)
@@ -163,6 +171,19 @@ impl Observer {
             host::find_bypass()
         });
         self.set_problem(problem.unwrap_or_else(Some));
+    }
+
+    fn find_resolver(&mut self) {
+        if Instant::now() < self.next_resolver_check {
+            return;
+        }
+        self.next_resolver_check = Instant::now() + RESOLVER_INTERVAL;
+        if let Some(address) =
+            self.config.first_resolver.filter(|address| host::serves_pods_at(*address))
+            && self.outbox.local_resolver.set(address).is_ok()
+        {
+            tracing::info!(%address, "pods ask a DNS server on this node");
+        }
     }
 
     fn set_problem(&self, problem: Option<Problem>) {
@@ -184,6 +205,7 @@ impl Observer {
         let (end, problem) = (end.max(start), self.problem_text());
         self.denials.drain_into(&mut self.tracker.table);
         let mut window = self.tracker.table.close(start, end, problem);
+        self.denials.fail_open().apply(&mut window);
         for (edge, totals) in window.edges.iter_mut().filter(|(edge, _)| edge.service.is_none()) {
             totals.names = self.names.renew(edge.client, edge.server.0, SystemTime::now());
         }

@@ -4,12 +4,14 @@
 //! that wait behind those are joined when they get too many, so memory grows with distinct edges
 //! and not with the time that the controller is away.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::hash::{BuildHasher as _, RandomState};
-use std::sync::Arc;
+use std::net::IpAddr;
+use std::sync::{Arc, OnceLock};
 
 use netenf_flows::node::{MAX_REPORT_EDGES, ReportQueue};
-use netenf_proto::netenf::v1::ReportEdgesRequest;
+use netenf_policy::cluster::PodAddresses;
+use netenf_proto::netenf::v1::{ReportEdgesRequest, StartingPod, StartingPods};
 use tokio::sync::watch;
 
 use crate::report::report;
@@ -22,7 +24,12 @@ const MAX_WINDOWS: usize = 64;
 #[derive(Clone)]
 pub struct Outbox {
     queue: watch::Sender<Queue>,
-    policy_version: watch::Sender<Option<u64>>,
+    /// The message with the state of the enforcer.
+    state: watch::Sender<Option<ReportEdgesRequest>>,
+    /// The starting pods of other nodes that the enforcer has not taken yet.
+    received: watch::Sender<BTreeMap<String, PodAddresses>>,
+    /// The DNS server of pods, once it was found on this node. A cache that restarts is still needed.
+    pub(crate) local_resolver: Arc<OnceLock<IpAddr>>,
     node: Arc<str>,
     run: u64,
 }
@@ -43,13 +50,36 @@ impl Outbox {
     pub fn new(node: &str, max_edges: usize) -> Self {
         let queue = watch::Sender::new(Queue { max_edges, ..Queue::default() });
         let run = RandomState::new().hash_one(node);
-        Self { queue, policy_version: watch::Sender::default(), node: node.into(), run }
+        Self {
+            queue,
+            state: watch::Sender::default(),
+            received: watch::Sender::default(),
+            local_resolver: Arc::default(),
+            node: node.into(),
+            run,
+        }
     }
 
     /// Tells the controller that the NetworkPolicies up to this `resourceVersion` are in force, or
-    /// with 0 that this agent cannot say so.
-    pub fn set_policy_version(&self, version: u64) {
-        self.policy_version.send_if_modified(|known| known.replace(version) != Some(version));
+    /// with 0 that this agent cannot say so. The other nodes get the `starting` pods.
+    pub fn set_state(&self, version: u64, starting: &PodAddresses) {
+        let pods = starting.iter().map(|(uid, addresses)| StartingPod {
+            uid: uid.clone(),
+            addresses: addresses.iter().map(ToString::to_string).collect(),
+        });
+        let state = self.with_identity(ReportEdgesRequest {
+            policy_version: Some(version),
+            enforces_extended_rules: true,
+            starting_pods: Some(StartingPods { node: String::new(), pods: pods.collect() }),
+            ..ReportEdgesRequest::default()
+        });
+        self.state.send_if_modified(|known| known.replace(state) != *known);
+    }
+
+    /// Waits until other nodes report their starting pods. May be cancelled.
+    pub async fn next_starting_pods(&self) -> BTreeMap<String, PodAddresses> {
+        drop(self.received.subscribe().wait_for(|nodes| !nodes.is_empty()).await);
+        self.received.send_replace(BTreeMap::new())
     }
 
     /// Waits until all reports are acknowledged.
@@ -68,7 +98,14 @@ impl Outbox {
     /// Adds the fields that name the agent.
     fn with_identity(&self, report: ReportEdgesRequest) -> ReportEdgesRequest {
         let (node, run) = (self.node.to_string(), format!("{:016x}", self.run));
-        ReportEdgesRequest { node, run, version: env!("CARGO_PKG_VERSION").to_owned(), ..report }
+        let local_resolver = self.local_resolver.get().map(ToString::to_string).unwrap_or_default();
+        ReportEdgesRequest {
+            node,
+            run,
+            local_resolver,
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            ..report
+        }
     }
 }
 
@@ -89,16 +126,19 @@ impl ReportQueue for Outbox {
         }
     }
 
-    async fn next_version(&self, sent: Option<u64>) -> ReportEdgesRequest {
-        let mut versions = self.policy_version.subscribe();
+    async fn next_state(&self, sent: Option<&ReportEdgesRequest>) -> ReportEdgesRequest {
+        let mut states = self.state.subscribe();
         // This cannot fail, since `self` has a sender.
-        let policy_version =
-            versions.wait_for(|version| *version != sent).await.map_or(sent, |version| *version);
-        self.with_identity(ReportEdgesRequest {
-            policy_version,
-            enforces_extended_rules: true,
-            ..ReportEdgesRequest::default()
-        })
+        let state = states.wait_for(|state| state.as_ref() != sent).await;
+        state.ok().and_then(|state| state.clone()).unwrap_or_default()
+    }
+
+    fn receive_starting_pods(&self, StartingPods { node, pods }: StartingPods) {
+        let parse = |pod: StartingPod| {
+            (pod.uid, pod.addresses.iter().filter_map(|address| address.parse().ok()).collect())
+        };
+        self.received
+            .send_modify(|nodes| drop(nodes.insert(node, pods.into_iter().map(parse).collect())));
     }
 
     fn acknowledge(&self, sequence: u64) {

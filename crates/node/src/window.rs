@@ -106,8 +106,9 @@ impl EdgeTable {
         self.unanswered = 0;
         edges.sort_unstable_by_key(|(edge, _)| *edge);
         edges.dedup_by(|(edge, totals), (kept_edge, kept)| {
-            let is_same = edge == kept_edge;
+            let is_same = *edge == NodeEdge { is_masqueraded: edge.is_masqueraded, ..*kept_edge };
             if is_same {
+                kept_edge.is_masqueraded |= edge.is_masqueraded;
                 kept.merge(totals, Merge::Largest);
             }
             is_same

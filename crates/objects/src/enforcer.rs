@@ -67,7 +67,7 @@ pub(crate) enum DetectedPlugin {
 }
 
 /// Images by which a plugin is recognized.
-const IMAGES: [&str; 4] = ["cilium", "kindnetd", "kube-network-policies", "kube-router"];
+const IMAGES: [&str; 5] = ["cilium", "kindnet", "kindnetd", "kube-network-policies", "kube-router"];
 
 /// Turns the firewall of kube-router on or off (see its user guide).
 const KUBE_ROUTER_FLAG: &str = "--run-firewall";
@@ -75,12 +75,15 @@ const KUBE_ROUTER_FLAG: &str = "--run-firewall";
 /// Turns on the policy agent of the Amazon VPC CNI (amazon-vpc-cni-k8s).
 const AWS_FLAG: &str = "--enable-network-policy";
 
+/// Turns the policies of kindnet on or off (kubernetes-sigs/kindnet).
+const KINDNET_FLAG: &str = "--network-policy";
+
 /// The arguments with which our node agent enforces policies.
 const NODE_AGENT_ARGUMENTS: [&str; 2] = ["node", "--enforce"];
 
 /// Arguments that turn enforcement on or off.
-const FLAGS: [&str; 4] =
-    [KUBE_ROUTER_FLAG, AWS_FLAG, NODE_AGENT_ARGUMENTS[0], NODE_AGENT_ARGUMENTS[1]];
+const FLAGS: [&str; 5] =
+    [KINDNET_FLAG, KUBE_ROUTER_FLAG, AWS_FLAG, NODE_AGENT_ARGUMENTS[0], NODE_AGENT_ARGUMENTS[1]];
 
 /// Finds what enforces the policies of `backend`: the provider of flows, or else one of the
 /// `detected` plugins.
@@ -236,9 +239,16 @@ fn aws(agent: Option<&Container>) -> DetectedPlugin {
 }
 
 /// kindnet enforces policies since kind 0.24. The tag of its image contains the build date, which
-/// identifies older versions.
+/// identifies older versions. The images of its own project have versions from `v1.0.0`.
 fn kindnet(container: &Container) -> DetectedPlugin {
     let tag = container.image.as_deref().and_then(|image| image.rsplit_once(":v"));
+    if tag.is_some_and(|(_, tag)| tag.starts_with("1.")) {
+        return match argument(container, KINDNET_FLAG) {
+            None | Some("true") => DetectedPlugin::Enforces(Plugin::KINDNET),
+            Some("false") => DetectedPlugin::NotEnforcing("kindnet runs without network policies"),
+            Some(_) => DetectedPlugin::Unclear,
+        };
+    }
     let day = tag.and_then(|(_, tag)| tag.get(..8)?.parse::<u32>().ok());
     match day {
         Some(20_240_813..) => DetectedPlugin::Enforces(Plugin::KINDNET),

@@ -118,6 +118,8 @@ pub struct Index {
     node_counts: BTreeMap<ObjectKey, usize>,
     /// The addresses on which each `DaemonSet` answers DNS queries.
     dns_caches: BTreeMap<ObjectKey, Vec<IpAddr>>,
+    /// The addresses at which nodes report that they answer DNS queries themselves.
+    node_resolvers: Vec<IpAddr>,
     /// Which pods and nodes these plugins match by address; `None` if none enforces policies.
     address_matching: Option<AddressMatching>,
     istio: IstioObjects,

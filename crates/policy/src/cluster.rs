@@ -12,6 +12,9 @@ use crate::port::NamedPort;
 /// The namespace and name of an object.
 pub type ObjectKey = (Arc<str>, Arc<str>);
 
+/// The addresses that one node sees in its pods, by their UIDs.
+pub type PodAddresses = BTreeMap<String, Vec<IpAddr>>;
+
 /// The pods, namespaces, nodes, policies and resolved domain names of a cluster.
 #[derive(Debug, Clone, Default)]
 pub struct Cluster {

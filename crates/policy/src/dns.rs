@@ -9,7 +9,7 @@ mod glob;
 pub mod tree;
 
 pub use answer::{Answer, DnsClient, Record, RecordData};
-pub use cache::{AnswerError, CacheScope, CacheSettings, DomainCache};
+pub use cache::{AnswerError, CacheEntry, CacheScope, CacheSettings, DomainCache};
 pub use glob::NameGlob;
 pub use tree::DomainTree;
 

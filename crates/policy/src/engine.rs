@@ -49,7 +49,7 @@ use std::time::Duration;
 
 use crate::cluster::Cluster;
 use crate::direction::Direction;
-use crate::dns::{Answer, AnswerError};
+use crate::dns::{Answer, AnswerError, CacheEntry};
 use crate::explanation::Explanation;
 use crate::label::Labels;
 use crate::packet::Packet;
@@ -215,6 +215,12 @@ impl Engine {
         let changed = self.cluster.dns.insert_answer(answer, now)?;
         self.refresh_names(changed);
         Ok(())
+    }
+
+    /// Adds a domain name that an earlier engine has cached.
+    pub fn restore_name(&mut self, address: IpAddr, entry: &CacheEntry<'_>, now: Duration) {
+        let changed = self.cluster.dns.restore(address, entry, now);
+        self.refresh_names(changed);
     }
 
     /// Removes the domain names that expired by `now`.

@@ -172,6 +172,17 @@ impl Cluster {
         capabilities: &str,
         flags: &str,
     ) -> Agent<'_> {
+        self.spawn_on(&self.node.host, program, capabilities, flags)
+    }
+
+    /// Like [`Self::spawn_program`], on a node that has [`Self::forward_api_server`].
+    pub(super) fn spawn_on<'a>(
+        &self,
+        host: &'a Namespace,
+        program: &Path,
+        capabilities: &str,
+        flags: &str,
+    ) -> Agent<'a> {
         let log = if flags.contains("--log") { "" } else { "--log-level=info,netenf_node=debug" };
         let flags = format!(
             "--enforce --metrics-bind-address=127.0.0.1:0 --health-probe-bind-address=127.0.0.1:0 \
@@ -179,10 +190,7 @@ impl Cluster {
         );
         let mut command = agent::command_of(program, capabilities, &flags);
         command.env("KUBECONFIG", self.admin.kubeconfig());
-        Agent {
-            process: self.node.host.enter(|| Background::start(command)),
-            host: &self.node.host,
-        }
+        Agent { process: host.enter(|| Background::start(command)), host }
     }
 
     /// Returns when the policies that exist are in force.

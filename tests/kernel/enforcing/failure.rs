@@ -116,6 +116,7 @@ fn the_last_policies_stay_in_force_without_the_api_server() {
     cluster.set_policy("db", WEB_TO_DB);
     let agent = cluster.start_agent("--fail-open=false");
     let _paused = cluster.plane.as_ref().unwrap().pause_api_server().unwrap();
+    agent.process.expect("cannot reach the API server");
     assert_eq!([web, dns].map(|client| agent.allows(client, SERVICE)), [true, false]);
 }
 
@@ -173,7 +174,7 @@ fn an_agent_that_cannot_enforce_says_why() {
 
     let first = cluster.start_agent("--allow-other-enforcer");
     assert!(first.get("health", "/readyz").ends_with("ok"));
-    cluster.spawn_agent("+net_admin", "").process.ends(3, &["queue 100", "--nfqueue-id"]);
+    cluster.spawn_agent("+net_admin", "--nfqueue-id=65535").process.ends(3, &["--nfqueue-id"]);
     cluster.node.host.shell("sysctl -q net.bridge.bridge-nf-call-iptables=0");
     wait("the bypass is found", || first.get("health", "/readyz").contains("br_netfilter"));
     cluster.request("DELETE", "/api/v1/nodes/node-1", &json!(null));

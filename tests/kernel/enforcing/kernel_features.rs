@@ -38,7 +38,7 @@ fn the_native_queue_statement_is_preferred() {
     let cluster = Cluster::create().unwrap();
     let _agent = cluster.start_agent("");
     let rules = cluster.node.host.shell("nft list chain inet netenf to-workers");
-    assert!(rules.contains("queue flags bypass to 100-103"), "{rules}");
+    assert!(rules.contains("queue flags bypass,fanout to 28000"), "{rules}");
 }
 
 #[test]
@@ -85,4 +85,15 @@ fn a_service_of_ipvs_is_decided_by_its_endpoint() {
     );
     let (agent, _server) = (cluster.start_agent("--fail-open=false"), db.listen(8080));
     assert_eq!([web, dns].map(|client| agent.allows(client, "10.96.0.30:80")), [true, false]);
+}
+
+#[test]
+#[ignore = "needs the kernel of `make test-vm`"]
+fn a_flowtable_is_named() {
+    let cluster = Cluster::create().unwrap();
+    cluster
+        .node
+        .host
+        .shell("nft 'table ip fastpath { flowtable all { hook ingress priority 0; }; }'");
+    cluster.start_agent("").process.expect("fastpath");
 }

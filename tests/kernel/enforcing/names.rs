@@ -186,3 +186,20 @@ fn a_name_from_before_protect_mode_counts_and_outlasts_a_crash() {
     cluster.delete_pod("web");
     wait("the name ends with its pod", || !text().contains("u.test"));
 }
+
+#[test]
+fn the_next_agent_has_a_name_that_was_looked_up_just_before_it_took_over() {
+    let Some(cluster) = Cluster::create() else { return };
+    let Node { web, db, dns, .. } = &cluster.node;
+    allow_only(&cluster, "api.example.test");
+    let folder = tempfile::tempdir().unwrap();
+    let flags = format!("{FLAGS} --names-file={}/names", folder.path().display());
+    let old = cluster.start_agent(&flags);
+    exchange(&web.udp(0), RESOLVER, &dns.udp(5353), &answer("api.example.test", 1));
+    old.process.signal(Signal::STOP);
+    let new = cluster.start_agent(&flags);
+    old.process.signal(Signal::CONT);
+    assert_eq!([web, db].map(|pod| new.allows(pod, "192.0.2.2:443")), [true, false]);
+    assert_eq!(new.metric("damaged_names_total"), 0);
+    drop(old);
+}

@@ -154,6 +154,14 @@ spec:
                 description: The number of events that the source reports as lost.
                 format: int64
                 type: integer
+              nodeResolvers:
+                default: []
+                description: >-
+                  The first 100 addresses at which nodes answer the DNS queries of their pods
+                  themselves.
+                items:
+                  type: string
+                type: array
               nodesWithoutSockets:
                 default: []
                 description: >-

@@ -21,6 +21,13 @@
   {{- $values = mergeOverwrite $values (dict "containerSecurityContext" (dict "capabilities" (dict "add" $added))) }}
 {{- end }}
 {{- $savesNames := and $values.enforce $values.stateDirectory }}
+{{- $readsProc := and $values.enforce (ne (toString $values.readProc) "false") }}
+{{- $takesOver := and $values.enforce (ne (toString $values.takeOver) "false") }}
+{{- if not $values.affinity }}
+  {{- /* Fargate runs no pod of a DaemonSet. */}}
+  {{- $terms := list (dict "matchExpressions" (list (dict "key" "eks.amazonaws.com/compute-type" "operator" "NotIn" "values" (list "fargate")))) }}
+  {{- $_ := set $values "affinity" (dict "nodeAffinity" (dict "requiredDuringSchedulingIgnoredDuringExecution" (dict "nodeSelectorTerms" $terms))) }}
+{{- end }}
 apiVersion: v1
 kind: ServiceAccount
 {{ include "netenf.metadata" $agent }}
@@ -45,7 +52,11 @@ spec:
     matchLabels: {{- include "netenf.selector" $agent | nindent 6 }}
   # Only if they enforce does traffic depend on the agents.
   updateStrategy:
-    rollingUpdate: {maxUnavailable: {{ $values.enforce | default false | ternary "10%" "25%" }}}
+    {{- if $takesOver }}
+    rollingUpdate: {maxSurge: 10%, maxUnavailable: 0}
+    {{- else }}
+    rollingUpdate: {maxSurge: 0, maxUnavailable: {{ $values.enforce | default false | ternary "10%" "25%" }}}
+    {{- end }}
   template:
     {{- include "netenf.pod" (dict "component" $agent "values" $values) | nindent 4 }}
       hostNetwork: true
@@ -97,19 +108,33 @@ spec:
         {{- if $savesNames }}
         - {name: NETENF_NAMES_FILE, value: /var/lib/network-enforcer/names}
         {{- end }}
+        {{- if $readsProc }}
+        - {name: NETENF_PROC_ROOT, value: /host/proc}
+        {{- end }}
+        {{- if $takesOver }}
+        - {name: NETENF_READINESS_FILE, value: /dev/shm/readiness}
+        {{- end }}
         - {name: NETENF_LOG_LEVEL, value: {{ quote .Values.controller.logLevel }}}
         livenessProbe:
           httpGet: {host: 127.0.0.1, path: /healthz, port: {{ int $values.healthPort }}}
           periodSeconds: 20
           timeoutSeconds: 5
         readinessProbe:
+          {{- if $takesOver }}
+          # The last agent of the node has the port until it ends.
+          exec: {command: [/netenf-agent, is-ready]}
+          {{- else }}
           httpGet: {host: 127.0.0.1, path: /readyz, port: {{ int $values.healthPort }}}
+          {{- end }}
           periodSeconds: 5
           timeoutSeconds: 5
-      {{- if or $savesNames (ne $settings.tlsMode "insecure") }}
+      {{- if or $savesNames $readsProc (ne $settings.tlsMode "insecure") }}
         volumeMounts:
         {{- if $savesNames }}
         - {name: state, mountPath: /var/lib/network-enforcer}
+        {{- end }}
+        {{- if $readsProc }}
+        - {name: proc, mountPath: /host/proc, readOnly: true}
         {{- end }}
         {{- if ne $settings.tlsMode "insecure" }}
         - {name: tls, mountPath: {{ quote $settings.tlsFolder }}, readOnly: true}
@@ -120,6 +145,10 @@ spec:
       {{- if $savesNames }}
       - name: state
         hostPath: {path: {{ quote $values.stateDirectory }}, type: DirectoryOrCreate}
+      {{- end }}
+      {{- if $readsProc }}
+      - name: proc
+        hostPath: {path: /proc, type: Directory}
       {{- end }}
       {{- if ne $settings.tlsMode "insecure" }}
       - name: tls

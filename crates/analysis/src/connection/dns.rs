@@ -35,7 +35,7 @@ pub struct Dns<'a> {
     pub port: u16,
     index: &'a Index,
     reach: &'a Reachability,
-    /// Never empty. A client needs one of them.
+    /// Never empty. A client needs one of them, or all if nodes have reported them.
     pub(super) servers: Vec<(Compiled, u16)>,
     /// Whether the objects show it. Otherwise it is taken to be the usual kube-dns.
     is_known: bool,
@@ -111,7 +111,9 @@ impl<'a> Dns<'a> {
             || index
                 .workload_labels(&NAMESPACE.into())
                 .any(|(workload, _)| workload.name.replace('-', "").contains("localdns"));
-        if !caches.is_empty() {
+        if let reported @ [_, ..] = index.node_resolvers() {
+            servers = reported.iter().map(|address| (Endpoint::Address(*address), PORT)).collect();
+        } else if !caches.is_empty() {
             // A cache takes the address of the Service so that pods can go on asking that.
             let (taken, own): (Vec<_>, Vec<_>) =
                 caches.into_iter().partition(|cache| addresses.contains(cache));
@@ -141,7 +143,7 @@ impl<'a> Dns<'a> {
 
     /// Adds a server that recorded traffic shows. A pod counts only if the objects show none.
     pub fn add_server(&mut self, server: Endpoint, port: u16) {
-        if !self.is_known || server.as_pod().is_none() {
+        if !self.is_reported() && (!self.is_known || server.as_pod().is_none()) {
             self.servers.push((self.reach.prepare(server), port));
         }
     }
@@ -180,10 +182,14 @@ impl<'a> Dns<'a> {
         let (mut denial, mut is_doubtful) = (None, false);
         for (server, port) in &self.servers {
             match self.reach.decide(Direction::Egress, (pod, server), (Protocol::Udp, *port)) {
+                Verdict::Allowed(_) if self.is_reported() => {}
                 Verdict::Allowed(_) => return DnsVerdict::Allowed,
                 Verdict::Denied(decision) => denial = denial.or(Some(decision)),
                 Verdict::Unknown => is_doubtful = true,
             }
+        }
+        if denial.is_none() && !is_doubtful {
+            return DnsVerdict::Allowed;
         }
         let is_ruled_out =
             denial.as_ref().is_some_and(|denial| matches!(denial.reason, DecisionReason::Rule(_)));
@@ -217,6 +223,10 @@ impl<'a> Dns<'a> {
         } else {
             DnsVerdict::Unknown(others)
         }
+    }
+
+    fn is_reported(&self) -> bool {
+        !self.index.node_resolvers().is_empty()
     }
 
     /// Whether the pod is a server itself, or the companion of our policy allows the lookups of its names.

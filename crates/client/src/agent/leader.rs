@@ -72,6 +72,12 @@ impl Connection {
         source.status
     }
 
+    /// The addresses at which nodes answer DNS queries, as far as node agents have reported them.
+    pub fn node_resolvers(&self) -> Vec<std::net::IpAddr> {
+        let reported = self.flow_source(None).unwrap_or_default().node_resolvers;
+        reported.iter().filter_map(|address| address.parse().ok()).collect()
+    }
+
     pub(super) async fn find_leader(&self) -> Result<Leader, ClientError> {
         let leases: Vec<Lease> = self.find_named(leader::LEASE, self.agent_namespace()).await?;
         let now = self.server_time();

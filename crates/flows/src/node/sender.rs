@@ -3,7 +3,7 @@
 use std::convert::Infallible;
 use std::path::Path;
 
-use netenf_proto::netenf::v1::{ReportEdgesRequest, ReportEdgesResponse};
+use netenf_proto::netenf::v1::{ReportEdgesRequest, ReportEdgesResponse, StartingPods};
 use prost::Message as _;
 use tokio::sync::{mpsc, watch};
 use tokio_stream::wrappers::ReceiverStream;
@@ -20,9 +20,15 @@ pub trait ReportQueue: Sync {
     /// Waits for the first such report with a number above `sequence`. May be cancelled.
     fn next_after(&self, sequence: u64) -> impl Future<Output = ReportEdgesRequest> + Send;
 
-    /// Waits until the version of the policies in force differs from `sent`, and returns the message
-    /// that says so. May be cancelled.
-    fn next_version(&self, sent: Option<u64>) -> impl Future<Output = ReportEdgesRequest> + Send;
+    /// Waits until the message with the state of the enforcer differs from `sent`, and returns it. May
+    /// be cancelled.
+    fn next_state(
+        &self,
+        sent: Option<&ReportEdgesRequest>,
+    ) -> impl Future<Output = ReportEdgesRequest> + Send;
+
+    /// Takes the starting pods of another node.
+    fn receive_starting_pods(&self, pods: StartingPods);
 
     /// Drops the reports up to `sequence`.
     fn acknowledge(&self, sequence: u64);
@@ -64,17 +70,19 @@ impl<Q: ReportQueue> StreamReader for Sender<'_, Q> {
         })?;
         let (requests, stream) = mpsc::channel(1);
         let sending = async {
-            let (mut sequence, mut version) = (0, None);
+            let (mut sequence, mut state) = (0, None);
             // If the stream breaks, the answers end with the cause.
             while let Ok(permit) = requests.reserve().await {
                 let report = tokio::select! {
                     biased;
-                    report = self.queue.next_version(version), if self.sends_versions => report,
+                    report = self.queue.next_state(state.as_ref()), if self.sends_versions => report,
                     report = self.queue.next_after(sequence) => report,
                 };
                 sequence = sequence.max(report.sequence);
-                version = report.policy_version.or(version);
                 permit.send(report.encode_to_vec());
+                if report.policy_version.is_some() {
+                    state = Some(report);
+                }
             }
             std::future::pending().await
         };
@@ -84,6 +92,9 @@ impl<Q: ReportQueue> StreamReader for Sender<'_, Q> {
             while let Some(answer) = answers.message().await? {
                 let answer = ReportEdgesResponse::decode(answer);
                 let answer = answer.map_err(|error| Status::data_loss(error.to_string()))?;
+                if let Some(pods) = answer.starting_pods {
+                    self.queue.receive_starting_pods(pods);
+                }
                 self.queue.acknowledge(answer.acknowledged_sequence);
                 set_state(self.state, State::Streaming);
             }

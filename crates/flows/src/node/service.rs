@@ -16,10 +16,11 @@ use tokio::time::interval;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::agent_states::AgentStates;
 use super::authenticator::{Authenticator, token};
 use super::connected_nodes::{ConnectedNodes, Disconnection};
 use super::convert::{Converter, window};
-use super::policy_versions::PolicyVersions;
+use super::pod_relay::PodRelay;
 use super::report_sequence::{Acceptance, ReportSequences};
 use crate::{Delivery, Record};
 
@@ -45,7 +46,8 @@ pub(super) struct Service {
     sequences: Arc<Mutex<ReportSequences>>,
     nodes: Arc<Mutex<ConnectedNodes>>,
     streams: Arc<Semaphore>,
-    versions: PolicyVersions,
+    agents: AgentStates,
+    pods: PodRelay,
     authenticator: Option<Arc<dyn Authenticator>>,
 }
 
@@ -60,6 +62,8 @@ struct Stream {
     token_node: Option<String>,
     /// The problem that the node reported last; `None` before its first report.
     problem: Option<String>,
+    /// The revision of the last starting pods that were sent; `None` if the agent takes none.
+    relayed: Option<u64>,
     converter: Converter,
     _permit: OwnedSemaphorePermit,
 }
@@ -74,14 +78,15 @@ struct Agent {
 // === impl Service ===
 
 impl Service {
-    pub(super) fn new(deliveries: mpsc::Sender<Delivery>, versions: PolicyVersions) -> Self {
+    pub(super) fn new(deliveries: mpsc::Sender<Delivery>, agents: AgentStates) -> Self {
         let streams = Arc::new(Semaphore::new(MAX_STREAMS));
         Self {
             deliveries,
             sequences: Arc::default(),
             nodes: Arc::default(),
             streams,
-            versions,
+            agents,
+            pods: PodRelay::default(),
             authenticator: None,
         }
     }
@@ -124,7 +129,8 @@ impl Service {
             // it.
             let mut nodes = self.lock_nodes();
             let Some((node, disconnection)) = nodes.take_unavailable(now) else { return Ok(()) };
-            self.versions.remove(&node);
+            self.agents.remove(&node);
+            self.pods.remove(&node);
             let details = (disconnection.reason.as_str(), disconnection.version.as_str());
             permit.send(node_status((&node, disconnection.time), NodeState::Unavailable, details));
         }
@@ -135,6 +141,7 @@ impl Service {
         let permit = self.deliveries.reserve().await.map_err(|_| not_accepting())?;
         let mut nodes = self.lock_nodes();
         nodes.connect(&first.node);
+        self.agents.connect(first);
         if first.sequence > 0 {
             permit.send(reported_status(first));
         }
@@ -142,7 +149,8 @@ impl Service {
     }
 
     /// Records that a stream of the node ended.
-    fn disconnect(&self, node: &str, disconnection: Disconnection) {
+    fn disconnect(&self, Agent { node, run }: &Agent, disconnection: Disconnection) {
+        self.agents.disconnect(node, run);
         self.lock_nodes().disconnect(node, disconnection, Instant::now());
     }
 
@@ -183,6 +191,7 @@ impl NodeFlows for Service {
             certified_node,
             token_node,
             problem: None,
+            relayed: None,
             converter: Converter::default(),
             _permit: permit,
         };
@@ -210,7 +219,7 @@ impl Stream {
         let version = first.version.clone();
         let result = self.receive(first, &agent, &mut confirmed).await;
         let reason = result.as_ref().err().map_or("the stream ended", Status::message).to_owned();
-        self.service.disconnect(&agent.node, Disconnection { time: now(), reason, version });
+        self.service.disconnect(&agent, Disconnection { time: now(), reason, version });
         if confirmed.has_changed().unwrap_or_default() {
             // Then the agent need not send these reports again, to another replica.
             let _ = self.acknowledge(latest(&mut confirmed)).await;
@@ -243,6 +252,13 @@ impl Stream {
                     Some(report) => unconfirmed.extend(self.accept(&report, agent, confirmed).await?),
                     None => return self.acknowledge_rest(confirmed).await,
                 },
+                (revision, pods) = self.service.pods.next_after(self.relayed.unwrap_or_default(), &agent.node),
+                    if self.relayed.is_some() =>
+                {
+                    self.relayed = Some(revision);
+                    let answer = ReportEdgesResponse { acknowledged_sequence: 0, starting_pods: Some(pods) };
+                    self.answers.send(Ok(answer)).await.map_err(|_| disconnected())?;
+                }
                 () = self.answers.closed() => return Ok(()),
                 () = self.service.deliveries.closed() => return Err(not_accepting()),
             }
@@ -280,10 +296,14 @@ impl Stream {
         if self.agent(report)? != *agent {
             return Err(Status::invalid_argument("node and run must not change within a stream"));
         }
-        if report.policy_version.is_some() {
-            self.service.versions.set_extended_rules(&agent.node, report.enforces_extended_rules);
+        self.service.agents.update(report);
+        if let Some(starting) = &report.starting_pods {
+            // An agent that has not taken over must not erase the list of the last one.
+            if report.policy_version != Some(0) || !starting.pods.is_empty() {
+                self.service.pods.set(&agent.node, &starting.pods);
+            }
+            self.relayed.get_or_insert(0);
         }
-        self.service.versions.update(&agent.node, &agent.run, report.policy_version);
         if report.sequence == 0 && report.policy_version.is_some() {
             return Ok(None);
         }
@@ -364,7 +384,7 @@ impl Stream {
         if sequence == 0 {
             return Ok(());
         }
-        let answer = ReportEdgesResponse { acknowledged_sequence: sequence };
+        let answer = ReportEdgesResponse { acknowledged_sequence: sequence, starting_pods: None };
         self.answers.send(Ok(answer)).await.map_err(|_| disconnected())
     }
 

@@ -27,7 +27,7 @@ struct Server {
     address: SocketAddr,
     deliveries: mpsc::Receiver<Delivery>,
     task: JoinHandle<Result<(), tonic::transport::Error>>,
-    versions: PolicyVersions,
+    versions: AgentStates,
 }
 
 /// A client that reports as a node agent.
@@ -41,7 +41,7 @@ impl Server {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let (sender, deliveries) = mpsc::channel(CHANNEL_CAPACITY);
-        let versions = PolicyVersions::default();
+        let versions = AgentStates::default();
         let task = tokio::spawn(serve(listener, tls, None, sender, versions.clone()));
         Self { address, deliveries, task, versions }
     }
@@ -161,7 +161,7 @@ async fn a_node_is_unavailable_only_if_it_does_not_reconnect() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     let (sender, deliveries) = mpsc::channel(CHANNEL_CAPACITY);
-    let versions = PolicyVersions::default();
+    let versions = AgentStates::default();
     let service = Service::new(sender, versions.clone());
     let task = tokio::spawn(run(listener, None, service.clone()));
     let mut server = Server { address, deliveries, task, versions };
@@ -336,7 +336,7 @@ async fn a_version_of_policies_is_kept_and_is_no_report() {
     let ((flows, lost), _) = server.next_report().await;
     assert!(flows > 0 && lost == 0, "{flows} flows, {lost} lost");
     assert_eq!(
-        server.versions.by_node(std::iter::empty(), std::time::Instant::now()),
+        server.versions.policy_versions(std::iter::empty(), std::time::Instant::now()),
         [(node, 41)].into()
     );
 }

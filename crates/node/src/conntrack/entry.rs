@@ -60,6 +60,8 @@ pub(crate) struct ConntrackEntry {
     pub(crate) key: Key,
     /// The destination after translation.
     pub(crate) server: AddressPort,
+    /// Whether the node replaces the address of the client.
+    pub(crate) is_masqueraded: bool,
     pub(crate) is_answered: bool,
     /// Whether packets continued after the answer.
     pub(crate) is_assured: bool,
@@ -117,7 +119,7 @@ impl ConntrackEntry {
         let all = payload.get(ATTRIBUTES..)?;
         let original = attribute(all, ORIGINAL)?;
         let (protocol, client, called) = tuple(original)?;
-        let (_, server, _) = tuple(attribute(all, REPLY)?)?;
+        let (_, server, source) = tuple(attribute(all, REPLY)?)?;
         let zone = fixed(all, ZONE).or_else(|| fixed(original, TUPLE_ZONE));
         let status = fixed(all, STATUS).map_or(0, u32::from_be_bytes);
         let tcp = attribute(all, PROTOCOL_INFO).and_then(|info| attribute(info, TCP_INFO));
@@ -125,6 +127,7 @@ impl ConntrackEntry {
         Some(Self {
             key: Key { client, called, protocol, zone: zone.map_or(0, u16::from_be_bytes) },
             server,
+            is_masqueraded: source.0 != client.0,
             is_answered: status & SEEN_REPLY != 0,
             is_assured: status & ASSURED != 0,
             tcp_state: tcp.and_then(|tcp| fixed(tcp, TCP_STATE)).map(|[state]| tcp_state(state)),

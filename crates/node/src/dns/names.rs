@@ -41,6 +41,8 @@ pub struct Names {
     by_pair: Arc<Mutex<Pairs>>,
     /// Whether the answers pass the queue of the enforcer.
     is_queued: Arc<AtomicBool>,
+    /// Whether there is something new to save.
+    has_changed: Arc<AtomicBool>,
     /// The end of the names of Services, which would only crowd out others.
     service_suffix: Arc<str>,
 }
@@ -63,6 +65,7 @@ impl Names {
         Self {
             by_pair: Arc::default(),
             is_queued: Arc::default(),
+            has_changed: Arc::default(),
             service_suffix: format!(".svc.{cluster_domain}").into(),
         }
     }
@@ -98,6 +101,7 @@ impl Names {
             let entry = Entry { names, expires: now + LIFETIME, has_pod: true };
             make_room(&mut pairs, now);
             pairs.insert((client, address), entry);
+            self.mark_changed();
         }
     }
 
@@ -125,8 +129,18 @@ impl Names {
     pub(crate) fn release(&self, client: IpAddr, now: SystemTime) {
         for (_, entry) in self.lock().iter_mut().filter(|((owner, _), _)| *owner == client) {
             entry.has_pod = false;
+            self.mark_changed();
             entry.expires = entry.expires.min(now + GRACE);
         }
+    }
+
+    /// Whether a name was added or released since the last call.
+    pub fn take_change(&self) -> bool {
+        self.has_changed.swap(false, Ordering::Relaxed)
+    }
+
+    fn mark_changed(&self) {
+        self.has_changed.store(true, Ordering::Relaxed);
     }
 
     fn lock(&self) -> MutexGuard<'_, Pairs> {

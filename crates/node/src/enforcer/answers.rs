@@ -46,6 +46,8 @@ fn step(shared: &Shared, queue: &mut Queue, messages: &mut Messages) -> io::Resu
 
 fn add(shared: &Shared, resolver: IpAddr, client: IpAddr, message: &[u8]) {
     let Some((question, records)) = parse(message) else { return };
+    // The lock keeps a save from coming between the two tables.
+    let mut engine = lock(&shared.engine);
     let view = shared.view();
     view.names.add(client, message, SystemTime::now());
     // An unknown client may be any starting pod. Each can use only the names of its own rules.
@@ -61,7 +63,6 @@ fn add(shared: &Shared, resolver: IpAddr, client: IpAddr, message: &[u8]) {
     if pods.is_empty() {
         return;
     }
-    let mut engine = lock(&shared.engine);
     let cached = pods.into_iter().try_for_each(|(namespace, name)| {
         let answer = Answer {
             resolver,

@@ -1,10 +1,11 @@
 //! Counts denied connections until the observer reports them.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::SystemTime;
 
 use netenf_policy::Direction;
 
+use super::fail_open::FailOpenFilter;
 use super::header::Header;
 use super::lock;
 use crate::edge::{Denier, Merge, NodeEdge, Outcome, Totals};
@@ -16,7 +17,10 @@ const MAX_CONNECTIONS: usize = 4096;
 
 /// The denials since the last report. Clones share them; the default keeps none.
 #[derive(Clone, Default)]
-pub struct Denials(Option<Arc<Mutex<State>>>);
+pub struct Denials {
+    state: Option<Arc<Mutex<State>>>,
+    fail_open: Arc<Mutex<FailOpenFilter>>,
+}
 
 struct State {
     table: EdgeTable,
@@ -28,7 +32,15 @@ impl Denials {
     /// counted as lost.
     pub fn new(max_edges: usize) -> Self {
         let (table, counted) = (EdgeTable::new(max_edges), Generations::new(MAX_CONNECTIONS));
-        Self(Some(Arc::new(Mutex::new(State { table, counted }))))
+        Self {
+            state: Some(Arc::new(Mutex::new(State { table, counted }))),
+            fail_open: Arc::new(Mutex::new(FailOpenFilter::enabled())),
+        }
+    }
+
+    /// What finds the connections that should have been denied.
+    pub(crate) fn fail_open(&self) -> MutexGuard<'_, FailOpenFilter> {
+        lock(&self.fail_open)
     }
 
     /// Adds a denied packet from a client. `denier` is called once for each connection.
@@ -38,7 +50,7 @@ impl Denials {
         direction: Direction,
         denier: impl FnOnce() -> Option<Denier>,
     ) {
-        let Some(state) = &self.0 else { return };
+        let Some(state) = &self.state else { return };
         let mut state = lock(state);
         if state.counted.get(&header).is_some() {
             return;
@@ -51,6 +63,7 @@ impl Denials {
             service: None,
             client_port: None,
             zone: 0,
+            is_masqueraded: false,
             denied: Some(direction),
         };
         let totals = Totals::one(Outcome::Unanswered, SystemTime::now().into());
@@ -59,7 +72,7 @@ impl Denials {
 
     /// Moves the denials and their losses to `table`.
     pub(crate) fn drain_into(&self, table: &mut EdgeTable) {
-        if let Some(state) = &self.0 {
+        if let Some(state) = &self.state {
             lock(state).table.drain_into(table);
         }
     }

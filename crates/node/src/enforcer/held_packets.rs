@@ -57,7 +57,7 @@ impl<T> HeldPackets<T> {
         if self.generation.replace(view.generation) != Some(view.generation) {
             self.unclaimed.retain(|(address, ..)| view.snapshot.pod_at(*address).is_none());
         }
-        let mut must_wait = false;
+        let mut must_wait = view.awaits_name(query, self.started.elapsed());
         for (address, range) in view.unknown_addresses(&query.tuple) {
             let is_source = address == query.tuple.source;
             if is_source && view.verdict_for_starting_pods(query, self.started.elapsed()).is_some()

@@ -27,6 +27,7 @@ pub struct Metrics {
     repairs: Counter,
     answers: Counter,
     damaged_names: Counter,
+    unenforced: Counter,
 }
 
 /// What became of a packet.
@@ -73,6 +74,7 @@ impl Metrics {
             repairs: Counter::default(),
             answers: Counter::default(),
             damaged_names: Counter::default(),
+            unenforced: Counter::default(),
         };
         registry.register("packets", "Packets that got a verdict", metrics.packets.clone());
         for (name, help, histogram) in [
@@ -98,6 +100,7 @@ impl Metrics {
             ("repairs", "Times that changed rules were restored", &metrics.repairs),
             ("dns_answers", "DNS answers that were cached", &metrics.answers),
             ("damaged_names", "Lines of saved names that were discarded", &metrics.damaged_names),
+            ("unenforced_connections", "Denied connections that passed", &metrics.unenforced),
         ] {
             registry.register(name, help, counter.clone());
         }
@@ -105,7 +108,7 @@ impl Metrics {
     }
 
     /// Counts lines of saved names that could not be restored.
-    pub fn count_damaged_names(&self, lines: usize) {
+    pub(super) fn count_damaged_names(&self, lines: usize) {
         self.damaged_names.inc_by(lines.try_into().unwrap_or(u64::MAX));
     }
 
@@ -135,6 +138,10 @@ impl Metrics {
         self.tuples.set(tuples.try_into().unwrap_or(i64::MAX));
         self.queued.set(queues.waiting.try_into().unwrap_or(i64::MAX));
         self.queue_drops.inc_by(queues.dropped.saturating_sub(self.queue_drops.get()));
+    }
+
+    pub(super) fn count_unenforced(&self, connections: u64) {
+        self.unenforced.inc_by(connections);
     }
 
     pub(super) fn count_repair(&self) {

@@ -25,6 +25,7 @@ const NEW_SET: u16 = 0xa09;
 const NEW_ELEMENT: u16 = 0xa0c;
 const GET_ELEMENT: u16 = 0xa0d;
 const DELETE_ELEMENT: u16 = 0xa0e;
+const GET_FLOWTABLE: u16 = 0xa17;
 
 // The flags of a message.
 const CREATE: u16 = 0x400;
@@ -100,14 +101,24 @@ pub(super) enum Writer {
 /// The number of rules in a table.
 pub(super) fn count_rules(table: &str) -> io::Result<usize> {
     let mut count = 0;
-    dump(GET_RULE, &[text(TABLE, table)], |_| count += 1)?;
+    dump(GET_RULE, INET, &[text(TABLE, table)], |_| count += 1)?;
     Ok(count)
+}
+
+/// The name of a table of any family that offloads connections.
+pub(super) fn find_offloading_table() -> Option<String> {
+    let mut found = None;
+    dump(GET_FLOWTABLE, [0; 4], &[], |message| {
+        found = attribute(message, TABLE).map(<[u8]>::to_vec);
+    })
+    .ok()?;
+    found.map(|name| String::from_utf8_lossy(&name).trim_end_matches('\0').to_owned())
 }
 
 /// The keys of a set, in no particular order.
 pub(super) fn read_set(table: &str, set: &str) -> io::Result<Vec<Vec<u8>>> {
     let mut keys = Vec::new();
-    dump(GET_ELEMENT, &[text(TABLE, table), text(SET_NAME, set)], |message| {
+    dump(GET_ELEMENT, INET, &[text(TABLE, table), text(SET_NAME, set)], |message| {
         for (_, element) in attributes(attribute(message, ELEMENTS).unwrap_or_default()) {
             let key = attribute(element, ELEMENT_KEY).and_then(|key| attribute(key, DATA_VALUE));
             keys.extend(key.map(<[u8]>::to_vec));
@@ -216,8 +227,13 @@ impl Batch {
 }
 
 /// Passes the attributes of each message to `handle`.
-fn dump(kind: u16, filter: &[Vec<u8>], mut handle: impl FnMut(&[u8])) -> io::Result<()> {
-    let request = [&INET[..], &filter.concat()].concat();
+fn dump(
+    kind: u16,
+    family: [u8; 4],
+    filter: &[Vec<u8>],
+    mut handle: impl FnMut(&[u8]),
+) -> io::Result<()> {
+    let request = [&family[..], &filter.concat()].concat();
     let mut dump = Netlink::start_dump(SockProtocol::NetlinkNetFilter, kind, &request)?;
     while dump.continue_dump(|message| handle(message.payload.get(4..).unwrap_or_default()))?
         != Progress::Done

@@ -47,6 +47,8 @@ const HEADER_BYTES: u32 = 2048;
 
 const BUFFER_SIZE: usize = 4 << 20;
 
+const LIST: &str = "/proc/net/netfilter/nfnetlink_queue";
+
 /// What a queue is for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Purpose {
@@ -79,9 +81,15 @@ pub(super) struct Statistics {
     pub(super) dropped: u64,
 }
 
-/// The sums for these queues, from `/proc/net/netfilter/nfnetlink_queue`.
+/// The numbers of the queues that any program reads.
+pub(super) fn used_numbers() -> Vec<u16> {
+    let text = fs::read_to_string(LIST).unwrap_or_default();
+    text.lines().filter_map(|line| line.split_whitespace().next()?.parse().ok()).collect()
+}
+
+/// The sums for these queues.
 pub(super) fn statistics(numbers: &[u16]) -> Statistics {
-    let text = fs::read_to_string("/proc/net/netfilter/nfnetlink_queue").unwrap_or_default();
+    let text = fs::read_to_string(LIST).unwrap_or_default();
     let mut sums = Statistics::default();
     for line in text.lines() {
         let columns: Vec<u64> =

@@ -11,9 +11,10 @@ use ipnet::IpNet;
 use netenf_policy::Protocol;
 
 use super::header::number_of;
-use super::mark::{GENERATION, MASK, RECORD, Record, State};
+use super::mark::{GENERATION, MASK, MarkMask, QUEUED, RECORD, Record, State};
 use super::nftables::Target::{Accept, Goto};
 use super::nftables::{Family, Field, Hook, Rule, Set, Writer};
+use super::queue_plan::QueuePlan;
 use super::view::{LINK_LOCAL, View};
 use super::{Config, FailureMode, MAX_TUPLES};
 use crate::conntrack::entry::ICMPV6;
@@ -36,6 +37,9 @@ const METER_SIZE: u32 = 16_384;
 /// The flag of a queue whose packets pass while nobody reads it.
 const BYPASS: u16 = 1;
 
+/// The flag by which the core of a packet chooses its queue.
+const FANOUT: u16 = 2;
+
 // The types of keys, as `nft` numbers them.
 const IPV4_TYPE: u32 = 7;
 const IPV6_TYPE: u32 = 8;
@@ -43,7 +47,7 @@ const PROTOCOL_TYPE: u32 = 12;
 const PORT_TYPE: u32 = 13;
 const MARK_TYPE: u32 = 19;
 
-/// Holds the generation, so that the next process continues with another one.
+/// Holds the generation, so that the next process continues with another one, and its owner.
 pub(super) const GENERATION_SET: Set =
     Set { name: "generation", key_type: MARK_TYPE, key_length: 4, writer: Writer::Agent };
 
@@ -74,9 +78,15 @@ pub(super) struct Chain {
 
 /// All chains, which are the same for every view: removing a hook would drop the packets in all
 /// queues. Source NAT has the priority 100, and IPVS takes its packets at 99.
-pub(super) fn chains(view: &View, config: &Config, statement: QueueStatement) -> Vec<Chain> {
-    let generation = view.generation.bits();
+pub(super) fn chains(
+    view: &View,
+    config: &Config,
+    queues: &QueuePlan,
+    statement: QueueStatement,
+) -> Vec<Chain> {
+    let (generation, marks) = (view.generation.bits(), config.marks);
     let bypass = if config.failure == FailureMode::Open { BYPASS } else { 0 };
+    let flags = bypass | if queues.is_per_core() { FANOUT } else { 0 };
     let mut postrouting: Vec<_> =
         view.diverted.unchecked.iter().copied().map(pass_within).collect();
     postrouting.extend(diversion(view, config, &[Field::Source, Field::Destination]));
@@ -88,36 +98,29 @@ pub(super) fn chains(view: &View, config: &Config, statement: QueueStatement) ->
     // A pod's answer to its node is always allowed.
     let mut input = vec![rule().in_reply_direction().then(Accept)];
     input.extend(diversion(view, config, &[Field::Source]));
-    let by_name = Record::ByName as u32;
-    let mut to_queue = vec![
-        // The old generation must not count again when its number returns.
-        rule().mark_connection(GENERATION, 0),
-        rule().has_bits(Field::ConnectionMark, RECORD, by_name).mark_packet(RECORD, by_name),
-        // Such a connection has no known tuple, so each change queues a burst of its packets.
-        rule().has_bits(Field::ConnectionMark, RECORD, by_name).then(Goto("to-workers")),
-    ];
-    to_queue.extend(floods());
-    to_queue.push(rule().then(Goto("to-workers")));
-    let has_verdict = || vec![rule().has_any_bit(Field::PacketMark, MASK).then(Goto("record"))];
-    let [dns_queue, flood_queue] =
-        [config.dns_queue(), config.flood_queue()].map(|number| number..number + 1);
+    let dns_queue = queues.answers()..queues.answers() + 1;
     let chain = |name, hook, rules| Chain { name, hook, rules };
     vec![
         chain("postrouting", Some(Hook::Postrouting(95)), postrouting),
         chain("input", Some(Hook::Input(101)), input),
-        chain("selected", None, selected()),
+        chain("selected", None, selected(marks)),
         chain(
             "reply",
             None,
-            [known_tuples(reversed_key, identity), vec![to_agent(State::Reply, rule())]].concat(),
+            [known_tuples(reversed_key, identity), vec![to_agent(marks, State::Reply, rule())]]
+                .concat(),
         ),
-        chain("known", None, vec![rule().mark_connection(MASK, generation)]),
-        chain("to-agent", None, to_queue),
-        chain("to-workers", None, vec![statement.rule(&config.queues, bypass)]),
-        chain("flood-to-agent", None, vec![statement.rule(&flood_queue, bypass)]),
-        chain("postrouting-verdict", Some(Hook::Postrouting(96)), has_verdict()),
-        chain("input-verdict", Some(Hook::Input(102)), has_verdict()),
-        chain("record", None, record(generation)),
+        chain(
+            "known",
+            None,
+            vec![rule().mark_connection(marks.encode(MASK), marks.encode(generation))],
+        ),
+        chain("to-agent", None, to_queue(marks)),
+        chain("to-workers", None, vec![statement.rule(&queues.packets(), flags)]),
+        chain("flood-to-agent", None, vec![statement.rule(&queues.floods(), flags)]),
+        chain("postrouting-verdict", Some(Hook::Postrouting(96)), was_queued(marks, generation)),
+        chain("input-verdict", Some(Hook::Input(102)), was_queued(marks, generation)),
+        chain("record", None, record(marks, generation)),
         chain("dns", Some(Hook::Postrouting(200)), dns(view, &config.resolvers)),
         chain("dns-to-agent", None, vec![statement.rule(&dns_queue, BYPASS)]),
     ]
@@ -177,7 +180,13 @@ fn rule() -> Rule {
 fn diversion(view: &View, config: &Config, ends: &[fn(Family) -> Field]) -> Vec<Rule> {
     let passing = if config.is_strict { RELATED } else { RELATED | ESTABLISHED };
     let mut rules = vec![
-        rule().has_bits(Field::ConnectionMark, GENERATION, view.generation.bits()).then(Accept),
+        rule()
+            .has_bits(
+                Field::ConnectionMark,
+                config.marks.encode(GENERATION),
+                config.marks.encode(view.generation.bits()),
+            )
+            .then(Accept),
         rule().has_any_bit(Field::ConnectionState, passing).then(Accept),
     ];
     // Most new connections are known, so they skip the other rules.
@@ -208,7 +217,7 @@ fn pass_within(network: IpNet) -> Rule {
         .then(Accept)
 }
 
-fn selected() -> Vec<Rule> {
+fn selected(marks: MarkMask) -> Vec<Rule> {
     let icmpv6 = Rule::of(Family::V6).equals(Field::Protocol, &[ICMPV6]);
     let mut rules = vec![
         // Neighbor discovery (RFC 4861).
@@ -219,9 +228,13 @@ fn selected() -> Vec<Rule> {
     ];
     rules.extend(known_tuples(key, identity));
     rules.extend([
-        to_agent(State::Established, rule().has_any_bit(Field::ConnectionState, ESTABLISHED)),
-        to_agent(State::Invalid, rule().has_any_bit(Field::ConnectionState, INVALID)),
-        to_agent(State::New, rule()),
+        to_agent(
+            marks,
+            State::Established,
+            rule().has_any_bit(Field::ConnectionState, ESTABLISHED),
+        ),
+        to_agent(marks, State::Invalid, rule().has_any_bit(Field::ConnectionState, INVALID)),
+        to_agent(marks, State::New, rule()),
     ]);
     rules
 }
@@ -249,29 +262,59 @@ fn floods() -> Vec<Rule> {
         .collect()
 }
 
-fn to_agent(state: State, condition: Rule) -> Rule {
-    condition.mark_packet(MASK, state as u32).then(Goto("to-agent"))
+fn to_agent(marks: MarkMask, state: State, condition: Rule) -> Rule {
+    condition.mark_packet(marks.encode(MASK), marks.encode(state as u32)).then(Goto("to-agent"))
 }
 
-/// Remembers what a verdict of this generation says, and removes our bits from the packet's mark.
-fn record(generation: u32) -> Vec<Rule> {
-    let by_name = generation | Record::ByName as u32;
+fn to_queue(marks: MarkMask) -> Vec<Rule> {
+    let [record, by_name] = [RECORD, Record::ByName as u32].map(|bits| marks.encode(bits));
     let mut rules = vec![
+        // The old generation must not count again when its number returns.
+        rule().mark_connection(marks.encode(GENERATION), marks.encode(QUEUED)),
+        // Such a connection has no known tuple, so each change queues a burst of its packets.
         rule()
-            .has_bits(Field::PacketMark, GENERATION, generation)
-            .mark_connection(MASK, generation),
-        rule().has_bits(Field::PacketMark, MASK, by_name).mark_connection(MASK, by_name),
+            .has_bits(Field::ConnectionMark, record, by_name)
+            .mark_packet(record, by_name)
+            .then(Goto("to-workers")),
+    ];
+    rules.extend(floods());
+    rules.push(rule().then(Goto("to-workers")));
+    rules
+}
+
+/// Finds the packets that have our bits: by a verdict of this generation, or else by their connection.
+fn was_queued(marks: MarkMask, generation: u32) -> Vec<Rule> {
+    let [all, field, generation, queued] =
+        [MASK, GENERATION, generation, QUEUED].map(|bits| marks.encode(bits));
+    vec![
+        rule().has_bits(Field::PacketMark, all, 0).then(Accept),
+        rule().has_bits(Field::PacketMark, field, generation).then(Goto("record")),
+        rule()
+            .has_bits(Field::ConnectionMark, field, queued)
+            .mark_connection(field, 0)
+            .mark_packet(all, 0),
+    ]
+}
+
+/// Remembers what a verdict says, and removes our bits from the packet's mark.
+fn record(marks: MarkMask, generation: u32) -> Vec<Rule> {
+    let all = marks.encode(MASK);
+    let mark = |record: Record| marks.encode(generation | record as u32);
+    let mut rules = vec![
+        rule().mark_connection(all, mark(Record::Connection)),
+        rule()
+            .has_bits(Field::PacketMark, all, mark(Record::ByName))
+            .mark_connection(all, mark(Record::ByName)),
     ];
     for family in Family::BOTH {
         for (record, key) in
             [(Record::Tuple, key(family)), (Record::ReversedTuple, reversed_key(family))]
         {
-            let is_new =
-                Rule::of(family).has_bits(Field::PacketMark, MASK, generation | record as u32);
+            let is_new = Rule::of(family).has_bits(Field::PacketMark, all, mark(record));
             rules.push(is_new.add_to_set(&key, Sets::of(family).tuples.name));
         }
     }
-    rules.push(rule().mark_packet(MASK, 0));
+    rules.push(rule().mark_packet(all, 0));
     rules
 }
 

@@ -10,6 +10,7 @@ use netenf_policy::{Packet, Transport};
 use super::header::number_of;
 use super::mark::Generation;
 use super::nftables::{Batch, Family, Field, Rule, Set, count_rules, read_set};
+use super::queue_plan::QueuePlan;
 use super::ruleset::{self, Chain, GENERATION_SET, QueueStatement, Sets};
 use super::view::{Diverted, View};
 use super::{Config, Error};
@@ -23,15 +24,29 @@ const PROBE: &str = "netenf-self-test";
 pub(super) struct Table {
     config: Config,
     statement: QueueStatement,
-    /// The generation with which an earlier process left the table.
-    pub(super) earlier_generation: Option<Generation>,
     /// `None` if it is unknown what the kernel has.
     installed: Option<Installed>,
 }
 
+/// Who has last written the table, and what.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Stamp {
+    pub(super) generation: Generation,
+    /// The agent's queue for DNS answers; `None` before 0.2.0.
+    pub(super) writer: Option<u16>,
+}
+
 struct Installed {
+    stamp: Stamp,
     chains: Vec<Chain>,
     diverted: Arc<Diverted>,
+}
+
+/// `None` if there is no table.
+pub(super) fn read_stamp() -> Option<Stamp> {
+    let key = u32::from_ne_bytes(array(read_set(NAME, GENERATION_SET.name).ok()?.first()?, 0)?);
+    let writer = u16::try_from(key & 0xffff).ok().filter(|writer| *writer != 0);
+    Some(Stamp { generation: Generation::of(key), writer })
 }
 
 pub(super) fn remove() -> Result<(), Error> {
@@ -56,15 +71,17 @@ impl Table {
         require_with_set("limits of rates (CONFIG_NFT_LIMIT)", metering, Some(&rates))?;
         let queueing = |statement: QueueStatement| {
             let feature = "queues (CONFIG_NFT_QUEUE, or CONFIG_NFT_COMPAT with the target NFQUEUE)";
-            require(feature, statement.rule(&config.queues, 0)).map(|()| statement)
+            require(feature, statement.rule(&(0..1), 0)).map(|()| statement)
         };
         let statement =
             queueing(QueueStatement::Native).or_else(|_| queueing(QueueStatement::Compatible))?;
         tracing::debug!(?statement, "the kernel passed the self-test");
-        let keys = read_set(NAME, GENERATION_SET.name).unwrap_or_default();
-        let stored = keys.first().and_then(|key| array(key, 0)).map(u32::from_ne_bytes);
-        let earlier_generation = stored.map(Generation::of);
-        Ok(Self { config: config.clone(), statement, earlier_generation, installed: None })
+        Ok(Self { config: config.clone(), statement, installed: None })
+    }
+
+    /// The stamp of the last update.
+    pub(super) fn written(&self) -> Option<Stamp> {
+        self.installed.as_ref().map(|installed| installed.stamp)
     }
 
     /// Lets the next update write everything.
@@ -73,10 +90,15 @@ impl Table {
     }
 
     /// Writes what differs from the last update, and removes the `revoked` tuples; all without a list.
-    pub(super) fn update(&mut self, view: &View, revoked: Option<&[Packet]>) -> io::Result<()> {
+    pub(super) fn update(
+        &mut self,
+        view: &View,
+        queues: &QueuePlan,
+        revoked: Option<&[Packet]>,
+    ) -> io::Result<()> {
         let before = self.installed.take();
         let mut batch = Batch::new(NAME);
-        let chains = ruleset::chains(view, &self.config, self.statement);
+        let chains = ruleset::chains(view, &self.config, queues, self.statement);
         if before.is_none() {
             create(&mut batch, &chains);
         }
@@ -94,15 +116,17 @@ impl Table {
             revoke(&mut batch, family, revoked);
         }
         batch.flush_set(GENERATION_SET.name);
-        batch.add_elements(GENERATION_SET.name, &[view.generation.bits().to_ne_bytes().into()]);
+        let key = view.generation.bits() | u32::from(queues.answers());
+        batch.add_elements(GENERATION_SET.name, &[key.to_ne_bytes().into()]);
         batch.commit()?;
-        self.installed = Some(Installed { chains, diverted: Arc::clone(&view.diverted) });
+        let stamp = Stamp { generation: view.generation, writer: Some(queues.answers()) };
+        self.installed = Some(Installed { stamp, chains, diverted: Arc::clone(&view.diverted) });
         Ok(())
     }
 
     /// Whether the kernel still has as many rules as were written, and the same addresses.
     pub(super) fn is_intact(&self) -> bool {
-        let Some(Installed { chains, diverted }) = &self.installed else { return false };
+        let Some(Installed { chains, diverted, .. }) = &self.installed else { return false };
         let mut sets = Family::BOTH.into_iter().flat_map(|family| address_sets(diverted, family));
         count_rules(NAME)
             .is_ok_and(|count| count == chains.iter().map(|chain| chain.rules.len()).sum::<usize>())
@@ -163,7 +187,10 @@ fn update_set(
     keys: &BTreeSet<Vec<u8>>,
 ) {
     let Some(earlier) = earlier else {
-        batch.flush_set(set);
+        // A packet that meets the transaction could miss an element that is deleted and added again.
+        let mut others = read_set(NAME, set).unwrap_or_default();
+        others.retain(|key| !keys.contains(key));
+        batch.delete_elements(set, &others);
         return batch.add_elements(set, &keys.iter().cloned().collect::<Vec<_>>());
     };
     batch.delete_elements(set, &earlier.difference(keys).cloned().collect::<Vec<_>>());

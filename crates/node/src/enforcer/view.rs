@@ -33,6 +33,8 @@ pub(super) struct View {
     pub(super) generation: Generation,
     pub(super) diverted: Arc<Diverted>,
     pub(super) names: Names,
+    /// The engine's time until which the last agent may still save names.
+    pub(super) names_due: Duration,
     name_rules: Arc<NameRules>,
     /// The NetworkPolicy of each pod of this node that only one isolates in a direction.
     sole_policies: Arc<BTreeMap<(IpAddr, Direction), Denier>>,
@@ -91,7 +93,17 @@ impl View {
     pub(super) fn empty(node: Arc<str>, generation: Generation, names: Names) -> Self {
         let (snapshot, diverted, ranges) = (Arc::default(), Arc::default(), Arc::default());
         let (sole_policies, name_rules) = (Arc::default(), Arc::default());
-        Self { snapshot, generation, diverted, names, name_rules, sole_policies, node, ranges }
+        Self {
+            snapshot,
+            generation,
+            diverted,
+            names,
+            names_due: Duration::ZERO,
+            name_rules,
+            sole_policies,
+            node,
+            ranges,
+        }
     }
 
     /// The state of `engine`, in the same generation.
@@ -114,6 +126,7 @@ impl View {
             generation: self.generation,
             diverted: Arc::new(Diverted::find(cluster, &local_pods, &ranges)),
             names: self.names.clone(),
+            names_due: self.names_due,
             name_rules: Arc::new(NameRules::find(cluster, &local_pods)),
             sole_policies: Arc::new(sole_policies(cluster, &local_pods)),
             node: self.node.clone(),
@@ -145,6 +158,13 @@ impl View {
             Some(other) if query.state.is_open() => [first, other].into_iter().find(accepts),
             Some(_) => None,
         }
+    }
+
+    /// Whether a name that the last agent has not saved yet could allow the packet.
+    pub(super) fn awaits_name(&self, query: &Query, now: Duration) -> bool {
+        now < self.names_due
+            && self.diverted.with_names.contains(&query.tuple.source)
+            && matches!(self.verdict(query, now), Verdict::Deny(Direction::Egress, _))
     }
 
     /// The addresses of this node's pods that have another owner, or none, in `next`.

@@ -75,9 +75,10 @@ impl Worker<'_> {
         header: Header,
         now: Instant,
     ) -> io::Result<()> {
-        let state = State::of(ticket.mark);
+        let bits = self.shared.config.marks.decode(ticket.mark);
+        let state = State::of(bits);
         let header = if state == State::Reply { header.reversed() } else { header };
-        let was_allowed_by_name = ticket.mark & mark::RECORD == Record::ByName as u32;
+        let was_allowed_by_name = bits & mark::RECORD == Record::ByName as u32;
         let query = Query { tuple: header.tuple(), state, was_allowed_by_name };
         let packet = Queued { ticket, header };
         if state != State::New || !self.held.must_wait(view, &query, Duration::ZERO) {
@@ -128,7 +129,9 @@ impl Worker<'_> {
                 record = Record::Connection;
             }
         }
-        let mark = packet.ticket.mark & !mark::MASK | record as u32 | view.generation.bits();
+        let marks = self.shared.config.marks;
+        let mark = packet.ticket.mark & !marks.encode(mark::MASK)
+            | marks.encode(record as u32 | view.generation.bits());
         self.count(packet.header, Outcome::Accepted);
         self.queue.accept(packet.ticket, mark)
     }

@@ -10,7 +10,7 @@ use nix::ifaddrs::getifaddrs;
 use nix::sys::socket::{SockProtocol, SockaddrStorage};
 
 use super::setting;
-use crate::netlink::{Netlink, Progress, array, attribute, fixed};
+use crate::netlink::{Netlink, Progress, array, attribute, fixed, messages};
 use crate::problem::Problem;
 
 const GET_LINK: u16 = 18;
@@ -81,6 +81,16 @@ pub(crate) fn networks_of(interface: &str) -> impl Iterator<Item = IpNet> {
         getifaddrs().into_iter().flatten().filter(move |entry| entry.interface_name == interface);
     entries
         .filter_map(move |entry| IpNet::with_netmask(ip(entry.address?)?, ip(entry.netmask?)?).ok())
+}
+
+/// The name of the interface with this index, if it is a veth or a bridge.
+pub(super) fn pod_link_name(index: u32) -> Option<String> {
+    let mut request = [0; LINK_HEADER];
+    request[4..8].copy_from_slice(&index.to_ne_bytes());
+    let mut netlink = Netlink::open(SockProtocol::NetlinkRoute).ok()?;
+    netlink.request(GET_LINK, &request).ok()?;
+    let link = parse(messages(netlink.receive().ok()??).next()?.payload)?;
+    matches!(&*link.kind, "veth" | "bridge").then_some(link.name)
 }
 
 fn read_links() -> io::Result<Vec<Link>> {

@@ -89,6 +89,7 @@ impl Sockets {
             service: None,
             client_port,
             zone: 0,
+            is_masqueraded: false,
             denied: None,
         };
         (edge, client.1)

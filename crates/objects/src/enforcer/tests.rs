@@ -118,6 +118,16 @@ const AWS: &str = "{name: aws-node}, {name: aws-eks-nodeagent, image: amazon/aws
     "{name: kindnet-cni, image: 'docker.io/kindest/kindnetd:v20241212-9f82dd49'}",
     "present: kindnet"
 )]
+#[case::kindnet_of_its_own_project(
+    "kube-system/kindnet",
+    "{name: kindnet-cni, image: 'registry.k8s.io/networking/kindnet:v1.0.0'}",
+    "present: kindnet"
+)]
+#[case::kindnet_without_policies(
+    "kube-system/kindnet",
+    "{name: kindnet-cni, image: 'kindnet:v1.0.0', command: [kindnetd, --network-policy=false]}",
+    "absent: kindnet runs without network policies"
+)]
 #[case::kindnet_of_kind_0_23(
     "kube-system/kindnet",
     "{name: kindnet-cni, image: 'docker.io/kindest/kindnetd:v20240513-cd2ac642'}",

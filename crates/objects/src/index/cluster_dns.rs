@@ -27,6 +27,16 @@ enum Evidence {
 }
 
 impl Index {
+    /// Sets the addresses at which nodes report that they answer the DNS queries of their pods.
+    pub fn set_node_resolvers(&mut self, addresses: Vec<IpAddr>) {
+        self.node_resolvers = addresses;
+    }
+
+    /// What [`Self::set_node_resolvers`] has set. A pod may run on any node, so it needs all of them.
+    pub fn node_resolvers(&self) -> &[IpAddr] {
+        if self.is_for_cilium() { &[] } else { &self.node_resolvers }
+    }
+
     /// The cluster's DNS pods: those behind the Service with the most certain evidence, or else
     /// those with a usual label.
     pub(super) fn find_dns(&self) -> Option<DnsTarget> {
@@ -145,14 +155,17 @@ impl Index {
 
     /// Cilium translates the DNS Service before a cache on the node sees the query, and matches no
     /// address of a node by a block. There, flows show what pods ask.
-    fn dns_cache_addresses(&self) -> Vec<IpAddr> {
+    pub(super) fn dns_cache_addresses(&self) -> Vec<IpAddr> {
         if self.is_for_cilium() {
             return Vec::new();
         }
         let running =
             self.dns_caches.iter().filter(|(key, _)| self.node_counts.get(*key) != Some(&0));
-        let addresses: BTreeSet<_> =
-            running.flat_map(|(_, addresses)| addresses).copied().collect();
+        let addresses: BTreeSet<_> = running
+            .flat_map(|(_, addresses)| addresses)
+            .chain(&self.node_resolvers)
+            .copied()
+            .collect();
         addresses.into_iter().collect()
     }
 }

@@ -5,10 +5,14 @@ use std::sync::Arc;
 use ipnet::IpNet;
 use netenf_learn::Timestamp;
 use netenf_policy::Engine;
+use netenf_policy::cluster::PodAddresses;
 
 use super::apply::object_key;
 use super::{Index, ObjectKey, ObjectNames, Pod, Revision};
 use crate::object::{Kind, Object};
+use seen_addresses::SeenAddresses;
+
+mod seen_addresses;
 
 /// Keeps one [`Engine`] equal to [`Index::cluster`] of the objects so far. A change costs as much
 /// as the changed object.
@@ -22,6 +26,7 @@ pub struct EngineFeed {
     compiled: Revision,
     /// Whether a pod, a namespace or a node changed.
     has_changed: bool,
+    seen: SeenAddresses,
 }
 
 /// What changed in an engine.
@@ -33,27 +38,42 @@ pub enum ModelChange {
     Policies,
 }
 
-impl Default for EngineFeed {
-    fn default() -> Self {
-        Self { index: Index::for_enforcing(), compiled: Revision::default(), has_changed: false }
-    }
-}
-
 impl EngineFeed {
+    /// The feed of the agent on `node`, without objects.
+    pub fn new(node: &str) -> Self {
+        Self {
+            index: Index::for_enforcing(),
+            compiled: Revision::default(),
+            has_changed: false,
+            seen: SeenAddresses::new(node),
+        }
+    }
+
+    /// Takes the addresses that a node sees in its pods. Returns whether they are new.
+    pub fn set_seen_addresses(&mut self, node: &str, addresses: PodAddresses) -> bool {
+        self.seen.set(node, addresses)
+    }
+
+    /// The pods of this node for which the API server has no address, with those that the engine has.
+    pub fn starting_pods(&self) -> PodAddresses {
+        self.seen.starting_here()
+    }
+
     /// Adds an object or replaces its older version.
     pub fn apply(&mut self, object: Object, engine: &mut Engine) {
         let (kind, key) = (object.kind(), object_key(&object));
         if let Object::Pod(pod) = object {
-            let pod = Pod::read(&key, pod).model(&key);
+            let pod = Pod::read(&key, pod);
+            let pod = self.seen.apply_pod(pod.uid.clone(), pod.model(&key));
             self.has_changed |= engine.cluster().pods.get(&key) != Some(&pod);
             return engine.apply_pod(pod);
         }
         self.update(&kind, &key, engine, |index| index.apply(object));
     }
 
-    /// Removes an object; only its kind and key are used.
-    pub fn delete(&mut self, object: &Object, engine: &mut Engine) {
-        self.remove(&object.kind(), &object_key(object), engine);
+    /// The namespace and the name of an object, for [`Self::remove`].
+    pub fn key(object: &Object) -> ObjectKey {
+        object_key(object)
     }
 
     /// Removes the objects of a kind that are not in a complete list.
@@ -71,6 +91,7 @@ impl EngineFeed {
     /// Compiles the policies that changed. Returns what changed since the last call, of all that
     /// verdicts depend on.
     pub fn finish(&mut self, engine: &mut Engine) -> Option<ModelChange> {
+        self.has_changed |= self.seen.assign(&self.index, engine);
         let mut change = std::mem::take(&mut self.has_changed).then_some(ModelChange::Endpoints);
         let revision = self.index.revision();
         let since = std::mem::replace(&mut self.compiled, revision);
@@ -110,8 +131,10 @@ impl EngineFeed {
         &self.index
     }
 
-    fn remove(&mut self, kind: &Kind, key: &ObjectKey, engine: &mut Engine) {
+    /// Removes an object by its namespace and name.
+    pub fn remove(&mut self, kind: &Kind, key: &ObjectKey, engine: &mut Engine) {
         if *kind == Kind::Pod {
+            self.seen.remove_pod(key);
             self.has_changed |= engine.cluster().pods.contains_key(key);
             return engine.delete_pod(&key.0, &key.1);
         }
@@ -143,7 +166,10 @@ impl EngineFeed {
                 || ranges(&self.index) != ranges_before;
             match node {
                 Some(node) => engine.apply_node(node),
-                None => engine.delete_node(name),
+                None => {
+                    self.seen.set(name, PodAddresses::new());
+                    engine.delete_node(name);
+                }
             }
         }
     }

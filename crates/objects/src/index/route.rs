@@ -120,6 +120,11 @@ impl Index {
         address: IpAddr,
         (protocol, port): (Protocol, u16),
     ) -> Option<Result<Route, NoRoute>> {
+        // A cache on the node takes these queries before the Service does.
+        if port == netenf_learn::cluster_dns::PORT && self.dns_cache_addresses().contains(&address)
+        {
+            return None;
+        }
         let keys = self.services_by_address.get(&address).into_iter().flatten();
         let services = keys.filter_map(|key| self.services.get_key_value(key));
         let mut unknown_port = None;

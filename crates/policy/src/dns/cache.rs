@@ -173,6 +173,28 @@ impl DomainCache {
         known.map(|((_, client, name), expires)| CacheEntry { name, client, expires: *expires })
     }
 
+    /// The entries that have not expired by `now`, each with its address.
+    pub fn valid_entries(&self, now: Duration) -> impl Iterator<Item = (IpAddr, CacheEntry<'_>)> {
+        let valid = self.by_expiry.iter().rev().take_while(move |(expires, ..)| now < *expires);
+        valid.map(|(expires, name, address, client)| {
+            (*address, CacheEntry { name, client, expires: *expires })
+        })
+    }
+
+    /// Adds an entry of another cache, for at most the longest TTL from `now`. Returns the addresses
+    /// whose entries changed.
+    pub(crate) fn restore(
+        &mut self,
+        address: IpAddr,
+        entry: &CacheEntry<'_>,
+        now: Duration,
+    ) -> BTreeSet<IpAddr> {
+        let mut changed = BTreeSet::new();
+        let expires = entry.expires.min(self.expiry(now, Duration::MAX));
+        self.insert(entry.name, address, entry.client, expires, &mut changed);
+        changed
+    }
+
     /// All addresses; they may repeat.
     pub fn all_addresses(&self) -> impl Iterator<Item = IpAddr> {
         self.by_address.keys().map(|(address, ..)| *address)

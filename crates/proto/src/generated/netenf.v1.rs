@@ -1503,6 +1503,32 @@ pub struct ReportEdgesRequest {
     /// Whether the agent enforces the extended rules of a NetworkPolicy. It is sent with `policy_version`.
     #[prost(bool, tag = "11")]
     pub enforces_extended_rules: bool,
+    /// The address of the DNS server that pods ask, if the node itself has it. Empty otherwise.
+    #[prost(string, tag = "12")]
+    pub local_resolver: ::prost::alloc::string::String,
+    /// It is sent with `policy_version`. An agent that sends it also gets those of the other nodes.
+    #[prost(message, optional, tag = "13")]
+    pub starting_pods: ::core::option::Option<StartingPods>,
+}
+/// The pods of one node whose addresses the API server does not have yet. It replaces the last list.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct StartingPods {
+    /// The node's name. The controller sets it.
+    #[prost(string, tag = "1")]
+    pub node: ::prost::alloc::string::String,
+    /// At most 256 pods.
+    #[prost(message, repeated, tag = "2")]
+    pub pods: ::prost::alloc::vec::Vec<StartingPod>,
+}
+/// A pod as its node sees it.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct StartingPod {
+    /// The pod's UID.
+    #[prost(string, tag = "1")]
+    pub uid: ::prost::alloc::string::String,
+    /// At most 8 addresses.
+    #[prost(string, repeated, tag = "2")]
+    pub addresses: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// The connections of an edge within a window that were decided alike.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1545,11 +1571,14 @@ pub struct EdgeReport {
     pub idle_since: ::core::option::Option<::prost_types::Timestamp>,
 }
 /// Says how far the controller has come.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ReportEdgesResponse {
     /// What all reports of the run up to this number told is written, and need not be kept.
     #[prost(uint64, tag = "1")]
     pub acknowledged_sequence: u64,
+    /// The list of another node, in a message that acknowledges nothing.
+    #[prost(message, optional, tag = "2")]
+    pub starting_pods: ::core::option::Option<StartingPods>,
 }
 /// Generated client implementations.
 pub mod node_flows_client {

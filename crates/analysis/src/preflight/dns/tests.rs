@@ -74,7 +74,26 @@ fn a_rule_must_reach_the_cache_on_the_nodes(
     assert_eq!(listed.split(',').all(|address| hint.contains(address)), !passes);
 }
 
+#[rstest]
+#[case::its_address("169.254.10.10", "169.254.10.10/32", true)]
+#[case::the_service("169.254.10.10", "10.96.0.10/32", false)]
+#[case::one_of_two_pools("169.254.10.10 169.254.10.11", "169.254.10.10/32", false)]
+#[case::both_pools("169.254.10.10 169.254.10.11", "169.254.10.10/31", true)]
+fn a_rule_must_reach_each_resolver_that_nodes_report(
+    #[case] reported: &str,
+    #[case] allowed: &str,
+    #[case] passes: bool,
+) {
+    let found =
+        check_with_resolvers(DNS, reported, &format!("{{to: [{{ipBlock: {{cidr: {allowed}}}}}]}}"));
+    assert_eq!(found.result == CheckResult::Pass, passes, "{found:?}");
+}
+
 fn check_rule(objects: &str, rule: &str) -> Check {
+    check_with_resolvers(objects, "", rule)
+}
+
+fn check_with_resolvers(objects: &str, resolvers: &str, rule: &str) -> Check {
     let (objects, diagnostics) = parse_objects("test", objects);
     assert_eq!(diagnostics, []);
     let rule: serde_json::Value = serde_saphyr::from_str(rule).unwrap();
@@ -87,7 +106,10 @@ fn check_rule(objects: &str, rule: &str) -> Check {
         "status": {"rules": [{"peer": {"kind": "Dns", "namespace": "kube-system"}, "port": 53, "protocol": "UDP", "provenance": "infrastructure"}]},
     }))
     .unwrap();
-    let index = Index::of(objects);
+    let mut index = Index::of(objects);
+    index.set_node_resolvers(
+        resolvers.split_whitespace().map(|address| address.parse().unwrap()).collect(),
+    );
     check(&PreflightInput {
         object: &object.into(),
         recorded: &RecordedTime::default(),

@@ -68,7 +68,7 @@ fn other_objects_change_nothing(#[case] added: String) {
     object("security.istio.io/v1", "AuthorizationPolicy", "shop/a", "spec: {}")
 )]
 fn the_enforcer_of_nodes_keeps_to_kubernetes(#[case] plugin: &str, #[case] policy: String) {
-    let (mut feed, mut engine) = (EngineFeed::default(), Engine::default());
+    let (mut feed, mut engine) = (EngineFeed::new("here"), Engine::default());
     let objects = [daemon_set(plugin), policy, network_policy("{}")];
     for text in &objects {
         feed.apply(parse(text), &mut engine);

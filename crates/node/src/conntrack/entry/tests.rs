@@ -14,6 +14,7 @@ pub(crate) fn entry(protocol: u8, text: &str) -> ConntrackEntry {
     ConntrackEntry {
         key: Key { client: endpoints[0], called: endpoints[1], protocol, zone: 0 },
         server: *endpoints.last().unwrap(),
+        is_masqueraded: false,
         is_answered: false,
         is_assured: false,
         tcp_state: (protocol == TCP).then_some(TcpState::Other),
@@ -24,7 +25,7 @@ pub(crate) fn entry(protocol: u8, text: &str) -> ConntrackEntry {
 
 fn translated() -> ConntrackEntry {
     let mut entry = entry(UDP, "10.0.0.1:40000 10.96.0.10:53 10.0.0.2:5353");
-    (entry.is_answered, entry.key.zone) = (true, 7);
+    (entry.is_answered, entry.is_masqueraded, entry.key.zone) = (true, true, 7);
     entry
 }
 

@@ -13,7 +13,7 @@ const HEADER: &str = "netenf-names 1\n";
 
 impl Names {
     /// The text for [`Self::restore`].
-    pub fn to_text(&self) -> String {
+    pub(crate) fn to_text(&self) -> String {
         let mut text = HEADER.to_owned();
         for ((client, address), entry) in self.lock().iter().filter(|(_, entry)| entry.has_pod) {
             let expires = entry.expires.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
@@ -22,20 +22,31 @@ impl Names {
         text
     }
 
-    /// Adds saved names, except for pairs that are known. Returns the number of damaged lines.
-    pub fn restore(&self, text: &str, now: SystemTime) -> usize {
+    /// Adds saved names. Returns the number of damaged lines.
+    pub(crate) fn restore(&self, text: &str, now: SystemTime) -> usize {
         let Some(lines) = text.strip_prefix(HEADER) else { return text.lines().count() };
         let (mut pairs, mut damaged) = (self.lock(), 0);
         for line in lines.split_inclusive('\n') {
             match parse(line, now) {
                 Some((pair, entry)) => {
                     make_room(&mut pairs, now);
-                    pairs.entry(pair).or_insert(entry);
+                    pairs.entry(pair).and_modify(|known| known.add_saved(&entry)).or_insert(entry);
                 }
                 None => damaged += 1,
             }
         }
         damaged
+    }
+}
+
+impl Entry {
+    fn add_saved(&mut self, saved: &Self) {
+        if self.has_pod {
+            self.names.retain(|name| !saved.names.contains(name));
+            self.names.splice(..0, saved.names.iter().cloned());
+            self.names.truncate(MAX_NAMES);
+            self.expires = self.expires.max(saved.expires);
+        }
     }
 }
 

@@ -39,13 +39,13 @@ proptest! {
     fn changes_that_were_applied_equal_a_rebuild(
         changes in prop::collection::vec((0..6, 0..5_usize, 0..3_usize, 0..3_usize), 1..30),
     ) {
-        let (mut feed, mut engine) = (EngineFeed::default(), Engine::default());
+        let (mut feed, mut engine) = (EngineFeed::new("here"), Engine::default());
         let (mut versions, mut before) = (BTreeMap::new(), None);
         for (operation, kind, name, version) in changes {
             let changed = object(kind, name, version);
             match operation {
                 0 => {
-                    feed.delete(&changed, &mut engine);
+                    feed.remove(&changed.kind(), &EngineFeed::key(&changed), &mut engine);
                     versions.remove(&(kind, name));
                 }
                 1 => {
@@ -74,10 +74,10 @@ proptest! {
 
 #[test]
 fn more_changes_than_the_index_keeps_are_all_applied() {
-    let (mut feed, mut engine) = (EngineFeed::default(), Engine::default());
+    let (mut feed, mut engine) = (EngineFeed::new("here"), Engine::default());
     feed.apply(object(4, 0, 0), &mut engine);
     feed.finish(&mut engine);
-    feed.delete(&object(4, 0, 0), &mut engine);
+    feed.remove(&object(4, 0, 0).kind(), &EngineFeed::key(&object(4, 0, 0)), &mut engine);
     for name in 0..1100 {
         feed.apply(object(3, name, 0), &mut engine);
     }

@@ -18,11 +18,13 @@ spec:
       containers:
       - name: agent
         image: $IMAGE
-        args: [node, --enforce, "--health-probe-bind-address=127.0.0.1:9081"]
+        args: [node, --enforce, --proc-root=/host/proc, "--health-probe-bind-address=127.0.0.1:9081"]
         env: [{name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}]
         resources: {requests: {cpu: 100m}}
         securityContext: {runAsUser: 0, capabilities: {drop: [ALL], add: [NET_ADMIN]}}
         readinessProbe: {httpGet: {host: 127.0.0.1, path: /readyz, port: 9081}, periodSeconds: 1, timeoutSeconds: 10}
+        volumeMounts: [{name: proc, mountPath: /host/proc, readOnly: true}]
+      volumes: [{name: proc, hostPath: {path: /proc}}]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
