@@ -123,6 +123,7 @@ netenf\t'The agent: flows -o json on a cluster, or node --output'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l fail-on -d 'Exit with 1 if there is a finding of this severity or a higher one that is not accepted' -r -f -a "low\t''
 medium\t''
 high\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l base -d 'What -f, -k or --chart named before a change; only new and fixed findings are reported (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s o -l output -d 'Output: text, json, markdown (for a pull request) or sarif (for code scanning)' -r -f -a "text\t''
 json\t''
 markdown\t''
@@ -162,6 +163,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l 
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l strict -d 'Fail on the first line that cannot be decoded'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l all -d 'List every finding by itself, also the low ones'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
@@ -571,6 +573,8 @@ egress\t'Out of the workload'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s f -l filename -d 'Older folder to compare with the one of --dir' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l draft -d 'File or folder with policies of any kind to try; each replaces the one of its name, and - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l delete -d 'Policy to try deleting, such as networkpolicy/db or shop/cnp/web (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l fail-on -d 'With a draft, exit with 1 for any changes (the default), or only if it breaks a connection or may' -r -f -a "changes\t''
+breaks\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l input-file -d 'File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l provider -d 'Provider that wrote the recording; found from its content by default' -r -f -a "cilium\t'Cilium: Hubble'
 calico\t'Calico: Goldmane'

@@ -82,6 +82,7 @@ calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
 netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
 '--fail-on=[Exit with 1 if there is a finding of this severity or a higher one that is not accepted]:SEVERITY:(low medium high)' \
+'*--base=[What -f, -k or --chart named before a change; only new and fixed findings are reported (repeatable)]:PLACE:_files' \
 '-o+[Output\: text, json, markdown (for a pull request) or sarif (for code scanning)]:FORMAT:(text json markdown sarif)' \
 '--output=[Output\: text, json, markdown (for a pull request) or sarif (for code scanning)]:FORMAT:(text json markdown sarif)' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
@@ -119,6 +120,7 @@ never\:"Never"))' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
 '--strict[Fail on the first line that cannot be decoded]' \
+'--all[List every finding by itself, also the low ones]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -512,6 +514,7 @@ egress\:"Out of the workload"))' \
 '--filename=[Older folder to compare with the one of --dir]:DIR:_files' \
 '*--draft=[File or folder with policies of any kind to try; each replaces the one of its name, and - is standard input (repeatable)]:PLACE:_files' \
 '*--delete=[Policy to try deleting, such as networkpolicy/db or shop/cnp/web (repeatable)]:[NAMESPACE/]KIND/NAME:_default' \
+'--fail-on=[With a draft, exit with 1 for any changes (the default), or only if it breaks a connection or may]:EFFECT:(changes breaks)' \
 '*--input-file=[File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)]:FILE:_files' \
 '--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
 calico\:"Calico\: Goldmane"

@@ -65,6 +65,9 @@ pub(crate) struct Args {
     connectivity: bool,
     #[command(flatten)]
     draft: Draft,
+    /// With a draft, exit with 1 for any changes (the default), or only if it breaks a connection or may
+    #[arg(long, value_enum, value_name = "EFFECT", requires = "Draft")]
+    fail_on: Option<draft::FailOn>,
     #[command(flatten)]
     evaluation: connectivity::EvaluationArgs,
     /// Output: text, markdown, json, dot (a graph, with --connectivity) or yaml (a plain diff of

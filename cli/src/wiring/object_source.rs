@@ -13,13 +13,20 @@ use netenf_overview::{ACCEPT_ANNOTATION_PREFIX, ObjectName, Source};
 use netenf_policy::PolicyObject;
 use serde::Deserialize as _;
 
+/// Labels of the policies that a platform writes: Kubernetes' add-on manager and Flux's bootstrap.
+const PLATFORM_LABELS: [(&str, &str); 2] =
+    [("addonmanager.kubernetes.io/mode", "Reconcile"), ("app.kubernetes.io/part-of", "flux")];
+
 /// A policy or a Namespace, and where it is from.
 pub(super) type Origin = (PolicyObject, Source);
 
 /// `None` for other objects than policies and Namespaces.
 pub(super) fn origin(object: &Object) -> Option<Origin> {
     match object {
-        Object::NetworkPolicy(policy) => Some(namespaced("NetworkPolicy", &policy.metadata)),
+        Object::NetworkPolicy(policy) => {
+            let (name, source) = namespaced("NetworkPolicy", &policy.metadata);
+            Some((name, Source { has_variable: has_variable(&policy.spec), ..source }))
+        }
         Object::Policy(policy) => Some(namespaced("WorkloadNetworkPolicy", &policy.metadata)),
         Object::Namespace(namespace) => {
             let name = namespace.metadata.name.as_deref()?;
@@ -29,7 +36,13 @@ pub(super) fn origin(object: &Object) -> Option<Origin> {
             let kind = PolicyKind::of_document(document)?;
             let metadata = ObjectMeta::deserialize(&document["metadata"]).ok()?;
             let namespace = metadata.namespace.as_deref().unwrap_or("default");
-            Some((kind.object(namespace, metadata.name.as_deref()?), source(&metadata)))
+            Some((
+                kind.object(namespace, metadata.name.as_deref()?),
+                Source {
+                    has_variable: has_variable(&[&document["spec"], &document["specs"]]),
+                    ..source(&metadata)
+                },
+            ))
         }
         _ => None,
     }
@@ -66,5 +79,36 @@ fn source(metadata: &ObjectMeta) -> Source {
     let accepted = metadata.annotations.iter().flatten().filter_map(|(key, reason)| {
         Some((key.strip_prefix(ACCEPT_ANNOTATION_PREFIX)?.to_owned(), reason.clone()))
     });
-    Source { file: None, accepted: accepted.collect() }
+    let has_label = |(key, value): &(&str, &str)| {
+        metadata.labels.as_ref().and_then(|labels| labels.get(*key)).is_some_and(|own| own == value)
+    };
+    Source {
+        accepted: accepted.collect(),
+        is_managed: PLATFORM_LABELS.iter().any(has_label),
+        ..Source::default()
+    }
+}
+
+fn has_variable(spec: &impl serde::Serialize) -> bool {
+    serde_json::to_string(spec).is_ok_and(|text| text.contains("${"))
+}
+
+/// The namespace into which an object of Flux, Argo CD or k3s installs what the files do not show.
+pub(super) fn unrendered_namespace(object: &Object) -> Option<String> {
+    let Object::Other(document) = object else { return None };
+    let (group, _) = document["apiVersion"].as_str()?.split_once('/')?;
+    let target = match (group, document["kind"].as_str()?) {
+        ("helm.toolkit.fluxcd.io", "HelmRelease") | ("helm.cattle.io", "HelmChart") => {
+            &document["spec"]["targetNamespace"]
+        }
+        ("argoproj.io", "Application") => &document["spec"]["destination"]["namespace"],
+        _ => return None,
+    };
+    Some(
+        target
+            .as_str()
+            .or(document["metadata"]["namespace"].as_str())
+            .unwrap_or("default")
+            .to_owned(),
+    )
 }

@@ -60,6 +60,18 @@ impl RenderArgs {
         self.kustomize.is_empty() && self.chart.is_none()
     }
 
+    /// The same flags for other kustomizations or another chart; `None` if there are both or neither,
+    /// or a file of values, which may have changed too.
+    pub(super) fn with_places(&self, places: &[PathBuf]) -> Option<Self> {
+        match (&self.kustomize[..], &self.chart, places) {
+            ([_, ..], None, _) => Some(Self { kustomize: places.to_vec(), ..self.clone() }),
+            ([], Some(_), [chart]) if self.values.is_empty() => {
+                Some(Self { chart: Some(chart.clone()), ..self.clone() })
+            }
+            _ => None,
+        }
+    }
+
     /// A program for each kustomization, and one for the chart.
     pub(super) fn renderers(&self, namespace: &str) -> Vec<Renderer<'_>> {
         let kustomizations = self.kustomize.iter().map(|folder| Renderer {

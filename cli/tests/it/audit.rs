@@ -9,6 +9,8 @@ use crate::environment::Environment;
 
 mod checks;
 mod corpora;
+mod outages;
+mod pull_request;
 
 const AUDIT: &str = "audit --cluster-state state.yaml -f policy.yaml";
 

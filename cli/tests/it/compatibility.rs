@@ -34,6 +34,9 @@ const CORRECTED: &str = concat!(
 /// An intended difference from both releases: the last use of a rule stays current after the promotion.
 const LAST_USE: &str = "get -A -o json --dir policies: [0].items[4].status.rules[0].lastSeen: \"2026-09-02T09:21:00Z\" is now \"2026-09-02T12:02:10Z\"";
 
+/// The intended difference from `02cbc483`, which named the line of the policy instead of that of the rule.
+const RULE_LINE: &str = "audit -f manifests -f draft.yaml -o sarif: [0].runs[0].results[0].locations[0].physicalLocation.region.startLine: 1 is now 6";
+
 fn copy(from: &Path, to: &Path) {
     if from.is_dir() {
         std::fs::create_dir_all(to).unwrap();
@@ -65,7 +68,7 @@ fn with_files_of(release: &str) -> Environment {
 #[rstest]
 #[case("8909e62", &INTENDED)]
 #[case("42a0bf9a", &[CORRECTED, LAST_USE])]
-#[case("02cbc483", &[])]
+#[case("02cbc483", &[RULE_LINE])]
 fn a_released_folder_and_its_commands_still_work(#[case] release: &str, #[case] intended: &[&str]) {
     let environment = with_files_of(release);
     let commands = environment.read("commands.txt");

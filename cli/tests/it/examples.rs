@@ -30,6 +30,7 @@ fn prepare(command: &str) -> Environment {
     environment.run_ok(&format!("{learn} flows.jsonl --dir policies"));
     environment.run_ok(&format!("{learn} flows.jsonl.gz --dir ../main/policies"));
     match command {
+        "audit" => environment.write("../main/manifests/policy.yaml", POLICY),
         "demote" => drop(environment.run_ok("promote --all -n shop --dir policies")),
         "ack" => {
             environment.run_ok("promote --all -n shop --dir policies");

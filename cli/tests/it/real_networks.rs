@@ -61,7 +61,7 @@ fn advice(text: &str) -> impl Iterator<Item = &str> {
 #[case::matched_api_server("cilium", "allow uzj9c60 -A", "allows uzj9c60", "may have no effect")]
 #[case::operator(
     "calico",
-    "audit --cluster-state state.gz",
+    "audit --cluster-state state.gz --all",
     "low empty-peer Calico",
     "medium empty-peer Calico"
 )]

@@ -32,7 +32,7 @@ mod workload;
 pub use blind_spots::{LiveSource, find_blind_spots};
 pub use check_name::CheckName;
 pub use cluster::ClusterChecks;
-pub use expected::{DeclaredConnection, Host, control_plane_calls};
+pub use expected::{Certainty, DeclaredConnection, Host, control_plane_calls};
 pub use outlook::Outlook;
 pub use recorded_time::RecordedTime;
 pub use recorded_workloads::RecordedWorkloads;

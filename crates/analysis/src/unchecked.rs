@@ -3,6 +3,8 @@
 use netenf_learn::Workload;
 use netenf_policy::{Direction, Endpoint, TransportSet};
 
+use crate::preflight::Certainty;
+
 /// Why a connection has no verdict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UncheckedKind {
@@ -29,6 +31,10 @@ pub struct UncheckedConnection {
     pub stand_ins: Vec<Endpoint>,
     /// Its ends and its port, as `derive` prints them.
     pub text: String,
+    /// The object and the field that declare it.
+    pub place: String,
+    /// How certain it is that it is made.
+    pub certainty: Certainty,
     /// What a person can do if it may be denied.
     pub fix: &'static str,
 }

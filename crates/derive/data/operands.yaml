@@ -60,7 +60,7 @@ kinds:
   operator: {labels: {app.kubernetes.io/name: cloudnative-pg}}
   pods:
   - labels: {cnpg.io/cluster: "{name}"}
-    otherLabels: {cnpg.io/podRole: instance}
+    otherLabels: {cnpg.io/podRole: instance, app.kubernetes.io/name: postgresql, app.kubernetes.io/instance: "{name}", app.kubernetes.io/component: database, app.kubernetes.io/managed-by: cloudnative-pg}
     labelsFrom: [spec.inheritedMetadata.labels]
     ports: {postgresql: 5432, status: 8000, metrics: 9187}
     services: {"{name}-rw": [5432], "{name}-ro": [5432], "{name}-r": [5432]}

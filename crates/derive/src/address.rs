@@ -14,6 +14,8 @@ pub(crate) struct Address {
     pub(crate) host: String,
     pub(crate) scheme: Option<String>,
     pub(crate) port: Option<u16>,
+    /// The name of the port, if this is an SRV record.
+    pub(crate) port_name: Option<String>,
     /// The port under a key nearby, as in `host=db port=5432`.
     pub(crate) sibling_port: Option<u16>,
     /// The nearest key or flag before it; empty if there is none.
@@ -200,8 +202,14 @@ impl<'a> Scanner<'a> {
             self.add_sibling_port(before, number);
         } else if is_known_command(word) && port.is_none() && !self.expects_value_of_address() {
             self.command = word;
-        } else if is_host(before, without_record_labels(word), after_port) {
-            self.add_word(before, without_record_labels(word), port, after_port);
+        } else if let (port_name, host) = split_record(word)
+            && is_host(before, host, after_port)
+        {
+            let known = self.found.len();
+            self.add_word(before, host, port, after_port);
+            if let Some(address) = self.found.get_mut(known) {
+                address.port_name = port_name.map(str::to_owned);
+            }
         }
         self.expects_value &=
             after_port.trim_start_matches(['"', '\'']).starts_with([',', ';', '|']);
@@ -286,6 +294,7 @@ impl<'a> Scanner<'a> {
             host: host.trim_matches('.').to_ascii_lowercase(),
             scheme: self.scheme.map(str::to_ascii_lowercase),
             port,
+            port_name: None,
             sibling_port: None,
             key: self.key.to_owned(),
             is_value,
@@ -358,12 +367,12 @@ fn is_option_value(before: &str) -> bool {
     previous.ends_with([':', ',', '>']) || OPTIONS.contains(&previous)
 }
 
-/// The host in the name of an SRV record, which is `_PORT._PROTOCOL.HOST`.
-fn without_record_labels(word: &str) -> &str {
+/// The port and the host in the name of an SRV record, which is `_PORT._PROTOCOL.HOST`.
+fn split_record(word: &str) -> (Option<&str>, &str) {
     let record = word
         .strip_prefix('_')
         .and_then(|rest| rest.split_once("._tcp.").or(rest.split_once("._udp.")));
-    record.map_or(word, |(_, host)| host)
+    record.map_or((None, word), |(port, host)| (Some(port), host))
 }
 
 fn begins_statement(before: &str) -> bool {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use netenf_analysis::connection::restricted_probes;
 use netenf_analysis::endpoint::{EndpointPattern, endpoint_name};
-use netenf_analysis::preflight::{DeclaredConnection, Host, control_plane_calls};
+use netenf_analysis::preflight::{Certainty, DeclaredConnection, Host, control_plane_calls};
 use netenf_analysis::query::qualified_name;
 use netenf_analysis::unchecked::{UncheckedConnection, UncheckedKind};
 use netenf_learn::{ClusterLookup as _, Workload};
@@ -16,7 +16,8 @@ use netenf_policy::{Direction, Endpoint, NamedPort, PodEndpoint, Protocol};
 use serde_json::Value;
 
 use crate::{
-    Derivation, Document, Documents, Edge, EdgeEnd, Options, Origin, Plugin, Rule, Symbol, Unknown,
+    Confidence, Derivation, Document, Documents, Edge, EdgeEnd, Evidence, Options, Origin, Plugin,
+    Rule, Symbol, Unknown,
 };
 
 /// The objects that may declare connections.
@@ -142,6 +143,8 @@ fn probes(index: &Index, workload: &Workload) -> impl Iterator<Item = UncheckedC
         ports: crate::audit::to_set(Some(crate::Port::tcp(port))),
         text: format!("{} -> {} {port}/TCP", endpoint_name(&client), qualified_name(workload)),
         stand_ins: vec![client],
+        place: "its probes".to_owned(),
+        certainty: Certainty::Certain,
         fix: "in Istio's ambient mode the kubelet's probes have this address, so allow it",
     })
 }
@@ -188,10 +191,27 @@ fn unchecked_connections(
         let stand_ins = if *peer == EdgeEnd::Symbol(Symbol::WebhookClients) {
             vec![Endpoint::api_server()]
         } else {
-            crate::audit::endpoints(derivation, peer).unwrap_or_default()
+            // An unknown Prometheus is allowed if every pod is.
+            let any_pod =
+                (*peer == EdgeEnd::Symbol(Symbol::Monitoring)).then_some(&EdgeEnd::AllPods);
+            [peer]
+                .into_iter()
+                .chain(any_pod)
+                .find_map(|end| crate::audit::endpoints(derivation, end))
+                .unwrap_or_default()
         };
         let (workload, ports, text) = (workload.clone(), ports.clone(), edge.to_string());
-        Some(UncheckedConnection { kind, workload, direction, ports, stand_ins, text, fix })
+        Some(UncheckedConnection {
+            kind,
+            workload,
+            direction,
+            ports,
+            stand_ins,
+            text,
+            fix,
+            place: edge.evidence.first()?.field(),
+            certainty: certainty(edge),
+        })
     });
     connections.collect()
 }
@@ -206,7 +226,30 @@ fn connection(edge: &Edge) -> Option<DeclaredConnection> {
         transport: edge.port.map(|port| (port.protocol, port.first)).or(default_port)?,
         host: host(edge),
         place: edge.evidence.first()?.field(),
+        certainty: certainty(edge),
+        is_port_guessed: edge.evidence.iter().all(|evidence| {
+            evidence.rule == Rule::Address
+                && evidence
+                    .matched
+                    .rsplit(':')
+                    .next()
+                    .is_none_or(|port| port.parse::<u16>().is_err())
+        }),
     })
+}
+
+fn certainty(edge: &Edge) -> Certainty {
+    let of_evidence = |evidence: &Evidence| match (evidence.rule, evidence.confidence) {
+        _ if evidence.shared_by.is_some() => Certainty::Possible,
+        (Rule::Scrape, _) if evidence.path.contains("annotations") => Certainty::Possible,
+        (Rule::UnknownClients | Rule::ShippedPolicy | Rule::Replicas | Rule::Operand, _)
+        | (_, Confidence::Hint) => Certainty::Possible,
+        (Rule::RoleBinding | Rule::Scrape | Rule::Forwarding, _) | (_, Confidence::Name) => {
+            Certainty::Likely
+        }
+        _ => Certainty::Certain,
+    };
+    edge.evidence.iter().map(of_evidence).max().unwrap_or(Certainty::Possible)
 }
 
 /// The Service that an edge names, if it is not among the objects. Only its lookup has a verdict.

@@ -29,7 +29,7 @@ pub struct Subject {
 pub enum Effect {
     /// The enforcer ignores the policy.
     NotEnforced,
-    /// The rules of a direction have no effect.
+    /// The rules of a direction, or a peer, have no effect.
     IdleRules,
     /// Domain names match nothing, because the enforcer does not see their lookups.
     IdleNames,

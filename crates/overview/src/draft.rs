@@ -57,6 +57,8 @@ pub struct Effect {
     pub http_policies: BTreeSet<PolicyObject>,
     /// The changes whose effect is not known, in words. They keep the draft from passing.
     pub doubts: BTreeSet<String>,
+    /// The same for changes that can only allow more.
+    pub widenings: BTreeSet<String>,
     /// The same for connections that may not exist. They do not.
     pub guesses: BTreeSet<String>,
     /// The policies of the draft that select no workload.
@@ -120,6 +122,7 @@ impl Before {
             http_policies: &drafted.changed
                 & &with_requests.map(|policy| policy.object.whole()).collect(),
             doubts: narrowing::warnings(&needed, [&before, &after], drafted),
+            widenings: BTreeSet::new(),
             guesses: narrowing::warnings(&guesses, [&before, &after], drafted),
             // Other policies may change with the draft, such as those that Calico evaluates after it.
             idle: &scope.selecting_nothing & &drafted.objects,
@@ -127,6 +130,9 @@ impl Before {
             has_workloads: scope.has_workloads,
         };
         effect.doubts.extend(unchecked::warnings(input, drafted, &scope, &effect, policies, &new));
+        if effect.allowed.is_empty() && !scope.may_allow_more.is_empty() {
+            effect.widenings = unchecked::widenings(input, drafted, &scope, policies, &new);
+        }
         for object in &(&for_nodes | &node_policies(input)) & &drafted.changed {
             effect.idle.remove(&object);
             effect.doubts.insert(format!("{object} changes the firewall of nodes, for which only declared connections are compared; try others with kubectl netenf check"));
@@ -140,6 +146,14 @@ fn node_policies(input: &Input<'_>) -> BTreeSet<PolicyObject> {
 }
 
 impl Effect {
+    /// Whether a connection would be denied, or may be.
+    pub fn may_break(&self) -> bool {
+        !(self.denied.is_empty()
+            && self.declared.is_empty()
+            && self.http_policies.is_empty()
+            && self.doubts.is_empty())
+    }
+
     /// Whether no change of a connection is known.
     pub fn is_empty(&self) -> bool {
         self.denied.is_empty()

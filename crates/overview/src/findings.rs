@@ -1,20 +1,23 @@
 //! Runs the checks of the audit. A check reports only what the objects and the traffic prove.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use netenf_learn::wording::list_some;
 use netenf_policy::{Policy, PolicyObject};
 
 use crate::cluster::Cluster;
-use crate::report::{Check, Finding, Severity};
+use crate::report::{Check, Finding, ObjectName, Severity};
 use crate::rule::WrittenRule;
 use crate::traffic::Traffic;
 
+mod denied;
 mod egress;
 mod enforcement;
 mod identities;
 mod lookups;
 mod one_sided;
+mod open_port;
 mod proxies;
 mod selectors;
 mod service_port;
@@ -49,18 +52,60 @@ pub(crate) fn find<'a>(
     egress::check(&mut audit);
     lookups::check(&mut audit);
     usage::check(&mut audit);
+    open_port::check(&mut audit);
+    denied::check(&mut audit);
+    audit.remove_unproven();
     audit.check_annotations();
     let Audit { mut findings, notes, .. } = audit;
     findings.sort_by(|finding, other| order(finding).cmp(&order(other)));
     findings.dedup_by(|finding, other| order(finding) == order(other));
+    identify(cluster, &mut findings);
     (findings, notes)
+}
+
+/// Completes [`Finding::identity`]. Equal ones are numbered.
+fn identify(cluster: &Cluster<'_>, findings: &mut [Finding]) {
+    let mut counts = BTreeMap::<String, usize>::new();
+    for Finding { check, object, message, workloads, identity, .. } in findings {
+        let whole = format!("{} {object}", check.name());
+        match check {
+            Check::DeniedConnection => {}
+            Check::NoPod | Check::EmptyPeer | Check::SplitPeer | Check::AllowsEverything => {
+                identity.push(format!("{whole} {message}"));
+            }
+            Check::NoDns => {
+                identity.push(whole.clone());
+                identity.extend(
+                    workloads
+                        .iter()
+                        .map(|position| format!("{whole} {}", cluster.names(&[*position]))),
+                );
+            }
+            // These messages have counts, other workloads or the paths of rules.
+            Check::UnexpectedDenial
+            | Check::NotEnforced
+            | Check::ServicePort
+            | Check::OneSided
+            | Check::Metadata
+            | Check::Shadowed
+            | Check::WideRule
+            | Check::UnusedRule
+            | Check::OpenPort
+            | Check::DnsTcp => identity.push(whole),
+        }
+        for part in identity {
+            let count = counts.entry(part.clone()).and_modify(|count| *count += 1).or_default();
+            *part = format!("{part} {count}");
+        }
+    }
 }
 
 fn order(finding: &Finding) -> impl Ord {
     let Finding { severity, object, rule, check, message, .. } = finding;
     // By their length, the paths of one list are in the order of their indexes.
     let rule = rule.as_deref().map(|path| (path.split('[').next(), path.len(), path));
-    (Reverse(*severity), *check != Check::UnexpectedDenial, object, rule, *check, message)
+    // The checks for outages come first.
+    (Reverse(*severity), Check::NotEnforced.min(*check), object, rule, *check, message)
 }
 
 impl<'a> Audit<'a> {
@@ -91,10 +136,14 @@ impl<'a> Audit<'a> {
         let source = self.cluster.input.sources.get(&object.whole());
         let reason = source.and_then(|source| source.accepted.get(check.name()));
         // The plugin's operator reverts a change of its policies.
-        let is_managed =
-            self.cluster.index.network_plugin().is_some_and(|plugin| plugin.manages(object));
+        let is_managed = source.is_some_and(|source| source.is_managed)
+            || self.cluster.index.network_plugin().is_some_and(|plugin| plugin.manages(object));
         let severity =
-            if is_managed && severity == Severity::Medium { Severity::Low } else { severity };
+            if is_managed && (severity == Severity::Medium || check == Check::AllowsEverything) {
+                Severity::Low
+            } else {
+                severity
+            };
         self.findings.push_mut(Finding {
             check,
             severity,
@@ -106,6 +155,7 @@ impl<'a> Audit<'a> {
             accepted: reason.filter(|reason| !reason.trim().is_empty()).cloned(),
             file: source.and_then(|source| source.file.clone()),
             workloads: Vec::new(),
+            identity: Vec::new(),
         })
     }
 
@@ -123,6 +173,27 @@ impl<'a> Audit<'a> {
         let finding = self.add(kind, &rule.policy.object, texts);
         (finding.rule, finding.workloads) = (Some(rule.path.clone()), workloads);
         finding
+    }
+
+    /// Removes the findings that depend on a policy with a variable.
+    fn remove_unproven(&mut self) {
+        let input = self.cluster.input;
+        let unknown = input.sources.iter().filter(|(_, source)| source.has_variable);
+        let unknown: BTreeSet<ObjectName> = unknown.map(|(object, _)| object.into()).collect();
+        let namespaces: BTreeSet<_> = unknown.iter().map(|object| &object.namespace).collect();
+        self.findings.retain(|Finding { check, object, .. }| match check {
+            Check::DeniedConnection | Check::NoDns | Check::DnsTcp | Check::OneSided => {
+                !namespaces.contains(&object.namespace) && !namespaces.contains(&None)
+            }
+            Check::AllowsEverything | Check::UnexpectedDenial => true,
+            _ => !unknown.contains(object),
+        });
+        if !unknown.is_empty() {
+            self.notes.push(format!(
+                "not checked: policies with variables, and denials in their namespaces: {}",
+                list_some(&unknown, 3)
+            ));
+        }
     }
 
     /// Notes the annotations that accept a check that does not exist.

@@ -13,7 +13,7 @@ use crate::posture::{Status, explain_command};
 use crate::report::{Connection, Edge, NextStep, Node, NodeKind, Overview};
 use crate::traffic::Traffic;
 
-mod connection;
+pub(crate) mod connection;
 mod denied_lookups;
 mod unused;
 

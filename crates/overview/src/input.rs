@@ -1,6 +1,6 @@
 //! What an overview is made from.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use netenf_analysis::preflight::DeclaredConnection;
@@ -24,6 +24,8 @@ pub struct Input<'a> {
     pub policies: Vec<Arc<Policy>>,
     /// How much of the cluster the objects are.
     pub completeness: Completeness,
+    /// The namespaces that get more objects from a chart that is not rendered.
+    pub unrendered: BTreeSet<String>,
     /// The pods that operators create for custom resources among the objects.
     pub operands: &'a [(Workload, PodEndpoint)],
     /// Where policies and Namespaces were read.
@@ -80,6 +82,10 @@ pub struct Source {
     pub file: Option<String>,
     /// The reasons in its annotations, by the name of the check that they accept.
     pub accepted: BTreeMap<String, String>,
+    /// Whether it has a variable such as `${CIDR}`, which is replaced before it is applied.
+    pub has_variable: bool,
+    /// Whether the platform writes it, and reverts changes.
+    pub is_managed: bool,
 }
 
 impl Input<'_> {

@@ -29,8 +29,9 @@ pub mod what_if;
 pub use input::{ACCEPT_ANNOTATION_PREFIX, Completeness, Input, Source};
 pub use markdown::{markdown, markdown_text};
 pub use report::{
-    Check, Connection, Counts, Decision, Edge, EdgeState, Finding, NamespaceSummary, NextStep,
-    Node, NodeKind, ObjectName, Overview, Posture, Postures, Severity, Window,
+    Base, Check, Connection, Counts, Decision, Edge, EdgeState, Finding, Group, Listing,
+    NamespaceSummary, NextStep, Node, NodeKind, ObjectName, Overview, Posture, Postures, Severity,
+    Window,
 };
 pub use sarif::sarif;
 
@@ -61,6 +62,7 @@ fn analyze(
         notes,
         namespaces: posture::namespaces(&cluster, &statuses),
         findings,
+        base: None,
         nodes: Vec::new(),
         edges: Vec::new(),
     };

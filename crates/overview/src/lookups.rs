@@ -36,15 +36,32 @@ pub(crate) fn find_dns<'c>(cluster: &'c Cluster<'_>) -> Dns<'c> {
     dns
 }
 
+/// The addresses of a DNS cache on the nodes, if they are known.
+pub(crate) fn caches(cluster: &Cluster<'_>) -> Vec<IpAddr> {
+    match cluster.index.node_resolvers() {
+        [] => cluster.index.dns().map(|dns| dns.caches).unwrap_or_default(),
+        reported => reported.to_vec(),
+    }
+}
+
 /// The egress rule that allows DNS, as YAML for a NetworkPolicy in `policy_namespace`.
-pub(crate) fn dns_rule(dns: &Dns<'_>, policy_namespace: Option<&str>) -> String {
+pub(crate) fn dns_rule(
+    cluster: &Cluster<'_>,
+    dns: &Dns<'_>,
+    policy_namespace: Option<&str>,
+) -> String {
     let peer = rule::pods_peer(
         policy_namespace,
         dns.pods.only_namespace().unwrap_or_default(),
         &dns.pods.pods,
     );
-    let ports = [Protocol::Udp, Protocol::Tcp].map(|protocol| (protocol, dns.port));
-    rule::yaml(Direction::Egress, &[rule::network_rule(Direction::Egress, &[peer], ports)])
+    let block =
+        |address| serde_json::json!({"ipBlock": {"cidr": ipnet::IpNet::from(address).to_string()}});
+    let blocks: Vec<_> = caches(cluster).into_iter().map(block).collect();
+    let (peers, port) =
+        if blocks.is_empty() { (vec![peer], dns.port) } else { (blocks, DNS_PORTS[0]) };
+    let ports = [Protocol::Udp, Protocol::Tcp].map(|protocol| (protocol, port));
+    rule::yaml(Direction::Egress, &[rule::network_rule(Direction::Egress, &peers, ports)])
 }
 
 /// Whether a connection is a lookup inside the cluster or at a cache on a node.

@@ -2,12 +2,15 @@
 
 use netenf_proposals::text::{escaped, escaped_line};
 
-use crate::report::{Finding, Overview};
+use crate::report::{Finding, Group, Listing, Overview};
 
 /// The namespaces and the findings.
-pub fn markdown(overview: &Overview) -> String {
-    let mut text =
-        format!("## Network policy audit\n\n**{}**\n", markdown_text(&overview.findings_summary()));
+pub fn markdown(overview: &Overview, listing: Listing) -> String {
+    let groups = overview.groups(listing);
+    let mut text = format!(
+        "## Network policy audit\n\n**{}**\n",
+        markdown_text(&overview.summary_of(&groups))
+    );
     if !overview.unread.is_empty() {
         text.push_str("\nThis could not be read or evaluated, so the rest may be wrong:\n\n");
         text.extend(overview.unread.iter().map(|line| format!("- {}\n", markdown_text(line))));
@@ -29,13 +32,26 @@ pub fn markdown(overview: &Overview) -> String {
             markdown_text(&next.unwrap_or_default())
         ));
     }
-    if !overview.findings.is_empty() {
+    if !groups.is_empty() {
         text.push_str(
             "\n| Severity | Check | Object and rule | Finding | Fix |\n|---|---|---|---|---|\n",
         );
     }
-    text.extend(overview.findings.iter().map(row));
-    text.extend(overview.open_findings().filter_map(proposal));
+    text.extend(groups.iter().map(row));
+    text.extend(
+        groups
+            .iter()
+            .map(|group| group.first)
+            .filter(|finding| finding.accepted.is_none())
+            .filter_map(proposal),
+    );
+    for fixed in overview.base.iter().flat_map(|base| &base.fixed) {
+        text.push_str(&format!(
+            "\nFixed: {}: {}\n",
+            markdown_text(&fixed.place()),
+            markdown_text(&fixed.message)
+        ));
+    }
     if !overview.notes.is_empty() {
         text.push('\n');
     }
@@ -65,13 +81,15 @@ pub fn markdown_text(text: &str) -> String {
     plain
 }
 
-fn row(finding: &Finding) -> String {
+fn row(group: &Group<'_>) -> String {
+    let finding = group.first;
+    let place =
+        group.also().map_or_else(|| finding.place(), |also| format!("{}; {also}", finding.place()));
     let (severity, fix) = match &finding.accepted {
         Some(reason) => ("accepted", reason),
         None => (finding.severity.name(), &finding.fix),
     };
-    let [place, message, fix] =
-        [&finding.place(), &finding.message, fix].map(|cell| markdown_text(cell));
+    let [place, message, fix] = [&place, &finding.message, fix].map(|cell| markdown_text(cell));
     format!("| {severity} | {} | {place} | {message} | {fix} |\n", finding.check.name())
 }
 

@@ -4,9 +4,13 @@ use netenf_policy::PolicyObject;
 use netenf_proposals::text::format_duration;
 use serde::Serialize;
 
+mod comparison;
 mod finding;
+mod group;
 
+pub use comparison::Base;
 pub use finding::{Check, Finding, Severity};
+pub use group::{Group, Listing};
 
 /// How exposed a cluster is, what is wrong with its policies, and who talks to whom.
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
@@ -21,6 +25,9 @@ pub struct Overview {
     pub namespaces: Vec<NamespaceSummary>,
     /// The findings, the most severe first.
     pub findings: Vec<Finding>,
+    /// Set if `findings` has only those that a change adds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub base: Option<Base>,
     /// The workloads and their peers, sorted; empty in an audit.
     pub nodes: Vec<Node>,
     /// The connections between the nodes, sorted; empty in an audit.
@@ -253,13 +260,17 @@ impl Overview {
             (count > 0).then(|| format!("{count} {}", severity.name()))
         });
         let parts: Vec<String> = parts.into_iter().flatten().collect();
+        let new = if self.base.is_some() { "new " } else { "" };
         let mut text = match open {
-            0 => "no findings".to_owned(),
-            1 => format!("1 finding: {}", parts.join(", ")),
-            _ => format!("{open} findings: {}", parts.join(", ")),
+            0 => format!("no {new}findings"),
+            1 => format!("1 {new}finding: {}", parts.join(", ")),
+            _ => format!("{open} {new}findings: {}", parts.join(", ")),
         };
         if open < self.findings.len() {
             text.push_str(&format!("; {} accepted", self.findings.len() - open));
+        }
+        if let Some(Base { fixed, unchanged }) = &self.base {
+            text.push_str(&format!("; {} fixed, {} unchanged", fixed.len(), unchanged.len()));
         }
         if !self.unread.is_empty() {
             text.push_str("; the audit is incomplete");

@@ -1,11 +1,12 @@
 //! The audit in the Static Analysis Results Interchange Format (SARIF) 2.1.0.
 
+use netenf_learn::name::short_hash;
 use serde_json::{Value, json};
 
 use crate::input::ACCEPT_ANNOTATION_PREFIX;
 use crate::report::{Check, Finding, ObjectName, Overview, Severity};
 
-/// The findings as a SARIF log. `line_of` finds the line on which the object of a finding begins.
+/// The findings as a SARIF log. `line_of` finds the line of a finding in its file.
 pub fn sarif(overview: &Overview, mut line_of: impl FnMut(&Finding) -> Option<usize>) -> Value {
     let rules = Check::ALL.map(|check| {
         let text = json!({"text": check.description()});
@@ -58,6 +59,7 @@ fn result(finding: &Finding, line: Option<usize>) -> Value {
         "level": level,
         "message": {"text": plain(&format!("{place}: {}. Fix: {}", finding.message, finding.fix))},
         "locations": [location],
+        "partialFingerprints": {"netenf/v1": finding.identity.first().map(|text| short_hash(text))},
     });
     if let Some(proposal) = &finding.proposal {
         result["properties"] = json!({"proposal": proposal});

@@ -44,10 +44,8 @@ pub(crate) struct Link<'a> {
     pub(crate) verdict: EdgeVerdict<'a>,
     /// Set for a declared connection between workloads.
     pub(crate) way: Option<Box<Way>>,
-    /// The object and the field that declare it, if this is not a record of traffic.
-    pub(crate) declared_by: Option<&'a str>,
-    /// What the client of a declared connection calls the server.
-    pub(crate) host: Option<&'a Host>,
+    /// Set if this is not a record of traffic.
+    pub(crate) declared: Option<&'a DeclaredConnection>,
     /// Its violations, each with the namespace of our policy if it is still open.
     pub(crate) violations: Vec<(&'a Violation, Option<&'a str>)>,
 }
@@ -88,8 +86,7 @@ impl<'a> Traffic<'a> {
                 edge,
                 verdict,
                 way,
-                declared_by: declarations[position].map(|declared| declared.place.as_str()),
-                host: declarations[position].map(|declared| &declared.host),
+                declared: declarations[position],
                 violations: violations.remove(&position).unwrap_or_default(),
             });
         }
@@ -124,11 +121,11 @@ impl<'a> Traffic<'a> {
 impl Link<'_> {
     /// Says that the client cannot look up the declared name of the server.
     pub(crate) fn refused_lookup(&self, cluster: &Cluster<'_>) -> Option<String> {
-        refused_lookup(cluster, &self.edge, self.host?)
+        refused_lookup(cluster, &self.edge, &self.declared?.host)
     }
 
     pub(crate) fn is_seen(&self) -> bool {
-        self.declared_by.is_none()
+        self.declared.is_none()
     }
 }
 

@@ -23,6 +23,13 @@ const NO_OBJECTS: &str = "only workloads that proposals and policies name are co
 const NOT_AS_WRITTEN: &str =
     "the draft is not evaluated as it is written, so the result may be wrong";
 
+/// For which effect of a draft the exit code is 1.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub(super) enum FailOn {
+    Changes,
+    Breaks,
+}
+
 impl Args {
     /// Prints what the draft would deny of the recorded and the declared connections, and what it
     /// would newly allow.
@@ -40,13 +47,16 @@ impl Args {
         let (after, mut seen) = (inventory.policies(), BTreeSet::new());
         report_diagnostics(after.diagnostics().iter().filter(|problem| seen.insert(*problem)));
         let effect = inventory.evaluate(&after, |input| before.compare(input, &drafted));
-        let is_same = effect.is_empty() && effect.doubts.is_empty();
+        let is_same = effect.is_empty() && effect.doubts.is_empty() && effect.widenings.is_empty();
+        let fails =
+            if self.fail_on == Some(FailOn::Breaks) { effect.may_break() } else { !is_same };
         if effect.is_empty() && !effect.idle.is_empty() {
             has_namespace?;
         }
         let mut warnings: Vec<_> = inventory.warnings().chain(&effect.guesses).cloned().collect();
-        warnings
-            .extend(effect.idle.iter().map(selects_nothing).chain(effect.doubts.iter().cloned()));
+        warnings.extend(
+            effect.idle.iter().map(selects_nothing).chain(&effect.doubts | &effect.widenings),
+        );
         if !effect.changes_policies && is_same {
             report_note("this changes no policy in force");
         } else if inventory.traffic.edges.is_empty() && (effect.has_workloads || !is_same) {
@@ -68,11 +78,11 @@ impl Args {
             Format::Markdown => output.markdown(),
             Format::Text | Format::Dot | Format::Yaml => output.text(),
         })?;
-        if output.effect.is_empty() && has_new_problem {
+        if (output.effect.is_empty() || !fails) && has_new_problem {
             let error = CommandError::failed(NOT_AS_WRITTEN);
             return Err(error.with_hint("see the warning about it above"));
         }
-        Ok(inventory.fail_if_unread(if is_same { Exit::Done } else { Exit::Negative }))
+        Ok(inventory.fail_if_unread(if fails { Exit::Negative } else { Exit::Done }))
     }
 
     fn check_draft_flags(&self) -> Result<(), CommandError> {

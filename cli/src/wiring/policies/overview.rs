@@ -38,8 +38,6 @@ pub(crate) use draft::Draft;
 /// Which objects are searched for the connections that they declare.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Declaring {
-    /// Files, which also show the pods that operators will create.
-    Files,
     /// Files, or a cluster with the `ConfigMaps` of the selected namespace.
     All,
     /// The same with those of every namespace.
@@ -85,11 +83,9 @@ impl Inventory {
         );
         let mut objects = ClusterObjects::default();
         objects.origins = Some(Vec::new());
-        if declaring != Declaring::Files || cluster.is_none() {
-            objects.declarations = Some(Declarations::new(namespace));
-        }
+        objects.declarations = Some(Declarations::new(namespace));
         objects.load(cluster, (&input.state, &input.filename), namespace)?;
-        if let Some(cluster) = cluster.filter(|_| objects.declarations.is_some()) {
+        if let Some(cluster) = cluster {
             let namespace = global.selected_namespace().filter(|_| declaring == Declaring::All);
             let forbidden = cluster
                 .list_in(namespace, &[("configmaps", &["v1"])], |list| objects.declare(list))?;
@@ -204,6 +200,12 @@ impl Inventory {
             context: loaded.query_context(&self.global),
             policies,
             completeness: self.completeness(),
+            unrendered: self
+                .sources
+                .policies
+                .iter()
+                .filter_map(object_source::unrendered_namespace)
+                .collect(),
             operands: &self.declared.operands,
             sources: &self.files,
             idle,
@@ -294,6 +296,24 @@ impl Inventory {
         } else {
             Completeness::Namespaces
         }
+    }
+}
+
+impl PolicyInput {
+    /// The same input with the places of `--base` for those of `-f`, `-k` or `--chart`.
+    pub(crate) fn with_base(&self, base: &[std::path::PathBuf]) -> Result<Self, CommandError> {
+        let mut input = self.clone();
+        match (self.filename.is_empty(), self.state.rendered.with_places(base)) {
+            (true, Some(rendered)) => input.state.rendered = rendered,
+            (false, _) if self.state.rendered.is_empty() => input.filename = base.to_vec(),
+            _ => {
+                return Err(CommandError::usage(
+                    "--base needs one of -f, -k and --chart, and no --values",
+                )
+                .with_hint("render both versions, and pass them to -f and --base"));
+            }
+        }
+        Ok(input)
     }
 }
 

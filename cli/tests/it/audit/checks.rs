@@ -6,7 +6,7 @@ use super::{AUDIT, FLANNEL, audit, findings, policy, with_policy};
 use crate::draft::denied_network;
 use crate::map::MAILER;
 
-const DNS: &str = "{to: [{namespaceSelector: {}, podSelector: {matchLabels: {k8s-app: kube-dns}}}], ports: [{port: 53, protocol: UDP}]}";
+const DNS: &str = "{to: [{namespaceSelector: {}, podSelector: {matchLabels: {k8s-app: kube-dns}}}], ports: [{port: 53, protocol: UDP}, {port: 53}]}";
 const MONITORING: &str =
     "namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}";
 
@@ -169,7 +169,7 @@ fn host_pods() -> String {
 #[case::dns_by_a_server_of_the_pod(
     cilium("egress: [{toCIDR: [10.0.0.0/8], toPorts: [{ports: [{port: '53'}]}]}]").replace("app: api", "app: mailer")
         + "---\n" + &MAILER.replace("{containers", "{dnsPolicy: None, dnsConfig: {nameservers: [10.0.0.2]}, containers"),
-    &[]
+    &["high denied-connection other"]
 )]
 #[case::names_that_no_dns_rule_allows(two_names("{matchPattern: '*.local'}"), &["high not-enforced other"])]
 #[case::one_name_that_no_dns_rule_allows(two_names("{matchName: a.example.com}"), &["high not-enforced other"])]

@@ -1,4 +1,4 @@
-//! The findings on the policies of other projects. Each one in the snapshots was read, and is true.
+//! The findings on the policies of other projects. Each one of medium or high severity was read.
 
 use std::collections::BTreeMap;
 
@@ -21,6 +21,8 @@ const PROJECTS: [&str; 10] = [
 /// The number of findings of each check.
 fn counts(environment: &Environment, arguments: &[&str]) -> String {
     let run = environment.run_args(&[&["audit", "-o", "json"], arguments].concat());
+    let text = environment.run_args(&[&["audit"], arguments].concat()).stdout;
+    assert!(text.lines().count() <= 60, "{text}");
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
     for finding in findings(&serde_json::from_str(&run.stdout).unwrap()) {
         *counts.entry(finding.split(' ').nth(1).unwrap().to_owned()).or_default() += 1;

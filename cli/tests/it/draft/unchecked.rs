@@ -10,6 +10,7 @@ use crate::map::MAILER;
 const WORLD: &str = "{fromEntities: [world]}";
 const AUTHENTICATED: &str = "{fromEntities: [world], authentication: {mode: required}}";
 const DEV: &str = "{namespaceSelector: {matchLabels: {env: dev}}}";
+const LOST: Option<&str> = Some("allows less for a peer that is not among the objects");
 const PEER: Option<&str> = Some("may allow more for a peer that is not compared");
 
 fn from(peers: &str) -> String {
@@ -49,11 +50,11 @@ fn istio(domain: &str) -> String {
 #[case::the_ingress_of_cilium(cilium(WORLD), from_entity("ingress"), PEER)]
 #[case::later_namespaces(from(""), from(DEV), PEER)]
 #[case::other_namespaces(from(DEV), from(&DEV.replace("dev", "test")), PEER)]
-#[case::fewer_namespaces(from(DEV), from(&DEV.replace("dev", "dev, team: a")), None)]
+#[case::fewer_namespaces(from(DEV), from(&DEV.replace("dev", "dev, team: a")), LOST)]
 #[case::more_namespaces(from(&DEV.replace("dev", "dev, team: a")), from(DEV), PEER)]
-#[case::fewer_values(from_env("In", "a, b"), from_env("In", "a"), None)]
+#[case::fewer_values(from_env("In", "a, b"), from_env("In", "a"), LOST)]
 #[case::more_values(from_env("In", "a"), from_env("In", "a, b"), PEER)]
-#[case::one_value_of_all(from_env("Exists", ""), from_env("In", "a"), None)]
+#[case::one_value_of_all(from_env("Exists", ""), from_env("In", "a"), LOST)]
 #[case::more_exceptions(from_env("NotIn", "a"), from_env("NotIn", "a, b"), None)]
 #[case::fewer_exceptions(from_env("NotIn", "a, b"), from_env("NotIn", "a"), PEER)]
 #[case::pods_for_addresses(from(""), from_dev(""), PEER)]
@@ -61,8 +62,8 @@ fn istio(domain: &str) -> String {
 #[case::another_protocol(from_dev("{port: 80}"), from_dev("{port: 80, protocol: UDP}"), PEER)]
 #[case::a_longer_range(from_dev("{port: 80}"), from_dev("{port: 80, endPort: 90}"), PEER)]
 #[case::every_port(from_dev("{port: 80}"), from_dev(""), PEER)]
-#[case::a_shorter_range(from_dev("{port: 80, endPort: 90}"), from_dev("{port: 85}"), None)]
-#[case::one_port_of_all(from_dev(""), from_dev("{port: 80}"), None)]
+#[case::a_shorter_range(from_dev("{port: 80, endPort: 90}"), from_dev("{port: 85}"), LOST)]
+#[case::one_port_of_all(from_dev(""), from_dev("{port: 80}"), LOST)]
 #[case::a_later_pod(
     format!("{}\n{}", MAILER.replace("mailer", "admin"), from("")),
     from(DEV).replace("{matchLabels: {app: api}}", "{}"),

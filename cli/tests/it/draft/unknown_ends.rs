@@ -96,7 +96,11 @@ fn from_edge(ports: &str) -> String {
 #[case::isolation(String::new(), policy("api", "ingress: [{from: [{podSelector: {}}]}]"), true)]
 #[case::a_lost_peer(from_edge(""), policy("api", "ingress: []"), true)]
 #[case::a_lost_port(from_edge("{port: http}, {port: 22}"), from_edge("{port: 22}"), true)]
-#[case::another_lost_port(from_edge("{port: http}, {port: 22}"), from_edge("{port: http}"), false)]
+#[case::another_lost_port(
+    policy("api", "ingress: [{from: [{podSelector: {}}], ports: [{port: http}, {port: 22}]}]"),
+    policy("api", "ingress: [{from: [{podSelector: {}}], ports: [{port: http}]}]"),
+    false
+)]
 #[case::the_port_stays_open(
     String::new(),
     policy("api", "ingress: [{ports: [{port: http}]}]"),

@@ -73,7 +73,9 @@ pub(crate) fn assumed_pod(
     labels: Labels,
     port: u16,
 ) -> Endpoint {
-    let ports = vec![NamedPort { name: "dns".into(), protocol: Protocol::Udp, number: port }];
+    let ports = [("dns", Protocol::Udp), ("dns-tcp", Protocol::Tcp)]
+        .map(|(name, protocol)| NamedPort { name: name.into(), protocol, number: port })
+        .into();
     Endpoint::Pod(index.with_traits(PodEndpoint { labels, ports, ..index.pod_in(namespace) }, None))
 }
 
@@ -223,6 +225,21 @@ impl<'a> Dns<'a> {
         } else {
             DnsVerdict::Unknown(others)
         }
+    }
+
+    /// How the pod's policies deny TCP to every server that they allow by UDP. Long answers need TCP
+    /// (RFC 7766).
+    pub fn tcp_denial(&self, pod: &Compiled) -> Option<ExplainedDecision> {
+        let mut denial = None;
+        for (server, port) in &self.servers {
+            let decide =
+                |protocol| self.reach.decide(Direction::Egress, (pod, server), (protocol, *port));
+            let Verdict::Denied(decision) = decide(Protocol::Tcp) else { return None };
+            if matches!(decide(Protocol::Udp), Verdict::Allowed(_)) {
+                denial = Some(decision);
+            }
+        }
+        denial
     }
 
     fn is_reported(&self) -> bool {

@@ -38,6 +38,21 @@ pub struct DeclaredConnection {
     pub host: Host,
     /// The object and the field that declare it.
     pub place: String,
+    /// How certain it is that the client makes it.
+    pub certainty: Certainty,
+    /// Whether the place has an address without a port, so that one port of the server is enough.
+    pub is_port_guessed: bool,
+}
+
+/// How certain it is that a declared connection is made.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Certainty {
+    /// Several workloads read the address, or it is only an offer, as an annotation for scraping is.
+    Possible,
+    /// A bare name, a role or a monitor suggests it.
+    Likely,
+    /// The client's own settings have the address, or an API demands it.
+    Certain,
 }
 
 /// What a client calls a server.
@@ -107,6 +122,8 @@ pub fn control_plane_calls(index: &Index) -> Vec<DeclaredConnection> {
                     server: EndpointPattern::from_workload(server),
                     transport: (Protocol::Tcp, plane.port),
                     host: Host::ControlPlane,
+                    certainty: Certainty::Certain,
+                    is_port_guessed: false,
                     place: format!("the sidecar of {}", qualified_name(client)),
                 }
             }));

@@ -109,6 +109,11 @@ impl Findings {
         self.reports.push((problem, Effect::IdleNames, "the names match nothing"));
     }
 
+    /// Reports a peer that can select no pod.
+    pub(super) fn report_idle_peer(&mut self, problem: Problem) {
+        self.reports.push((problem, Effect::IdleRules, "the peer matches nothing"));
+    }
+
     /// Reports a part that has an effect which is left out.
     pub(super) fn skip(&mut self, problem: Problem, effect: &'static str) {
         self.is_partial = true;

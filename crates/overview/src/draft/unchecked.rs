@@ -7,14 +7,15 @@ use std::sync::Arc;
 use netenf_analysis::reachability::trust_domain;
 use netenf_learn::Workload;
 use netenf_policy::{
-    Action, Condition, DEFAULT_TRUST_DOMAIN, Direction, Endpoint, Layer, Peer, Policy, Principal,
-    Rule, Truth,
+    Action, Condition, DEFAULT_TRUST_DOMAIN, Direction, Endpoint, Layer, Peer, PodSet, Policy,
+    Principal, Rule, Truth,
 };
 
 use super::scope::{Scope, selecting_policies};
 use super::{Drafted, Effect};
 use crate::containment::{covers_peer, covers_ports};
-use crate::input::Input;
+use crate::input::{Completeness, Input};
+use crate::rule::is_for_dns;
 
 /// A rule that accepts, and one of its peers.
 type AllowedPeer<'a> = (&'a Rule, &'a Peer);
@@ -49,16 +50,87 @@ pub(super) fn warnings(
             )
         }));
     }
-    if effect.allowed.is_empty() && !scope.may_allow_more.is_empty() {
-        let of_draft = |policy: &&Arc<Policy>| drafted.objects.contains(&policy.object.whole());
-        for policy in policies[1].iter().filter(of_draft) {
-            found.extend(uncompared_peers(policy, policies, scope, workloads).into_iter().map(|peer| {
-                let text = (input.describe)(peer);
+    for policy in
+        policies[0].iter().filter(|policy| drafted.objects.contains(&policy.object.whole()))
+    {
+        if !policies[1].contains(policy) && may_be_missing(input, &policy.subject, workloads) {
+            found.insert(format!(
+                "{} changes for pods that are not among the objects; review it",
+                policy.object
+            ));
+        }
+        found.extend(lost_peers(input, policy, policies[1], workloads).into_iter().map(|peer| {
+            format!("{} allows less for a peer that is not among the objects: {}; check that it is gone", policy.object, (input.describe)(peer))
+        }));
+    }
+    found
+}
+
+/// The warnings for peers that may be allowed more, although no pair is.
+pub(super) fn widenings(
+    input: &Input<'_>,
+    drafted: &Drafted,
+    scope: &Scope<'_>,
+    policies: [&[Arc<Policy>]; 2],
+    workloads: &[(Workload, Vec<Endpoint>)],
+) -> BTreeSet<String> {
+    let mut found = BTreeSet::new();
+    for policy in
+        policies[1].iter().filter(|policy| drafted.objects.contains(&policy.object.whole()))
+    {
+        found.extend(uncompared_peers(policy, policies, scope, workloads).into_iter().map(
+            |peer| {
                 format!(
-                    "{} may allow more for a peer that is not compared: {text}; review its rule",
-                    policy.object
+                    "{} may allow more for a peer that is not compared: {}; review its rule",
+                    policy.object,
+                    (input.describe)(peer)
                 )
-            }));
+            },
+        ));
+    }
+    found
+}
+
+/// Whether `set` has no known pod, and may have some that the objects do not show.
+fn may_be_missing(
+    input: &Input<'_>,
+    set: &PodSet,
+    workloads: &[(Workload, Vec<Endpoint>)],
+) -> bool {
+    let is_incomplete = match input.completeness {
+        Completeness::Cluster => false,
+        Completeness::WithOperator => true,
+        Completeness::Namespaces => set.only_namespace().is_none_or(|name| {
+            input.unrendered.contains(name)
+                || workloads.iter().all(|(id, _)| *id.namespace != *name)
+        }),
+    };
+    let mut pods = workloads.iter().flat_map(|(_, pods)| pods).filter_map(Endpoint::as_pod);
+    is_incomplete && !pods.any(|pod| set.contains(pod.selectable()))
+}
+
+/// The peers of an old policy that may be missing from the objects, and lose ports by `new`.
+fn lost_peers<'a>(
+    input: &Input<'_>,
+    old: &'a Policy,
+    new: &[Arc<Policy>],
+    workloads: &[(Workload, Vec<Endpoint>)],
+) -> Vec<&'a Peer> {
+    let is_lost = |direction, allowed: AllowedPeer<'_>| {
+        let subjects = workloads.iter().flat_map(|(_, pods)| pods).filter(|pod| old.selects(pod));
+        subjects
+            .filter_map(|pod| allowed_peers(new, pod, old.tier.layer, direction))
+            .any(|kept| is_wider(allowed, &kept, &kept))
+    };
+    let mut found = Vec::new();
+    for direction in Direction::BOTH {
+        // Lookups are compared also without the DNS pods.
+        for (rule, peer) in accepted(old, direction).filter(|(rule, _)| !is_for_dns(rule)) {
+            if matches!(peer, Peer::Pods(set) if may_be_missing(input, set, workloads))
+                && is_lost(direction, (rule, peer))
+            {
+                found.push(peer);
+            }
         }
     }
     found
@@ -92,7 +164,7 @@ fn uncompared_peers<'a>(
             for (rule, peer) in accepted(policy, direction) {
                 if !found.contains(&peer)
                     && is_wider((rule, peer), &old, &removed)
-                    && !is_compared(peer, others())
+                    && (has_grown(peer, &removed) || !is_compared(peer, others()))
                 {
                     found.push(peer);
                 }
@@ -104,6 +176,11 @@ fn uncompared_peers<'a>(
 
 fn removed_peers<'a>(old: &[AllowedPeer<'a>], new: &[AllowedPeer<'_>]) -> Vec<AllowedPeer<'a>> {
     old.iter().copied().filter(|(_, peer)| new.iter().all(|(_, kept)| kept != peer)).collect()
+}
+
+/// Whether a peer selects all pods of a removed one, and so may select more that are not known.
+fn has_grown(peer: &Peer, removed: &[AllowedPeer<'_>]) -> bool {
+    matches!(peer, Peer::Pods(_)) && removed.iter().any(|(_, old)| covers_peer(peer, old))
 }
 
 /// Whether a peer has ports that `old` does not allow for it.

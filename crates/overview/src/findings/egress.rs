@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
 
 use netenf_analysis::connection::dns::{DnsVerdict, accepting};
-use netenf_learn::wording::pluralize;
+use netenf_learn::PeerType;
+use netenf_learn::wording::{list_some, pluralize};
 use netenf_policy::{
     DecisionReason, Direction, Endpoint, ExplainedDecision, Layer, Peer, PodEndpoint, Policy,
     PolicyObject, Protocol, WrittenAs,
@@ -12,7 +13,8 @@ use netenf_policy::{
 
 use super::Audit;
 use crate::cluster::{Compiled, Verdict};
-use crate::lookups::{dns_rule, find_dns};
+use crate::lookups::{caches, dns_rule, find_dns};
+use crate::posture::PUBLIC_IPV4;
 use crate::report::{Check, Severity};
 use crate::rule::{self, Breadth, WrittenRule, has_dns_port};
 
@@ -29,6 +31,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     let pods: Vec<(Option<usize>, &Compiled)> =
         known.chain(stand_ins.iter().map(|pod| (None, pod))).collect();
     check_dns(audit, &pods);
+    check_dns_by_tcp(audit, &pods);
     check_metadata(audit, &pods);
 }
 
@@ -81,6 +84,7 @@ fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
             found.entry(object).or_default().extend(position);
         }
     }
+    let api_clients = if found.is_empty() { BTreeSet::new() } else { api_only_clients(audit) };
     for (object, workloads) in found {
         let (severity, message) = if workloads.is_empty() {
             (
@@ -91,19 +95,72 @@ fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
         } else {
             let names = cluster.names(&workloads);
             (
-                Severity::High,
+                if workloads.iter().all(|client| api_clients.contains(client)) {
+                    Severity::Low
+                } else {
+                    Severity::High
+                },
                 format!(
                     "it restricts egress, and DNS is not allowed for {names}, so name lookups fail"
                 ),
             )
         };
         let namespace = dns.pods.only_namespace().unwrap_or_default();
-        let fix = format!("allow UDP and TCP port {} to the DNS pods in {namespace}", dns.port);
+        let fix = match &caches(cluster)[..] {
+            [] => format!("allow UDP and TCP port {} to the DNS pods in {namespace}", dns.port),
+            caches => format!(
+                "allow UDP and TCP port 53 to the nodes' DNS cache at {}",
+                list_some(caches, 3)
+            ),
+        };
         let finding = audit.add((Check::NoDns, severity), &object, (message, fix));
         finding.workloads = workloads;
         if object.written_as() == WrittenAs::NetworkPolicy {
-            finding.proposal = Some(dns_rule(&dns, object.namespace.as_deref()));
+            finding.proposal = Some(dns_rule(cluster, &dns, object.namespace.as_deref()));
         }
+    }
+}
+
+/// The workloads whose only rules are for the API server. Clients call it by its address.
+fn api_only_clients(audit: &Audit<'_>) -> BTreeSet<usize> {
+    let cluster = audit.cluster;
+    let stranger = cluster.reach.prepare(Endpoint::Address(PUBLIC_IPV4));
+    let calls = audit
+        .traffic
+        .links
+        .iter()
+        .filter(|link| PeerType::from(&link.edge.destination.peer.kind) == PeerType::ApiServer);
+    calls
+        .filter_map(|link| {
+            let pod = &cluster.members[link.members[0]?].pods[0];
+            let mut rules =
+                cluster.reach.in_force(Direction::Egress, pod).flat_map(|policy| accepting(policy));
+            let is_only_server =
+                rules.all(|rule| {
+                    link.verdict.matching.contains(&rule)
+                        && !rule.peers.iter().any(|peer| matches!(peer, Peer::Pods(_)))
+                }) && cluster.reach.allowed(Direction::Egress, (pod, &stranger)).is_empty();
+            link.members[0].filter(|_| is_only_server)
+        })
+        .collect()
+}
+
+fn check_dns_by_tcp(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
+    let cluster = audit.cluster;
+    let dns = find_dns(cluster);
+    let mut found: BTreeMap<PolicyObject, Vec<usize>> = BTreeMap::new();
+    for (position, pod) in
+        pods.iter().filter(|(position, pod)| position.is_some() && dns.tcp_denial(pod).is_some())
+    {
+        let mut policies = cluster.reach.in_force(Direction::Egress, pod);
+        if let Some(policy) = policies.find(|policy| accepting(policy).any(has_dns_port)) {
+            found.entry(policy.object.whole()).or_default().extend(position);
+        }
+    }
+    for (object, workloads) in found {
+        let message = "it allows DNS only by UDP, so lookups with long answers fail".to_owned();
+        let fix = format!("also allow TCP port {}", dns.port);
+        audit.add((Check::DnsTcp, Severity::Low), &object, (message, fix)).workloads = workloads;
     }
 }
 

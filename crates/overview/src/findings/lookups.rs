@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use netenf_analysis::connection::dns::{DnsVerdict, accepting};
-use netenf_policy::{DecisionReason, Direction, PolicyObject};
+use netenf_policy::{Direction, PolicyObject};
 
 use super::Audit;
 use crate::lookups::{declared_lookups, find_dns, uses_cluster_dns};
@@ -33,15 +33,7 @@ fn check_servers(audit: &mut Audit<'_>) {
     for lookup in declared_lookups(cluster, &dns, &declared) {
         let DnsVerdict::Denied(Direction::Ingress, decision) = &lookup.verdict else { continue };
         let client = &cluster.members[lookup.client];
-        let policy = match &decision.reason {
-            DecisionReason::Rule(rule) => Some(&rule.policy),
-            DecisionReason::Isolated(policies) => policies.first(),
-            DecisionReason::NotAPod
-            | DecisionReason::SamePod
-            | DecisionReason::OwnNode
-            | DecisionReason::Default => None,
-        };
-        if let Some(policy) = policy
+        if let Some((policy, _)) = super::denied::cause(decision, Direction::Ingress)
             && uses_cluster_dns(cluster, client)
             && cluster.input.reports(Some(&client.id.namespace))
         {

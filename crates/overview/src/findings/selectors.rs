@@ -175,6 +175,7 @@ fn judge(cluster: &Cluster<'_>, pods: &PodSet) -> Outcome {
         // Every cluster has pods there, so these objects are not all.
         (Some(name @ "kube-system"), _) => is_whole && cluster.knows(name),
         (_, Completeness::Cluster) => true,
+        (Some(name), _) if cluster.input.unrendered.contains(name) => false,
         (Some(name), Completeness::Namespaces) => cluster.knows(name),
         (Some(name), Completeness::WithOperator) => {
             cluster.knows(name) && (similar.is_some() || !on_hosts.is_empty())

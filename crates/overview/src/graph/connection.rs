@@ -21,7 +21,7 @@ use crate::traffic::{Link, Way, unknown_address};
 /// The most addresses and nodes that a connection lists.
 const MAX_PEERS: usize = 5;
 
-pub(super) fn describe(cluster: &Cluster<'_>, link: &Link<'_>) -> Connection {
+pub(crate) fn describe(cluster: &Cluster<'_>, link: &Link<'_>) -> Connection {
     let (edge, verdict) = (&*link.edge, &link.verdict);
     let refusal = if verdict.is_denied() { None } else { link.refused_lookup(cluster) };
     let (state, doubt) =
@@ -53,7 +53,7 @@ pub(super) fn describe(cluster: &Cluster<'_>, link: &Link<'_>) -> Connection {
         first_seen: edge.first.and_then(time),
         last_seen: edge.last.and_then(time),
         peers: others.flat_map(|(peer, _)| addresses(peer)).take(MAX_PEERS).collect(),
-        declared_by: link.declared_by.map(str::to_owned),
+        declared_by: link.declared.map(|declared| declared.place.clone()),
         egress: refusal.or_else(|| side(&verdict.egress, Direction::Egress)),
         ingress: side(&verdict.ingress, Direction::Ingress),
         proposal: proposals.reduce(|egress, ingress| egress + &ingress),
@@ -123,7 +123,9 @@ pub(super) fn is_routine(cluster: &Cluster<'_>, link: &Link<'_>) -> bool {
         && link.members[1].is_some_and(|server| {
             cluster.index.is_probe_port(&cluster.members[server].id, edge.port) == Some(true)
         });
-    is_cluster_lookup(edge) || is_probe || link.host == Some(&Host::ControlPlane)
+    is_cluster_lookup(edge)
+        || is_probe
+        || link.declared.is_some_and(|declared| declared.host == Host::ControlPlane)
 }
 
 fn state(cluster: &Cluster<'_>, link: &Link<'_>) -> (EdgeState, Option<String>) {

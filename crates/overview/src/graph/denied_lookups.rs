@@ -28,7 +28,7 @@ pub(super) fn add(cluster: &Cluster<'_>, edges: &mut Edges) {
             declared_by: Some(cluster.input.declared[lookup.declared].place.clone()),
             egress,
             ingress,
-            proposal: lacks_rule.then(|| dns_rule(&dns, Some(&client.id.namespace))),
+            proposal: lacks_rule.then(|| dns_rule(cluster, &dns, Some(&client.id.namespace))),
             commands: vec![explain_command(cluster, client)],
             ..connection::unseen(format!("{}/UDP", dns.port), EdgeState::WouldDeny)
         };

@@ -32,6 +32,9 @@ pub struct Finding {
     /// The positions of the workloads that it is about.
     #[serde(skip)]
     pub(crate) workloads: Vec<usize>,
+    /// What stays the same when its rule moves or other workloads change: itself, and then its parts.
+    #[serde(skip)]
+    pub(crate) identity: Vec<String>,
 }
 
 /// How grave a finding is.
@@ -52,6 +55,7 @@ pub enum Severity {
 #[expect(missing_docs, reason = "`Check::description` says what each finds")]
 pub enum Check {
     UnexpectedDenial,
+    DeniedConnection,
     NotEnforced,
     NoPod,
     EmptyPeer,
@@ -64,6 +68,8 @@ pub enum Check {
     Shadowed,
     WideRule,
     UnusedRule,
+    OpenPort,
+    DnsTcp,
 }
 
 impl Finding {
@@ -89,7 +95,7 @@ impl Severity {
 
 impl Check {
     /// All checks. New ones come last, so that the rules of SARIF keep their positions.
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 16] = [
         Self::NotEnforced,
         Self::NoPod,
         Self::EmptyPeer,
@@ -103,6 +109,9 @@ impl Check {
         Self::WideRule,
         Self::UnusedRule,
         Self::UnexpectedDenial,
+        Self::DeniedConnection,
+        Self::OpenPort,
+        Self::DnsTcp,
     ];
 
     /// Its name in the output and in annotations.
@@ -120,6 +129,11 @@ impl Check {
             Self::UnexpectedDenial => {
                 ("unexpected-denial", "The enforcer denied what a rule allows")
             }
+            Self::DeniedConnection => {
+                ("denied-connection", "A declared or recorded connection is denied")
+            }
+            Self::OpenPort => ("open-port", "A rule with ports is wider than it looks"),
+            Self::DnsTcp => ("dns-tcp", "DNS is allowed only by UDP"),
             Self::NotEnforced => ("not-enforced", "Nothing enforces a policy"),
             Self::NoPod => ("no-pod", "A policy selects no pod"),
             Self::EmptyPeer => ("empty-peer", "A peer selects no pod"),

@@ -85,7 +85,9 @@ fn numbers(
     service: &Service<'_>,
     address: &Address,
 ) -> BTreeSet<u16> {
-    if let Some(port) = address.port {
+    let named =
+        service.ports.iter().find(|listed| Some(&listed.name) == address.port_name.as_ref());
+    if let Some(port) = address.port.or(named.map(|listed| listed.port.first)) {
         return BTreeSet::from([port]);
     }
     // Without a proxy, any port of the pods can be dialed.

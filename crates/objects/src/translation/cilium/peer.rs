@@ -60,8 +60,14 @@ impl Translator<'_> {
             "Endpoints" => {
                 for item in items {
                     let entity = |name: &str| reserved(name, lookup).unwrap_or(Condition::NEVER);
+                    let written = selector::read(item)?;
+                    if let Some(key) = selector::misspelled_key(&written, settings) {
+                        self.findings.report_idle_peer(
+                            item.problem(format!("has the key {key}, which Cilium gives no pod")),
+                        );
+                    }
                     peers.extend(condition::peers(selector::peer(
-                        &selector::read(item)?,
+                        &written,
                         self.namespace,
                         settings,
                         entity,

@@ -100,6 +100,14 @@ pub(super) fn peer(
     Condition::all([scope, local, own])
 }
 
+/// A required key that looks like one of Cilium's own, and is none.
+pub(super) fn misspelled_key<'a>(selector: &'a Selector, settings: &Settings) -> Option<&'a str> {
+    selector.labels.iter().filter_map(|(key, _)| of_pods(key)).find(|key| {
+        (key.starts_with("io.kubernetes.") || key.starts_with("io.cilium."))
+            && label(key, ValueTest::Exists, settings) == Condition::NEVER
+    })
+}
+
 /// A selector of Kubernetes as Cilium evaluates it; `None` if that makes no difference.
 pub(super) fn of_pod_set(set: &PodSet, settings: &Settings) -> Option<Condition> {
     let of_namespace = |key: &str| format!("{NAMESPACE_LABEL}{key}");

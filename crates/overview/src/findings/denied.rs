@@ -1,0 +1,266 @@
+//! Finds declared and recorded connections that the policies in force deny.
+
+use std::collections::BTreeSet;
+
+use netenf_analysis::preflight::{Certainty, Host};
+use netenf_analysis::unchecked::{UncheckedConnection, UncheckedKind};
+use netenf_learn::proposal::Peer as End;
+use netenf_learn::{AMBIENT_TUNNEL_PORT, ClusterLookup as _, PeerType};
+use netenf_policy::{
+    Action, DecisionReason, Direction, Endpoint, Entity, ExplainedDecision, Peer, PolicyObject,
+    Protocol, Rule, Transport,
+};
+
+use super::Audit;
+use crate::cluster::{Cluster, Compiled, Verdict};
+use crate::graph::connection::describe;
+use crate::lookups::is_cluster_lookup;
+use crate::posture::PUBLIC_IPV4;
+use crate::report::{Check, EdgeState, Severity};
+use crate::rule::{self, WrittenRule};
+use crate::traffic::Link;
+
+pub(super) fn check(audit: &mut Audit<'_>) {
+    let (cluster, links) = (audit.cluster, &audit.traffic.links);
+    if cluster.no_enforcer.is_some() {
+        return;
+    }
+    // An address without a port stands for each port of its Service, and needs only one.
+    let working: BTreeSet<_> =
+        links.iter().filter(|link| !link.verdict.is_denied()).filter_map(address).collect();
+    let misnumbered = rules_with_service_port(audit);
+    let used: BTreeSet<_> =
+        links.iter().filter(|link| !link.verdict.is_denied()).filter_map(setting).collect();
+    let mut reported = BTreeSet::new();
+    for link in links.iter().filter(|link| link.verdict.is_denied()) {
+        // Lookups have a check of their own, and violations a command.
+        if !is_cluster_lookup(&link.edge)
+            && link.violations.is_empty()
+            && !misnumbered.iter().any(|rule| is_meant_for(cluster, rule, link))
+            && address(link).is_none_or(|address| !working.contains(&address))
+        {
+            // One of the workloads that read an address needs it.
+            let lowest = if setting(link).is_some_and(|setting| !used.contains(&setting)) {
+                Severity::Medium
+            } else {
+                Severity::Low
+            };
+            check_link(audit, link, lowest, &mut reported);
+        }
+    }
+    for connection in cluster.input.unchecked {
+        if (connection.kind, connection.direction)
+            == (UncheckedKind::Incomplete, Direction::Ingress)
+        {
+            check_port(audit, connection, &reported);
+        }
+    }
+}
+
+/// A reported connection: the position of its server, its port, and its text.
+type Reported = BTreeSet<(Option<usize>, u16, String)>;
+
+fn address<'a>(link: &Link<'a>) -> Option<([usize; 2], &'a str)> {
+    let declared = link.declared.filter(|declared| declared.is_port_guessed)?;
+    Some(([link.members[0]?, link.members[1]?], &declared.place))
+}
+
+/// The server of a call by name, and the place of that name.
+fn setting<'a>(link: &Link<'a>) -> Option<(usize, &'a str)> {
+    let declared = link.declared.filter(|declared| matches!(declared.host, Host::Names(_)))?;
+    Some((link.members[1]?, &declared.place))
+}
+
+/// The finding `service-port` has the cause of the denials that these rules should prevent.
+fn rules_with_service_port<'a>(audit: &Audit<'a>) -> Vec<&'a WrittenRule<'a>> {
+    let found = audit.findings.iter().filter(|finding| finding.check == Check::ServicePort);
+    let found: BTreeSet<_> =
+        found.filter_map(|finding| Some((&finding.object, finding.rule.as_ref()?))).collect();
+    audit
+        .rules()
+        .filter(|rule| {
+            !found.is_empty() && found.contains(&(&(&rule.policy.object).into(), &rule.path))
+        })
+        .collect()
+}
+
+fn is_meant_for(cluster: &Cluster<'_>, rule: &WrittenRule<'_>, link: &Link<'_>) -> bool {
+    let (own, other) = rule.direction.subject_and_peer(link.members[0], link.members[1]);
+    let selects = |pods, member: Option<usize>| {
+        member.is_some_and(|member| cluster.select(pods).contains(&member))
+    };
+    selects(&rule.policy.subject, own)
+        && rule.peers().any(|peer| {
+            *peer == Peer::Entity(Entity::All)
+                || matches!(peer, Peer::Pods(pods) if selects(pods, other))
+        })
+}
+
+fn check_link(
+    audit: &mut Audit<'_>,
+    link: &Link<'_>,
+    lowest: Severity,
+    reported: &mut Reported,
+) -> Option<()> {
+    let (cluster, edge) = (audit.cluster, &*link.edge);
+    let (direction, side) = link.verdict.denials().find(|(_, side)| !side.is_staged)?;
+    let ends = [&edge.source.peer, &edge.destination.peer];
+    ends.iter()
+        .filter_map(|end| end.namespace.as_deref())
+        .find(|name| cluster.input.reports(Some(name)))?;
+    let connection = describe(cluster, link);
+    let [client, server] = [0, 1].map(|end| name(cluster, ends[end], link.members[end]));
+    let text = format!("{client} cannot reach {server} on {}", connection.ports);
+    if connection.state != EdgeState::WouldDeny
+        || may_have_its_address(cluster, link, direction)
+        || !reported.insert((link.members[1], edge.port, text.clone()))
+    {
+        return None;
+    }
+    let (severity, evidence) = match link.declared {
+        Some(declared) => {
+            (severity(declared.certainty).max(lowest), format!("declared in {}", declared.place))
+        }
+        // What gave no rule may be a scan.
+        None => (
+            if edge.is_learned { Severity::High } else { Severity::Medium },
+            "it is in the recorded traffic".to_owned(),
+        ),
+    };
+    let (object, rule) = cause(&side.decision, direction)?;
+    let sides = link.verdict.denials().filter(|(_, side)| !side.is_staged);
+    let sides: Vec<_> = sides.map(|(direction, _)| direction.name()).collect();
+    let fix = match rule {
+        Some(_) => format!("except {server} on {} from the rule", connection.ports),
+        None => {
+            format!("add an {} rule for {server} on {}", sides.join(" and an "), connection.ports)
+        }
+    };
+    let finding = audit.add(
+        (Check::DeniedConnection, severity),
+        object,
+        (format!("{text}; {evidence}"), fix),
+    );
+    (finding.rule, finding.proposal, finding.identity) = (rule, connection.proposal, vec![text]);
+    finding.workloads.extend(link.members.into_iter().flatten());
+    Some(())
+}
+
+/// Reports a connection whose client is unknown, if no client at all is allowed.
+fn check_port(
+    audit: &mut Audit<'_>,
+    connection: &UncheckedConnection,
+    reported: &Reported,
+) -> Option<()> {
+    let cluster = audit.cluster;
+    let position = cluster.position(&connection.workload)?;
+    let (member, ports) = (&cluster.members[position], &connection.ports);
+    let transport @ (protocol, port) = Protocol::ALL
+        .into_iter()
+        .find_map(|protocol| Some((protocol, *ports.ports(protocol).next()?.start())))?;
+    let may_allow = |pod: &Compiled| {
+        open_rules(cluster, Direction::Ingress, pod).any(|rule| {
+            let allowed = rule.transports(pod.endpoint.named_ports());
+            !allowed.intersection(ports).is_empty()
+                || allowed.contains(Transport::Port(Protocol::Tcp, AMBIENT_TUNNEL_PORT))
+        })
+    };
+    let next = reported.range((Some(position), port, String::new())..).next();
+    if member.is_host_network
+        || !cluster.input.reports(Some(&member.id.namespace))
+        || member.pods.iter().any(may_allow)
+        || next.is_some_and(|(server, number, _)| (*server, *number) == (Some(position), port))
+    {
+        return None;
+    }
+    let stranger = cluster.reach.prepare(Endpoint::Address(PUBLIC_IPV4));
+    let Verdict::Denied(decision @ ExplainedDecision { reason: DecisionReason::Isolated(_), .. }) =
+        cluster.reach.decide(Direction::Ingress, (&member.pods[0], &stranger), transport)
+    else {
+        return None;
+    };
+    let text = format!("no rule has the port of {}", connection.text);
+    let fix = format!(
+        "add an ingress rule for {} on {port}/{}",
+        cluster.names(&[position]),
+        protocol.name()
+    );
+    let kind = (Check::DeniedConnection, severity(connection.certainty));
+    let finding = audit.add(
+        kind,
+        cause(&decision, Direction::Ingress)?.0,
+        (format!("{text}; declared in {}", connection.place), fix),
+    );
+    (finding.workloads, finding.identity) = (vec![position], vec![text]);
+    Some(())
+}
+
+/// Whether a declared peer has no known address, and a rule for addresses may be meant for it.
+fn may_have_its_address(cluster: &Cluster<'_>, link: &Link<'_>, direction: Direction) -> bool {
+    let edge = &link.edge;
+    let (Some(own), None) = direction.subject_and_peer(link.members[0], link.members[1]) else {
+        return false;
+    };
+    let (_, peer) = direction.subject_and_peer(&edge.source.peer, &edge.destination.peer);
+    let is_api_server = PeerType::from(&peer.kind) == PeerType::ApiServer;
+    let is_known =
+        if is_api_server { cluster.index.api_server().is_some() } else { peer.address.is_some() };
+    let pod = &cluster.members[own].pods[0];
+    let has_port = |rule: &&Rule| {
+        (is_api_server && !rule::is_for_dns(rule))
+            || rule
+                .transports(pod.endpoint.named_ports())
+                .contains(Transport::Port(edge.protocol, edge.port))
+    };
+    let mut peers =
+        open_rules(cluster, direction, pod).filter(has_port).flat_map(|rule| &rule.peers);
+    !link.is_seen() && !is_known && peers.any(|peer| !matches!(peer, Peer::Pods(_)))
+}
+
+/// The rules in force that accept or pass.
+fn open_rules<'a>(
+    cluster: &'a Cluster<'_>,
+    direction: Direction,
+    pod: &'a Compiled,
+) -> impl Iterator<Item = &'a Rule> {
+    let rules =
+        cluster.reach.in_force(direction, pod).filter_map(move |policy| policy.rules(direction));
+    rules.flatten().filter(|rule| rule.action != Action::Deny)
+}
+
+/// The policy that denies, with the path of its rule.
+pub(super) fn cause(
+    decision: &ExplainedDecision,
+    direction: Direction,
+) -> Option<(&PolicyObject, Option<String>)> {
+    match &decision.reason {
+        DecisionReason::Rule(rule) => Some((&rule.policy, Some(rule::path(rule, direction)))),
+        DecisionReason::Isolated(policies) => Some((policies.first()?, None)),
+        DecisionReason::NotAPod
+        | DecisionReason::SamePod
+        | DecisionReason::OwnNode
+        | DecisionReason::Default => None,
+    }
+}
+
+fn name(cluster: &Cluster<'_>, end: &End, member: Option<usize>) -> String {
+    match (member, PeerType::from(&end.kind), end.names.first(), end.address) {
+        (Some(member), ..) => cluster.names(&[member]),
+        (None, PeerType::ApiServer, ..) => "the API server".to_owned(),
+        (None, PeerType::Node, ..) => "a node".to_owned(),
+        (None, _, Some(name), _) => name.to_string(),
+        (None, _, None, Some(address)) => address.to_string(),
+        (None, ..) => match end.namespace.as_ref().zip(end.name.as_ref()) {
+            Some((namespace, name)) => format!("{namespace}/{name}"),
+            None => "the outside".to_owned(),
+        },
+    }
+}
+
+const fn severity(certainty: Certainty) -> Severity {
+    match certainty {
+        Certainty::Possible => Severity::Low,
+        Certainty::Likely => Severity::Medium,
+        Certainty::Certain => Severity::High,
+    }
+}
