@@ -141,7 +141,7 @@ fn measure_change(cluster: &Cluster, nodes: [&Node; 4]) -> [f64; 4] {
             !passes(1)
                 && !passes(2)
                 && !passes(3)
-                && nodes[3].host.shell("pgrep -c 'iptables|ipset' || true").trim() == "0"
+                && nodes[3].host.shell("pgrep -c '^(iptables|ipset)' || true").trim() == "0"
         });
     };
     take_back();
