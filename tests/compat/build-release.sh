@@ -21,9 +21,9 @@ fi
 cd "$folder"
 for program in ${2:-kubectl-netenf netenf-agent}; do
   [[ ! -x bin/$program ]] || continue
-  cargo build --locked --release --target-dir target -p $program >&2
+  cargo build --locked --release --target-dir target -p "$program" >&2
   mkdir -p bin
-  mv target/release/$program bin
+  mv "target/release/$program" bin
 done
 rm -rf target
 pwd

@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Prepares a node for a DNS cache, as NodeLocal DNSCache does. The bridge stands in for a dummy interface.
 ip link add nodelocaldns type bridge
 ip address add 169.254.20.10/32 dev nodelocaldns
