@@ -15,9 +15,11 @@
 use std::net::{SocketAddr, TcpListener};
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use serde_json::Value;
 
+use crate::deadline::wait_for;
 use crate::pki::Pki;
 use history::History;
 use server::Server;
@@ -86,7 +88,9 @@ impl Goldmane {
 
     /// Listens again after [`Self::kill`], with the whole history: as after a network outage.
     pub fn resume(&mut self) -> anyhow::Result<()> {
-        let listener = TcpListener::bind(self.address)?;
+        // A client or a forked child of another test may have the port for a moment.
+        let bind = || Ok(TcpListener::bind(self.address).ok());
+        let listener = wait_for(Duration::from_mins(2), "the port is free", bind)?;
         self.address = listener.local_addr()?;
         self.server = Some(Server::start(listener, &self.certificates, Arc::clone(&self.history))?);
         Ok(())
