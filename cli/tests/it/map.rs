@@ -140,7 +140,7 @@ fn names_stay_text_and_what_is_unread_is_named(#[case] format: &str, #[case] mar
     let run = with_hostile_names().run(&format!("{MAP} -f hostile.json -o {format}"));
     assert_eq!(run.code, 3, "{run}");
     assert!(
-        run.stdout.contains("onerror") && run.stdout.contains("or not evaluated")
+        run.stdout.contains("img") && run.stdout.contains("or not evaluated")
             || run.stdout.contains("read or evaluated"),
         "{run}"
     );

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use netenf_overview::{EdgeState, Node, NodeKind, Overview, Posture};
+use netenf_overview::{EdgeState, Node, NodeKind, Overview, Posture, Postures};
 use netenf_proposals::text::pluralize;
 
 use crate::layout::{
-    CARD, Group, Layout, MAX_KIND, MAX_NAME, Rect, Route, curve, label_width, text_width,
+    CARD, Group, LINE, Layout, MAX_KIND, MAX_NAME, Rect, Route, curve, label_width, text_width,
 };
-use crate::wording::{edge_label, posture_title, shortened, sign, subtitle, title, xml};
+use crate::wording::{edge_label, name_lines, posture_title, shortened, sign, subtitle, xml};
 
 /// With more lines between namespaces or in a grid, only those of problems are drawn; with more of
 /// these, none. The page draws the others for what is selected.
@@ -67,7 +67,12 @@ pub(crate) fn scene(overview: &Overview, layout: &Layout, is_page: bool) -> Stri
         }
         for member in group.members.iter().filter(|_| has_body) {
             let (_, place) = layout.places[*member].unwrap_or_default();
-            contents.push_str(&node(&overview.nodes[*member], place, is_page.then_some(*member)));
+            contents.push_str(&node(
+                &overview.nodes[*member],
+                place,
+                is_page.then_some(*member),
+                &layout.hubs.label(*member),
+            ));
         }
         contents.push_str("</g>\n");
     }
@@ -83,7 +88,12 @@ pub(crate) fn lines(overview: &Overview, layout: &Layout) -> (String, bool) {
     let is_folded =
         |node: usize| layout.places[node].is_some_and(|(group, _)| layout.groups[group].is_folded);
     let mut curves: BTreeMap<(Rect, Rect), (EdgeState, Vec<usize>)> = BTreeMap::new();
-    for (number, edge) in overview.edges.iter().enumerate().filter(|(_, edge)| !edge.folded) {
+    for (number, edge) in overview
+        .edges
+        .iter()
+        .enumerate()
+        .filter(|(number, edge)| !edge.folded && !layout.hubs.edges.contains(number))
+    {
         let Some(ends) = layout.visible(edge.from).zip(layout.visible(edge.to)) else { continue };
         if let Some(route) = layout.routes.get(&number).filter(|_| !is_folded(edge.from)) {
             let group = layout.places[edge.from].filter(|_| layout.has_columns);
@@ -118,23 +128,22 @@ pub(crate) fn lines(overview: &Overview, layout: &Layout) -> (String, bool) {
 }
 
 /// An icon with its word.
-pub(crate) fn chip(posture: Posture, prefix: &str, (x, y): (i32, i32)) -> String {
+pub(crate) fn chip(posture: Posture, word: &str, (x, y): (i32, i32)) -> String {
     format!(
-        r##"<use href="#{0}" x="{x}" y="{y}"/><text class="small {0}" x="{1}" y="{2}">{prefix}{3}</text>"##,
+        r##"<use href="#{0}" x="{x}" y="{y}"/><text class="small {0}" x="{1}" y="{2}">{word}</text>"##,
         posture.name(),
         x + 10,
-        y + 4,
-        posture_title(posture)
+        y + 4
     )
 }
 
 fn line(state: EdgeState, route: &Route, label: &str, (dx, dy): (i32, i32)) -> String {
-    let (Route { path, label: (x, y), .. }, width) = (route, label_width(label));
+    let (Route { path, label: middle, .. }, width) = (route, label_width(label));
     let mut text = format!(
         r#"<g class="edge {}" transform="translate({dx} {dy})"><path class="line" d="{path}"/>"#,
         state.name()
     );
-    if !label.is_empty() {
+    if let Some((x, y)) = middle.filter(|_| !label.is_empty()) {
         let (left, top, label) = (x - width / 2, y - 8, xml(label));
         text.push_str(&format!(r#"<rect x="{left}" y="{top}" width="{width}" height="16" rx="8"/><text x="{x}" y="{}">{label}</text>"#, y + 4));
     }
@@ -202,40 +211,48 @@ fn card(overview: &Overview, group: &Group, problems: usize, is_page: bool) -> S
         badge(
             "problems",
             if problems > 0 { format!("! {problems}") } else { String::new() }.as_str(),
-            width
+            (width, 0)
         )
     )
 }
 
 /// A node. On the page it has its position among the nodes.
-fn node(node: &Node, Rect { x, y, width, height }: Rect, position: Option<usize>) -> String {
-    let (name, kind) =
-        (xml(&shortened(&title(node), MAX_NAME)), xml(&shortened(&node.kind, MAX_KIND)));
+fn node(
+    node: &Node,
+    Rect { x, y, width, height }: Rect,
+    position: Option<usize>,
+    hub: &str,
+) -> String {
+    let (lines, kind) = (name_lines(node), shortened(&node.kind, MAX_KIND));
+    let second = if lines.len() > 1 { LINE } else { 0 };
+    let top = (height - second) / 2 - 3;
+    let name = |class: &str, x: i32| {
+        let rest =
+            lines.get(1).map(|line| format!(r#"<tspan x="{x}" dy="1.07em">{}</tspan>"#, xml(line)));
+        format!(
+            r#"<text class="{class}" x="{x}" y="{top}">{}{}</text>"#,
+            xml(&lines[0]),
+            rest.unwrap_or_default()
+        )
+    };
     let (class, radius, content) = match node.posture {
         Some(both) => {
-            let chips = if both.ingress == both.egress {
-                let kind = format!(
-                    r#"<text class="small muted end" x="{}" y="41">{kind}</text>"#,
-                    width - 12
-                );
-                chip(both.ingress, "", (19, 37)) + &kind
-            } else {
-                chip(both.ingress, "in ", (19, 37)) + &chip(both.egress, "out ", (115, 37))
-            };
             let class = if both.ingress == both.egress { both.ingress.name() } else { "mixed" };
             (
                 format!("is-{class}"),
                 10,
-                format!(r#"<text class="name" x="13" y="21">{name}</text>{chips}"#),
+                name("name", 11) + &postures(both, &kind, (width, top + second + 13)),
             )
         }
         None => {
             let (class, middle) =
                 (if node.category == NodeKind::Rule { "peer rule" } else { "peer" }, width / 2);
-            let texts = format!(
-                r#"<text class="name middle" x="{middle}" y="19">{name}</text><text class="small muted middle" x="{middle}" y="33">{kind}</text>"#
+            let kind = format!(
+                r#"<text class="small muted middle" x="{middle}" y="{}">{}</text>"#,
+                top + second + 15,
+                xml(&kind)
             );
-            (class.to_owned(), 21, texts)
+            (class.to_owned(), 21, name("name middle", middle) + &kind)
         }
     };
     let data = position.map(|position| {
@@ -252,19 +269,37 @@ fn node(node: &Node, Rect { x, y, width, height }: Rect, position: Option<usize>
     format!(
         r#"<g class="node {class}" transform="translate({x} {y})"{}><rect width="{width}" height="{height}" rx="{radius}"/>{content}{}</g>"#,
         data.unwrap_or_default(),
-        badge("findings", &findings, width)
+        badge("findings", &findings, (width, -3)) + &badge("hub", hub, (width, height + 3))
     )
 }
 
-/// A text on the upper edge of a box, at its right.
-fn badge(class: &str, text: &str, right: i32) -> String {
+/// The line below a workload's name. It has the kind if there is room.
+fn postures(both: Postures, kind: &str, (width, y): (i32, i32)) -> String {
+    if both.ingress != both.egress {
+        return chip(both.ingress, "in", (17, y)) + &chip(both.egress, "out", (55, y));
+    }
+    let title = posture_title(both.ingress);
+    let mut text = chip(both.ingress, title, (17, y));
+    if text_width(title, 64) + text_width(kind, 64) + 46 <= width {
+        text.push_str(&format!(
+            r#"<text class="small muted end" x="{}" y="{}">{}</text>"#,
+            width - 10,
+            y + 4,
+            xml(kind)
+        ));
+    }
+    text
+}
+
+/// A text on an edge of a box, at its right.
+fn badge(class: &str, text: &str, (right, y): (i32, i32)) -> String {
     if text.is_empty() {
         return String::new();
     }
     let width = text_width(text, 60) + 14;
     let x = right - width - 10;
     format!(
-        r#"<g class="badge {class}"><rect x="{x}" y="-8" width="{width}" height="16" rx="8"/><text x="{}" y="3.5">{text}</text></g>"#,
+        r#"<g class="badge {class}" transform="translate(0 {y})"><rect x="{x}" y="-8" width="{width}" height="16" rx="8"/><text x="{}" y="3.5">{text}</text></g>"#,
         x + width / 2
     )
 }

@@ -2,20 +2,23 @@
 //!
 //! A small map is one graph, with a frame for each namespace. In a larger one each namespace is laid
 //! out alone, and the namespaces stand in columns, which the page stacks again when one is folded.
-//! Dagre's cost grows fast with the size of a graph, so it gets only small ones, and the others
-//! become grids.
+//! Dagre's cost grows fast with the size of a graph, and so does the empty space. So a graph that
+//! would not fit a screen is packed, and the largest become grids.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_overview::{Node, NodeKind, Overview};
 
-use crate::wording::{drawn_nodes, edge_label, posture_title, shortened, title};
+use crate::wording::{drawn_nodes, edge_label, name_lines, shortened};
 
 mod geometry;
 mod graph;
+mod hub;
+mod packing;
 
 pub(crate) use geometry::{Rect, Route, curve};
 use graph::{Item, Link};
+use hub::Hubs;
 
 /// The size of a folded namespace.
 pub(crate) const CARD: (i32, i32) = (204, 76);
@@ -23,10 +26,12 @@ pub(crate) const CARD: (i32, i32) = (204, 76);
 pub(crate) const GAP: (i32, i32) = (56, 20);
 /// The space around the picture.
 pub(crate) const MARGIN: i32 = 24;
-/// The most characters of a name.
-pub(crate) const MAX_NAME: usize = 34;
+/// The most characters of a namespace.
+pub(crate) const MAX_NAME: usize = 26;
 /// The most characters of a kind.
 pub(crate) const MAX_KIND: usize = 20;
+/// The height of a line of a name.
+pub(crate) const LINE: i32 = 15;
 /// The height of a frame's title.
 const HEADER: i32 = 42;
 /// The space between a frame and its nodes.
@@ -34,10 +39,20 @@ const PADDING: i32 = 16;
 
 /// The most nodes and edges of one graph for dagre.
 const MAX_GRAPH: (usize, usize) = (44, 90);
-/// The most nodes and edges of all graphs for dagre together.
+/// The most nodes and edges of a packed graph.
+const MAX_PACKED: (usize, usize) = (64, 200);
+/// The room for the map in a window of 1500 × 900.
+const SCREEN: (i32, i32) = (1060, 670);
+/// The least zoom, in percent, at which names are easy to read.
+const MIN_ZOOM: i32 = 85;
+/// With more nodes, dagre's result hardly ever has that zoom.
+const MAX_LAYERED: usize = 20;
+/// Up to this many nodes, there is room for all edges.
+const MAX_WITHOUT_HUBS: usize = 15;
+/// The most nodes and edges of all graphs together.
 const BUDGET: usize = 2_500;
 /// The most namespaces in a map that is one graph.
-const MAX_FRAMES: usize = 7;
+const MAX_FRAMES: usize = 12;
 /// With more nodes in columns, the namespaces begin folded, unless the map is of only one.
 const MAX_UNFOLDED: usize = 30;
 
@@ -50,6 +65,7 @@ pub(crate) struct Layout {
     pub(crate) routes: BTreeMap<usize, Route>,
     /// Whether the groups stand in columns. Otherwise they never move.
     pub(crate) has_columns: bool,
+    pub(crate) hubs: Hubs,
 }
 
 /// A namespace, or the nodes of one kind that have none.
@@ -74,15 +90,22 @@ impl Layout {
             }
         }
         let nodes = places.iter().flatten().count();
-        let edges: Vec<usize> = (0..overview.edges.len())
+        let mut edges: Vec<usize> = (0..overview.edges.len())
             .filter(|edge| {
                 !overview.edges[*edge].folded
                     && overview.edges[*edge].from != overview.edges[*edge].to
             })
             .collect();
         let frames = groups.iter().filter(|group| group.has_frame).count();
-        let has_columns = nodes > MAX_GRAPH.0 || edges.len() > MAX_GRAPH.1 || frames > MAX_FRAMES;
-        let mut layout = Self { groups, places, routes: BTreeMap::new(), has_columns };
+        let is_small = nodes <= MAX_PACKED.0 && frames <= MAX_FRAMES;
+        let hubs = if is_small && nodes > MAX_WITHOUT_HUBS {
+            Hubs::find(overview, &edges)
+        } else {
+            Hubs::default()
+        };
+        edges.retain(|edge| !hubs.edges.contains(edge));
+        let has_columns = !is_small || edges.len() > MAX_PACKED.1;
+        let mut layout = Self { groups, places, routes: BTreeMap::new(), has_columns, hubs };
         for group in layout.groups.iter_mut().filter(|_| has_columns && nodes > MAX_UNFOLDED) {
             group.is_folded =
                 !matches!(&overview.namespaces[..], [only] if only.name == group.name);
@@ -164,8 +187,8 @@ impl Layout {
         for (group, edges) in inner.iter().enumerate() {
             let nodes = self.groups[group].members.len();
             let is_sparse = !edges.is_empty()
-                && nodes <= MAX_GRAPH.0
-                && edges.len() <= MAX_GRAPH.1.min(nodes * 5 / 2);
+                && nodes <= MAX_PACKED.0
+                && edges.len() <= MAX_PACKED.1.min(nodes * 5 / 2);
             let rest = budget.checked_sub(nodes + edges.len()).filter(|_| is_sparse);
             budget = rest.unwrap_or(budget);
             self.place_group(overview, group, rest.map(|_| edges.as_slice()));
@@ -180,9 +203,8 @@ impl Layout {
         let in_grid =
             || grid(&nodes.iter().map(|node| size(&overview.nodes[*node])).collect::<Vec<_>>());
         let rects = placed.as_ref().map_or_else(in_grid, |placed| placed.items.clone());
-        let points = placed.iter().flat_map(|placed| placed.links.iter().flatten());
-        let points = points.map(|(x, y)| Rect { x: *x, y: *y, width: 0, height: 0 });
-        let inner = rects.iter().copied().chain(points).reduce(Rect::union).unwrap_or_default();
+        let in_cells = || rects.iter().copied().reduce(Rect::union).unwrap_or_default();
+        let inner = placed.as_ref().map_or_else(in_cells, graph::Placed::extent);
         let frame = framed(inner, &self.groups[group].name);
         (self.groups[group].frame, self.groups[group].has_frame) = (frame, true);
         for (node, rect) in nodes.iter().zip(rects) {
@@ -216,12 +238,16 @@ impl Layout {
                 from: position(edge.from),
                 to: position(edge.to),
                 label: label_width(&edge_label(edge)),
+                is_problem: edge.state.is_problem(),
             }
         };
-        graph::place(
-            &nodes.iter().map(item).collect::<Vec<_>>(),
-            &edges.iter().map(link).collect::<Vec<_>>(),
-        )
+        let (items, links): (Vec<_>, Vec<_>) =
+            (nodes.iter().map(item).collect(), edges.iter().map(link).collect());
+        let layered = (nodes.len() <= MAX_LAYERED && edges.len() <= MAX_GRAPH.1)
+            .then(|| graph::place(&items, &links));
+        layered
+            .filter(|placed| zoom(placed.extent()) >= MIN_ZOOM)
+            .unwrap_or_else(|| packing::place(&items, &links))
     }
 
     /// Puts the groups into columns by their rank, so that the whole is about as wide as a screen.
@@ -306,22 +332,30 @@ fn groups(overview: &Overview) -> Vec<Group> {
     members.into_iter().map(group).collect()
 }
 
+/// The zoom, in percent, at which something fills the screen.
+fn zoom(extent: Rect) -> i32 {
+    (100 * SCREEN.0 / extent.width.max(1)).min(100 * SCREEN.1 / extent.height.max(1))
+}
+
 fn size(node: &Node) -> Rect {
-    let name = text_width(&shortened(&title(node), MAX_NAME), 82) + 30;
-    let kind = text_width(&shortened(&node.kind, MAX_KIND), 62);
+    let lines = name_lines(node);
+    let name = lines.iter().map(|line| text_width(line, 88)).max().unwrap_or_default() + 22;
+    // Its frame may have no other node.
+    let name = name.max(title_width(node.namespace.as_deref().unwrap_or_default()) - 2 * PADDING);
     let (width, height) = match node.posture {
-        Some(both) if both.ingress != both.egress => (name.max(216), 52),
-        Some(both) => {
-            (name.max(kind + text_width(posture_title(both.ingress), 62) + 54).max(164), 52)
-        }
-        None => (name.max(kind + 40).max(96), 42),
+        Some(_) => (name.max(124), 44),
+        None => (name.max(text_width(&shortened(&node.kind, MAX_KIND), 62) + 30).max(96), 42),
     };
-    Rect { x: 0, y: 0, width, height }
+    Rect { x: 0, y: 0, width, height: height + if lines.len() > 1 { LINE } else { 0 } }
+}
+
+fn title_width(name: &str) -> i32 {
+    text_width(&shortened(name, MAX_NAME), 80) + 44
 }
 
 /// The frame around nodes.
 fn framed(inner: Rect, name: &str) -> Rect {
-    let title = text_width(&shortened(name, MAX_NAME), 80) + 50;
+    let title = title_width(name);
     let (width, height) = (inner.width + 2 * PADDING, inner.height + HEADER + PADDING);
     Rect { x: inner.x - PADDING, y: inner.y - HEADER, width: width.max(title), height }
 }
@@ -355,7 +389,12 @@ fn ranks(groups: usize, between: &BTreeSet<(usize, usize)>) -> Vec<(i32, i32)> {
     let position = |group: &usize| connected.binary_search(group).unwrap_or_default();
     let links: Vec<Link> = between
         .iter()
-        .map(|(from, to)| Link { from: position(from), to: position(to), label: 0 })
+        .map(|(from, to)| Link {
+            from: position(from),
+            to: position(to),
+            label: 0,
+            is_problem: false,
+        })
         .collect();
     let card = Item { rect: Rect { x: 0, y: 0, width: CARD.0, height: CARD.1 }, frame: None };
     let placed = graph::place(&vec![card; connected.len()], &links);

@@ -61,7 +61,10 @@ pub fn svg(overview: &Overview) -> String {
 /// The legend, which begins at `y`, and the height of the picture with it.
 fn legend(overview: &Overview, width: i32, mut y: i32) -> (String, i32) {
     let postures = wording::used_postures(overview).map(|posture| {
-        (drawing::chip(posture, "", (6, 0)), text_width(posture_title(posture), 58) + 34)
+        (
+            drawing::chip(posture, posture_title(posture), (6, 0)),
+            text_width(posture_title(posture), 58) + 34,
+        )
     });
     let states = wording::used_states(overview).map(|(state, _)| {
         let title = format!("{}{}", wording::sign(state), wording::state_title(state, overview));

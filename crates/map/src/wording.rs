@@ -13,6 +13,9 @@ pub(crate) const POSTURES: [Posture; 5] =
 /// The most characters of the ports on an edge.
 const MAX_LABEL: usize = 18;
 
+/// The most characters in a line of a name.
+const MAX_LINE: usize = 21;
+
 /// `text` for the content and the attributes of XML and HTML.
 pub(crate) fn xml(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
@@ -104,6 +107,19 @@ pub(crate) fn title(node: &Node) -> String {
         format!("{}/{}", node.kind, node.name)
     } else {
         node.name.clone()
+    }
+}
+
+/// The title in one or two lines. It breaks between words if it can.
+pub(crate) fn name_lines(node: &Node) -> Vec<String> {
+    let letters: Vec<char> = shortened(&title(node), 2 * MAX_LINE).chars().collect();
+    let count = letters.len();
+    let breaks = (1..count)
+        .filter(|at| "-./ …".contains(letters[at - 1]) && (count - at).max(*at) <= MAX_LINE);
+    let at = breaks.min_by_key(|at| (count - at).max(*at)).filter(|_| count > MAX_LINE - 4);
+    match at.or((count > MAX_LINE).then_some(count / 2)) {
+        Some(at) => vec![letters[..at].iter().collect(), letters[at..].iter().collect()],
+        None => vec![letters.iter().collect()],
     }
 }
 

@@ -3,6 +3,7 @@
 
 use netenf_testkit::browser::Browser;
 use netenf_testkit::generate::with_policies;
+use serde_json::{Value, json};
 
 use super::{MAP, with_hostile_names, with_violation};
 use crate::environment::Environment;
@@ -11,7 +12,8 @@ use crate::environment::Environment;
 #[ignore = "needs Chromium; `make test-all` runs it"]
 fn the_page_works_without_a_request_or_an_error() {
     let Some(mut browser) = Browser::start() else { return };
-    let parts: [fn(&mut Browser); 6] = [
+    let parts: [fn(&mut Browser); 7] = [
+        is_legible_with_thirty_workloads,
         explains_a_violation,
         folds_and_moves,
         works_by_keyboard,
@@ -135,4 +137,34 @@ fn is_empty(browser: &mut Browser) {
     environment.write("empty.yaml", "{apiVersion: v1, kind: Namespace, metadata: {name: default}}");
     open(browser, &environment, "map --cluster-state empty.yaml");
     assert_eq!(browser.texts("#empty"), ["There are no workloads."]);
+}
+
+fn is_legible_with_thirty_workloads(browser: &mut Browser) {
+    let name = |number: usize| {
+        if number == 0 { "collector".to_owned() } else { format!("service-number-{number}") }
+    };
+    let objects = (0..30).map(|number| {
+        let (metadata, labels) = (json!({"name": name(number)}), json!({"app": name(number)}));
+        let servers = [0, 2 * number, 2 * number + 1].into_iter().filter(|server| number > 0 && *server < 30);
+        let container = json!({"name": "main", "args": Vec::from_iter(servers.map(|server| format!("http://{}:8080", name(server))))});
+        let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [container]}});
+        [
+            json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": {"selector": {"matchLabels": labels}, "template": template}}),
+            json!({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {"selector": labels, "ports": [{"port": 8080}]}}),
+        ]
+    });
+    let environment = Environment::new();
+    environment.write("app.json", Value::from_iter(objects.flatten()).to_string());
+    open(browser, &environment, "map -f app.json");
+    let sizes = "[...document.querySelectorAll('.node .name')].map(name => parseFloat(getComputedStyle(name).fontSize) * name.getCTM().a)";
+    let smallest = browser.evaluate(&format!("Math.min(...{sizes})"));
+    assert!(smallest.as_f64().unwrap() >= 12.0, "{smallest}");
+    let places = "new Set([...document.querySelectorAll('.node')].map(node => node.getAttribute('transform'))).size";
+    assert_eq!(browser.evaluate(places), 30);
+    assert_eq!(
+        (browser.texts(".hub text"), browser.texts(".edge").len()),
+        (vec!["+29 clients".to_owned()], 28)
+    );
+    browser.click(".node", "collector");
+    assert_eq!(browser.texts(".edge").len(), 28 + 29);
 }

@@ -16,8 +16,8 @@ pub(crate) struct Rect {
 pub(crate) struct Route {
     /// The path, as SVG writes it.
     pub(crate) path: String,
-    /// The middle of its label.
-    pub(crate) label: (i32, i32),
+    /// The middle of its label, if that has room.
+    pub(crate) label: Option<(i32, i32)>,
     /// Its largest coordinates.
     #[serde(skip)]
     pub(crate) corner: (i32, i32),
@@ -49,7 +49,11 @@ impl Rect {
 
 impl Route {
     /// A smooth path that is level at each of `points`.
-    pub(super) fn through(points: &[(i32, i32)], label: (i32, i32), (dx, dy): (i32, i32)) -> Self {
+    pub(super) fn through(
+        points: &[(i32, i32)],
+        label: Option<(i32, i32)>,
+        (dx, dy): (i32, i32),
+    ) -> Self {
         let points: Vec<(i32, i32)> = points.iter().map(|(x, y)| (x + dx, y + dy)).collect();
         let mut path = points.first().map(|(x, y)| format!("M{x} {y}")).unwrap_or_default();
         for pair in points.windows(2) {
@@ -62,7 +66,7 @@ impl Route {
             });
         }
         let corner = points.iter().fold((0, 0), |all, (x, y)| (all.0.max(*x), all.1.max(*y + 8)));
-        Self { path, label: (label.0 + dx, label.1 + dy), corner }
+        Self { path, label: label.map(|(x, y)| (x + dx, y + dy)), corner }
     }
 }
 
@@ -105,7 +109,7 @@ pub(crate) fn curve(from: Rect, to: Rect) -> Route {
             "M{} {}C{} {} {} {} {} {}",
             start.0, start.1, first.0, first.1, second.0, second.1, end.0, end.1
         ),
-        label: (middle(points.map(|point| point.0)), middle(points.map(|point| point.1))),
+        label: Some((middle(points.map(|point| point.0)), middle(points.map(|point| point.1)))),
         corner: end,
     }
 }

@@ -21,6 +21,7 @@ pub(super) struct Link {
     pub(super) to: usize,
     /// The width of its label.
     pub(super) label: i32,
+    pub(super) is_problem: bool,
 }
 
 /// The result, in the order of the items and links.
@@ -28,7 +29,17 @@ pub(super) struct Placed {
     pub(super) items: Vec<Rect>,
     /// The points at which each link is level.
     pub(super) links: Vec<Vec<(i32, i32)>>,
-    pub(super) labels: Vec<(i32, i32)>,
+    /// The middle of each label that has room.
+    pub(super) labels: Vec<Option<(i32, i32)>>,
+}
+
+impl Placed {
+    /// The rectangle around the items and links.
+    pub(super) fn extent(&self) -> Rect {
+        let points =
+            self.links.iter().flatten().map(|(x, y)| Rect { x: *x, y: *y, width: 0, height: 0 });
+        self.items.iter().copied().chain(points).reduce(Rect::union).unwrap_or_default()
+    }
 }
 
 pub(super) fn place(items: &[Item], links: &[Link]) -> Placed {
@@ -72,7 +83,7 @@ pub(super) fn place(items: &[Item], links: &[Link]) -> Placed {
         };
         let label = label_place(&path, link.label, preferred, &taken);
         taken.push(label);
-        labels.push(label.center());
+        labels.push(Some(label.center()));
         paths.push(path);
     }
     Placed { items: rects, links: paths, labels }
@@ -97,7 +108,7 @@ fn build(items: &[Item], links: &[Link]) -> Graph<NodeLabel, EdgeLabel> {
             unconnected.entry(*frame).or_default().push(position);
         }
     }
-    for Link { from, to, label } in links {
+    for Link { from, to, label, .. } in links {
         let label = EdgeLabel {
             width: (*label).into(),
             height: 8.0,
@@ -150,7 +161,7 @@ fn path(
 
 /// The place on a path where a label covers least of what is `taken`, in its middle part if
 /// possible, and there near the `preferred` twentieth.
-fn label_place(path: &[(i32, i32)], width: i32, preferred: i32, taken: &[Rect]) -> Rect {
+pub(super) fn label_place(path: &[(i32, i32)], width: i32, preferred: i32, taken: &[Rect]) -> Rect {
     let mut parts: Vec<(usize, &[(i32, i32)])> = path.windows(2).enumerate().collect();
     parts.sort_by_key(|(at, _)| (2 * at + 2).abs_diff(path.len()));
     let mut order: [i32; 11] = [10, 11, 9, 12, 8, 13, 7, 14, 6, 15, 5];

@@ -21,6 +21,7 @@ struct Data<'a> {
     max_lines: usize,
     max_labels: usize,
     has_columns: bool,
+    hub_edges: Vec<usize>,
     groups: Vec<Group<'a>>,
     nodes: &'a [Node],
     titles: Vec<String>,
@@ -105,6 +106,7 @@ pub(super) fn json(overview: &Overview, layout: &Layout) -> String {
         max_lines: MAX_LINES,
         max_labels: MAX_LABELS,
         has_columns: layout.has_columns,
+        hub_edges: layout.hubs.edges.iter().copied().collect(),
 
         groups: groups.collect(),
         nodes: &overview.nodes,

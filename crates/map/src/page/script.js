@@ -18,9 +18,16 @@ const edges = data.edges.map(([from, to, state, isFolded, label, connections, ro
   return { ...ends, state: states[state], isFolded, label: data.texts[label], connections, route };
 });
 for (const edge of edges) for (const node of new Set([edge.from, edge.to])) node.edges.push(edge);
+for (const position of data.hubEdges) edges[position].isOfHub = true;
 for (const node of nodes) node.group?.members.push(node);
 for (const element of scene.querySelectorAll("[data-group]")) groups[element.dataset.group].elements.push(element);
 for (const element of scene.querySelectorAll("[data-node]")) nodes[element.dataset.node].element = element;
+
+for (const { element, place } of nodes.filter((node) => node.element)) {
+  const lengths = [...element.querySelector(".name").childNodes].map((line) => line.textContent.length);
+  const size = Math.min((place[2] - 16) / (0.62 * Math.max(...lengths)), place[3] / (lengths.length + 0.7));
+  element.style.setProperty("--fitting", `${size}px`);
+}
 
 /** What is highlighted: `nodes` and `edges`, and the `node` that was chosen. */
 let selection = null;
@@ -71,7 +78,7 @@ function lines() {
   for (const edge of edges.filter((edge) => !edge.isFolded && edge.state.isShown)) {
     const { from, to } = edge;
     const isBundle = from.group.isFolded || to.group.isFolded;
-    if (isBundle && from.group === to.group) continue;
+    if (isBundle ? from.group === to.group : edge.isOfHub && !selection?.edges.has(edge)) continue;
     if (!byEnds.has(from.box)) byEnds.set(from.box, new Map());
     const line = byEnds.get(from.box).get(to.box) ?? { edge, edges: [], route: !isBundle && edge.route };
     byEnds.get(from.box).set(to.box, line);
@@ -104,7 +111,8 @@ function draw() {
     const { path, label } = route || curve(edge.from.box, edge.to.box);
     const origin = route && data.hasColumns ? edge.from.group.box : { x: 0, y: 0 };
     const isBundle = edges.length > 1 || (edge.from.group.isFolded && edge.to.group.isFolded);
-    const text = isBundle || edge.from === edge.to || (isCrowded && !route) ? edge.state.sign : edge.label;
+    const wanted = isBundle || edge.from === edge.to || (isCrowded && !route) ? edge.state.sign : edge.label;
+    const text = label ? wanted : "";
     const width = text.length * 7 + 10;
     const mark = selection && (isSelected ? selection.isEdge && "selected" : "dim");
     const element = shape(
@@ -131,6 +139,9 @@ function draw() {
 
 function setView(x, y, scale) {
   view = { x, y, scale };
+  // From afar, a name takes the room of the small print. Few sizes keep zooming smooth.
+  scene.classList.toggle("far", scale < 0.7);
+  scene.style.setProperty("--legible", scale < 0.55 ? "26px" : "20px");
   scene.setAttribute("transform", `translate(${x} ${y}) scale(${scale})`);
 }
 
