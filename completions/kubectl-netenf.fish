@@ -100,6 +100,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l chart-version -d 'Version of the chart; by default the latest' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l values -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l exclude -d 'File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l environment -d 'One of the alternatives in a folder, such as production' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
 aws-vpc-cni\t''
 azure-npm\t''
@@ -161,6 +163,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l cache-dir -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l disable-compression -r -f -a "true\t''
 false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l all -d 'List every finding by itself, also the low ones'
@@ -174,6 +177,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l re
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l chart-version -d 'Version of the chart; by default the latest' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l values -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l exclude -d 'File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l environment -d 'One of the alternatives in a folder, such as production' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
 aws-vpc-cni\t''
 azure-npm\t''
@@ -233,6 +238,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l di
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l cache-dir -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l disable-compression -r -f -a "true\t''
 false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
@@ -249,6 +255,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l chart-version -d 'Version of the chart; by default the latest' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l values -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l exclude -d 'File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l environment -d 'One of the alternatives in a folder, such as production' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
 aws-vpc-cni\t''
 azure-npm\t''
@@ -324,6 +332,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l strict -d 'Fail on the first line that cannot be decoded'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s w -l watch -d 'Follow what the agent learns until Ctrl-C, then print the summary'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l fresh -d 'Start over: discard the stored counts, and the evidence of proposals that are learned again'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
@@ -335,6 +344,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l chart-version -d 'Version of the chart; by default the latest' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l values -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l exclude -d 'File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l environment -d 'One of the alternatives in a folder, such as production' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
 aws-vpc-cni\t''
 azure-npm\t''
@@ -349,6 +360,9 @@ node\t''
 ovn-kubernetes\t''
 weave\t''
 other\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l scope -d 'What the policies protect; begin with application' -r -f -a "workload\t'Each workload, with only its declared connections'
+application\t'The boundary of each release, kustomization or namespace; the inside stays open'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l internet -d 'With --scope application, who may reach the internet: [KIND/]NAME, all or none' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l default-deny -d 'Directions that are denied for all pods of the managed namespaces' -r -f -a "both\t'Ingress and egress'
 ingress\t'Ingress; no egress policies are written'
 egress\t'Egress; no ingress policies are written'
@@ -414,6 +428,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l cache-dir -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l disable-compression -r -f -a "true\t''
 false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l accept-hints -d 'Also write rules for connections that are guessed from names'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l running -d 'Derive from the workloads that run in the cluster too; this is the default without manifests'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l read-secrets -d 'Also read the Secrets of those workloads\' namespaces, for the hosts in them'
@@ -430,6 +445,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l chart-version -d 'Version of the chart; by default the latest' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l values -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l exclude -d 'File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l environment -d 'One of the alternatives in a folder, such as production' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
 aws-vpc-cni\t''
 azure-npm\t''
@@ -444,6 +461,9 @@ node\t''
 ovn-kubernetes\t''
 weave\t''
 other\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l scope -d 'What the policies protect; begin with application' -r -f -a "workload\t'Each workload, with only its declared connections'
+application\t'The boundary of each release, kustomization or namespace; the inside stays open'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l internet -d 'With --scope application, who may reach the internet: [KIND/]NAME, all or none' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l default-deny -d 'Directions that are denied for all pods of the managed namespaces' -r -f -a "both\t'Ingress and egress'
 ingress\t'Ingress; no egress policies are written'
 egress\t'Egress; no ingress policies are written'
@@ -505,6 +525,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l cache-dir -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l disable-compression -r -f -a "true\t''
 false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l accept-hints -d 'Also write rules for connections that are guessed from names'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l wait -d 'Wait until each group of workloads is available before the next is applied'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l scheduling-gates -d 'Add a scheduling gate to pod templates, which the agent removes when the policies are in force'
@@ -587,6 +608,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l chart-version -d 'Version of the chart; by default the latest' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l values -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l exclude -d 'File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l environment -d 'One of the alternatives in a folder, such as production' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
 aws-vpc-cni\t''
 azure-npm\t''
@@ -643,6 +666,7 @@ false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l against-traffic -d 'List recorded connections that the selected objects would deny if they protected'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l connectivity -d 'Compare which workloads may connect by all policies together: now and once everything protects, or with -f in the two folders'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l strict -d 'Fail on the first line that cannot be decoded'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l assume-protect -d 'Evaluate monitoring policies and proposals of both folders as if they protected; needs --connectivity and -f'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -823,6 +847,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l chart-version -d 'Version of the chart; by default the latest' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l values -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l exclude -d 'File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l environment -d 'One of the alternatives in a folder, such as production' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
 aws-vpc-cni\t''
 azure-npm\t''
@@ -901,6 +927,7 @@ false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l all -d 'Promote all proposals of the namespace and, with --protect, all monitoring policies'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l monitor -d 'Report connections that the policy would deny (the default)'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l protect -d 'Deny connections that the policy does not allow'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l all-checks -d 'Print every check of every policy, also those that pass'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l deny-all -d 'Protect even without any rule, which denies everything'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l skip-monitor -d 'Protect proposals that were never in monitor mode, without a question or warning'
@@ -1006,6 +1033,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l chart-version -d 'Version of the chart; by default the latest' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l values -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l exclude -d 'File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l environment -d 'One of the alternatives in a folder, such as production' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
 aws-vpc-cni\t''
 azure-npm\t''
@@ -1074,6 +1103,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l strict -d 'Fail on the first line that cannot be decoded'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l acknowledged -d 'Also show acknowledged violations, with a STATE column'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l exit-code -d 'Exit with 1 if a violation is listed'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -s w -l watch -d 'After the list, print each change; JSON is one document per line'
@@ -1138,6 +1168,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l chart-version -d 'Version of the chart; by default the latest' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l values -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l exclude -d 'File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l environment -d 'One of the alternatives in a folder, such as production' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
 aws-vpc-cni\t''
 azure-npm\t''
@@ -1189,6 +1221,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l assume-protect -d 'Also export monitoring policies and proposals, as if they protected'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l dns-proxy -d 'Print only the Cilium policy that makes Hubble report domain names; it isolates nothing. It is for the namespace of -n, or else for all'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -1282,6 +1315,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l chart-version -d 'Version of the chart; by default the latest' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l values -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l exclude -d 'File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l environment -d 'One of the alternatives in a folder, such as production' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
 aws-vpc-cni\t''
 azure-npm\t''
@@ -1333,6 +1368,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l 
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l all -d 'List allowed and denied connections between workloads, as test cases for a cluster'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l dry-run -d 'With --all, only list the cases; this is also the default, as no packet is ever sent'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -1344,6 +1380,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l chart-version -d 'Version of the chart; by default the latest' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l values -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l exclude -d 'File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l environment -d 'One of the alternatives in a folder, such as production' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
 aws-vpc-cni\t''
 azure-npm\t''
@@ -1393,6 +1431,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l cache-dir -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l disable-compression -r -f -a "true\t''
 false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -1408,6 +1447,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l chart-version -d 'Version of the chart; by default the latest' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l values -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l exclude -d 'File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l environment -d 'One of the alternatives in a folder, such as production' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
 aws-vpc-cni\t''
 azure-npm\t''
@@ -1490,6 +1531,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l 
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s f -l follow -d 'Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l group -d 'Count connections by source and destination instead of listing flows'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l raw -d 'Also show replies, repeated packets and socket events'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l print-filters -d 'Print the parsed filters, one per line, and exit'

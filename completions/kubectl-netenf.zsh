@@ -74,6 +74,8 @@ _arguments "${_arguments_options[@]}" : \
 '--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
 '*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
+'--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '*--input-file=[File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)]:FILE:_files' \
@@ -118,6 +120,7 @@ never\:"Never"))' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
+'--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
 '--strict[Fail on the first line that cannot be decoded]' \
 '--all[List every finding by itself, also the low ones]' \
@@ -139,6 +142,8 @@ _arguments "${_arguments_options[@]}" : \
 '--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
 '*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
+'--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '*--input-file=[File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)]:FILE:_files' \
@@ -182,6 +187,7 @@ never\:"Never"))' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
+'--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
 '--strict[Fail on the first line that cannot be decoded]' \
 '-A[Work in all namespaces and ignore -n]' \
@@ -205,6 +211,8 @@ netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
 '--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
 '*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
+'--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '--backend=[Backend that enforces the policies; chosen from the recording'\''s provider by default]:BACKEND:((kubernetes\:"Kubernetes NetworkPolicy"
@@ -266,6 +274,7 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--strict[Fail on the first line that cannot be decoded]' \
+'--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '(--input-file)-w[Follow what the agent learns until Ctrl-C, then print the summary]' \
 '(--input-file)--watch[Follow what the agent learns until Ctrl-C, then print the summary]' \
 '--fresh[Start over\: discard the stored counts, and the evidence of proposals that are learned again]' \
@@ -287,7 +296,12 @@ _arguments "${_arguments_options[@]}" : \
 '--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
 '*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
+'--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
+'--scope=[What the policies protect; begin with application]:SCOPE:((workload\:"Each workload, with only its declared connections"
+application\:"The boundary of each release, kustomization or namespace; the inside stays open"))' \
+'*--internet=[With --scope application, who may reach the internet\: \[KIND/\]NAME, all or none]:WORKLOADS:_default' \
 '--default-deny=[Directions that are denied for all pods of the managed namespaces]:DIRECTIONS:((both\:"Ingress and egress"
 ingress\:"Ingress; no egress policies are written"
 egress\:"Egress; no ingress policies are written"
@@ -353,6 +367,7 @@ never\:"Never"))' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
+'--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--accept-hints[Also write rules for connections that are guessed from names]' \
 '(--cluster-state)--running[Derive from the workloads that run in the cluster too; this is the default without manifests]' \
 '--read-secrets[Also read the Secrets of those workloads'\'' namespaces, for the hosts in them]' \
@@ -377,7 +392,12 @@ _arguments "${_arguments_options[@]}" : \
 '--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
 '*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
+'--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
+'--scope=[What the policies protect; begin with application]:SCOPE:((workload\:"Each workload, with only its declared connections"
+application\:"The boundary of each release, kustomization or namespace; the inside stays open"))' \
+'*--internet=[With --scope application, who may reach the internet\: \[KIND/\]NAME, all or none]:WORKLOADS:_default' \
 '--default-deny=[Directions that are denied for all pods of the managed namespaces]:DIRECTIONS:((both\:"Ingress and egress"
 ingress\:"Ingress; no egress policies are written"
 egress\:"Egress; no ingress policies are written"
@@ -439,6 +459,7 @@ never\:"Never"))' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
+'--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--accept-hints[Also write rules for connections that are guessed from names]' \
 '--wait[Wait until each group of workloads is available before the next is applied]' \
 '--scheduling-gates[Add a scheduling gate to pod templates, which the agent removes when the policies are in force]' \
@@ -528,6 +549,8 @@ netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
 '--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
 '*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
+'--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '-o+[Output\: text, markdown, json, dot (a graph, with --connectivity) or yaml (a plain diff of the objects, by kubectl'\''s external diff program if one is set)]:FORMAT:(text markdown json dot yaml)' \
@@ -568,6 +591,7 @@ never\:"Never"))' \
 '--against-traffic[List recorded connections that the selected objects would deny if they protected]' \
 '(-l --selector)--connectivity[Compare which workloads may connect by all policies together\: now and once everything protects, or with -f in the two folders]' \
 '--strict[Fail on the first line that cannot be decoded]' \
+'--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--assume-protect[Evaluate monitoring policies and proposals of both folders as if they protected; needs --connectivity and -f]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -788,6 +812,8 @@ egress\:"Out of the workload"))' \
 '--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
 '*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
+'--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '--min-window=[Minimum recorded time for --protect]:TIME:_default' \
@@ -836,6 +862,7 @@ never\:"Never"))' \
 '()--all[Promote all proposals of the namespace and, with --protect, all monitoring policies]' \
 '(--protect)--monitor[Report connections that the policy would deny (the default)]' \
 '--protect[Deny connections that the policy does not allow]' \
+'--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--all-checks[Print every check of every policy, also those that pass]' \
 '--deny-all[Protect even without any rule, which denies everything]' \
 '--skip-monitor[Protect proposals that were never in monitor mode, without a question or warning]' \
@@ -967,6 +994,8 @@ netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
 '--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
 '*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
+'--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '--backend=[Backend that enforces the policies; chosen from the recording'\''s provider by default]:BACKEND:((kubernetes\:"Kubernetes NetworkPolicy"
@@ -1016,6 +1045,7 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--strict[Fail on the first line that cannot be decoded]' \
+'--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--acknowledged[Also show acknowledged violations, with a STATE column]' \
 '(-w --watch --watch-only)--exit-code[Exit with 1 if a violation is listed]' \
 '-w[After the list, print each change; JSON is one document per line]' \
@@ -1101,6 +1131,8 @@ wnp\:"WorkloadNetworkPolicy, which the agent enforces"))' \
 '--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
 '*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
+'--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '--output-dir=[Folder for one file per object and a kustomization.yaml; by default the objects are printed]:DIR:_files' \
@@ -1139,6 +1171,7 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--assume-protect[Also export monitoring policies and proposals, as if they protected]' \
+'--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '(--form --assume-protect --output-dir --into)--dns-proxy[Print only the Cilium policy that makes Hubble report domain names; it isolates nothing. It is for the namespace of -n, or else for all]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -1258,6 +1291,8 @@ _arguments "${_arguments_options[@]}" : \
 '--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
 '*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
+'--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '-o+[Output\: json]:FORMAT:((json\:"JSON"))' \
@@ -1297,6 +1332,7 @@ never\:"Never"))' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '(--from --to)--all[List allowed and denied connections between workloads, as test cases for a cluster]' \
 '--dry-run[With --all, only list the cases; this is also the default, as no packet is ever sent]' \
+'--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -1316,6 +1352,8 @@ _arguments "${_arguments_options[@]}" : \
 '--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
 '*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
+'--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '-o+[Output\: json]:FORMAT:((json\:"JSON"))' \
@@ -1353,6 +1391,7 @@ never\:"Never"))' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
+'--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -1376,6 +1415,8 @@ netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
 '--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
 '*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
+'--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '(--last)--first=[Show only the first N matches]:N:_default' \
@@ -1436,6 +1477,7 @@ never\:"Never"))' \
 '--strict[Fail on the first line that cannot be decoded]' \
 '(--input-file)-f[Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C]' \
 '(--input-file)--follow[Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C]' \
+'--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '(--raw --first --last)--group[Count connections by source and destination instead of listing flows]' \
 '--raw[Also show replies, repeated packets and socket events]' \
 '--print-filters[Print the parsed filters, one per line, and exit]' \

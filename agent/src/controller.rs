@@ -139,12 +139,19 @@ impl Controller {
             self.queue.retry_soon();
         }
         let keys = self.cache.lock().apply(&change);
-        self.enqueue(keys);
+        let mut namespaces: BTreeSet<String> =
+            keys.iter().map(|key| key.namespace.clone()).collect();
         if let Change::Applied(object) | Change::Deleted(object) = &change {
             self.changed_namespaces.extend(namespace_of_endpoints(object).cloned());
+            namespaces.extend(namespace_of_endpoints(object).cloned());
         }
         let could_reconcile = self.can_reconcile();
         self.update_index(change, time);
+        // These come first, so that a demoted workload returns before it loses its own policy.
+        for namespace in &namespaces {
+            self.enqueue(self.enforcement.application_keys(namespace));
+        }
+        self.enqueue(keys);
         let is_complete = !could_reconcile && self.can_reconcile();
         if self.enforcement.has_changed() || is_complete {
             self.enqueue_all();

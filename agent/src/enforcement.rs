@@ -1,6 +1,6 @@
 //! Finds out what enforces policies in the cluster, and how.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::time::Instant;
@@ -17,6 +17,8 @@ use netenf_objects::{Index, Plugin};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::companion_refusal;
 use netenf_reconcile::{self as reconcile, NodeVersions, Step};
+
+use crate::object_key::ObjectKey;
 
 /// Reads the enforcer from the index, and notices when it changes.
 pub(crate) struct Enforcement {
@@ -53,6 +55,21 @@ impl Enforcement {
     /// Takes the acknowledgements of node agents into account.
     pub(crate) fn with_node_agents(self, agents: Option<AgentStates>) -> Self {
         Self { agents, ..self }
+    }
+
+    /// The keys of a namespace's policies for applications.
+    pub(crate) fn application_keys(&self, namespace: &str) -> BTreeSet<ObjectKey> {
+        let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
+        index
+            .application_policies(namespace)
+            .map(|object| ObjectKey::new(namespace, &*object.name))
+            .collect()
+    }
+
+    /// See [`reconcile::reconcile_application`].
+    pub(crate) fn update_application(&self, key: &ObjectKey, ending: &[String]) -> Option<Step> {
+        let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
+        reconcile::reconcile_application(&index, (&key.namespace, &key.name), ending)
     }
 
     /// What each node agent has put in force.

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use k8s_openapi::api::networking::v1::NetworkPolicy;
+use netenf_api::metadata::APPLICATION_LABEL;
 use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_cluster::Kind;
 use netenf_cluster::watch::{Change, UnreadableObject};
@@ -73,9 +74,22 @@ impl ObjectCache {
         self.proposals.get(key)?.decompress()
     }
 
-    /// The keys of all proposals and policies.
+    /// The keys of all proposals and policies, also those for applications.
     pub(crate) fn keys(&self) -> BTreeSet<ObjectKey> {
-        self.proposals.keys().chain(self.policies.keys()).cloned().collect()
+        let applications = self
+            .native_policies
+            .keys()
+            .map(|(_, key)| key)
+            .filter(|key| self.is_for_application(key));
+        self.proposals.keys().chain(self.policies.keys()).chain(applications).cloned().collect()
+    }
+
+    /// Whether a NetworkPolicy for an application has this key.
+    pub(crate) fn is_for_application(&self, key: &ObjectKey) -> bool {
+        let policy = self.native_policy(NativePolicyKind::NetworkPolicy, key);
+        policy
+            .and_then(|policy| policy.metadata.labels.as_ref())
+            .is_some_and(|labels| labels.contains_key(APPLICATION_LABEL))
     }
 
     /// The proposal or policy with that key, if it cannot be read. The key must not be reconciled

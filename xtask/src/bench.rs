@@ -32,18 +32,20 @@ mod objects;
 mod overview;
 mod page;
 mod recording;
+mod repository;
 mod verdicts;
 
 /// The name of a section, and what measures it.
 type Section = (&'static str, Benchmark);
 
 /// The sections of a run that names none.
-const DEFAULT_SECTIONS: [Section; 14] = [
+const DEFAULT_SECTIONS: [Section; 15] = [
     ("recording", Function(recording::compare)),
     ("memory", Function(recording::measure_memory)),
     ("folder", Function(folder::run)),
     ("objects", Function(objects::run)),
     ("overview", Function(overview::run)),
+    ("repository", Function(repository::run)),
     ("derive", Function(derive::run)),
     ("verdicts", Function(verdicts::run)),
     ("languages", Function(languages::run)),

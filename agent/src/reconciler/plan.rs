@@ -62,6 +62,9 @@ impl Reconciler {
     /// If the API server refused the pending changes, they come after the requests, so that they do
     /// not block them.
     pub(super) fn plan(&self, key: &ObjectKey) -> Plan {
+        if let Some(step) = self.plan_application(key) {
+            return Plan { steps: vec![step], draft: None };
+        }
         let cluster = self.cluster_state(key);
         let mut cache = self.cache.lock();
         if let Some(object) = cache.unreadable(key) {
@@ -91,6 +94,22 @@ impl Reconciler {
         drop(cache);
         let steps = policy.map(|policy| self.enforcement.clear_allowed_violations(&policy));
         Plan { steps: steps.unwrap_or_default(), draft: None }
+    }
+
+    fn plan_application(&self, key: &ObjectKey) -> Option<Step> {
+        let cache = self.cache.lock();
+        cache.is_for_application(key).then_some(())?;
+        let rest = cache.policies.range(ObjectKey::new(&key.namespace, "")..);
+        let own = rest.take_while(|(other, _)| other.namespace == key.namespace);
+        // A foreign NetworkPolicy of that name, such as an exported one, stays in force.
+        let ending = own.filter(|(other, policy)| {
+            let native = cache.native_policy(NativePolicyKind::NetworkPolicy, other);
+            policy.spec.mode == Mode::Monitor
+                && native.is_none_or(|native| native.metadata.owner_references.is_some())
+        });
+        let ending: Vec<String> = ending.map(|(other, _)| other.name.clone()).collect();
+        drop(cache);
+        self.enforcement.update_application(key, &ending)
     }
 
     /// Plans what annotations ask for. Decisions come before learning, because they belong to the

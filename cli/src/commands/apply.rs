@@ -4,16 +4,18 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 use netenf_api::Mode;
+use netenf_api::metadata::APPLICATION_LABEL;
 use netenf_client::{ApplyOptions, Conflicts, Connection};
 use netenf_derive::order::{self, Plan, Stage};
 use netenf_derive::{Derivation, Language, backend};
 use netenf_objects::Plugin;
 use netenf_objects::object::Detail;
+use serde_json::Value;
 
 use crate::args::{DryRun, DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, print, report};
-use crate::wiring::derivation::{DeriveArgs, is_incomplete, summary};
+use crate::wiring::derivation::{DeriveArgs, Inputs, is_incomplete, store, summary};
 use crate::wiring::live_flows;
 
 mod check;
@@ -38,11 +40,18 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_mins(2);
   # Print the order
   kubectl netenf apply -f manifests --dry-run
 
+  # Begin here: close the boundary of the application, and leave its inside open
+  kubectl netenf apply -f manifests --scope application --internet none
+
   # Install an application behind default-deny
   kubectl netenf apply -k overlays/prod
 
   # Also wait until servers are available before their clients are applied
   kubectl netenf apply -f manifests --wait --timeout 10m")]
+#[command(mut_args = |flag| {
+    let is_for_repository = ["render", "exclude", "environment"].contains(&flag.get_id().as_str());
+    if is_for_repository { flag.hide(true) } else { flag }
+})]
 pub(crate) struct Args {
     #[command(flatten)]
     input: DeriveArgs,
@@ -85,6 +94,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             CommandError::usage("no manifests are given").with_hint("add -f, -k or --chart")
         );
     }
+    if args.input.reads_repository() {
+        return Err(CommandError::usage("apply does not install a whole repository")
+            .with_hint("leave out --render, --exclude and --environment, and use -k or --chart"));
+    }
     let global = &global.with_cluster()?;
     let (Some(cluster), Some(namespace)) = (&global.cluster, &global.namespace) else {
         return Err(netenf_client::ClientError::NoCluster.into());
@@ -92,6 +105,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let mut inputs = args.input.read(namespace, Detail::All)?;
     inputs.fetch(cluster, namespace)?;
     let derivation = args.input.derive(&inputs, None)?;
+    args.input.check_internet(&derivation)?;
     summary::report_errors(&derivation);
     if is_incomplete(&derivation) {
         return Err(CommandError::failed("nothing was applied, since a document cannot be read")
@@ -105,16 +119,18 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         Form::Protect => derivation.agent_policies(),
     };
     summary::report_warnings(&derivation, &policies);
-    summary::report_assumed_dns(&derivation);
+    summary::report_assumptions(&derivation);
     summary::report_counts(&derivation, &inputs);
     summary::report_missing(&derivation, &policies);
+    summary::report_applications(&derivation);
     for document in inputs.manifests.objects.iter().filter(|it| order::is_other_hook(it)) {
         report(&escaped(&format!("note: {document} is left out, since it is not an install hook")));
     }
     let objects = match form {
-        Form::Native => policies.iter().map(|policy| backend::native(policy, language)).collect(),
+        Form::Native => inputs.native_policies(&derivation, &policies, language),
         Form::Protect => backend::for_agent(&policies, Mode::Protect),
     };
+    report_leftovers(&derivation, &inputs, &objects);
     let mut plan = order::plan(&derivation, &inputs.manifests.objects, objects, language);
     if args.scheduling_gates {
         order::add_scheduling_gates(&mut plan);
@@ -128,7 +144,49 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     checked?;
     let agent = (derivation.enforcer == Plugin::NODE_AGENT).then(|| live_flows::agent(global));
     Executor { agent: agent.and_then(Result::ok), ..args.executor(global, cluster) }.run(&plan)?;
+    if args.input.is_for_applications() && args.dry_run.mode.is_none() {
+        return store_proposals(global, cluster, &derivation, args.dry_run);
+    }
     Ok(Exit::Done)
+}
+
+fn store_proposals(
+    global: &GlobalArgs,
+    cluster: &Connection,
+    derivation: &Derivation<'_>,
+    dry_run: DryRunArgs,
+) -> Result<Exit, CommandError> {
+    if cluster.leader().is_err() {
+        report("next: to narrow the inside, run kubectl netenf install, and then derive --save");
+        return Ok(Exit::Done);
+    }
+    let exit =
+        store::write(global, derivation, &derivation.proposals(), dry_run, false, Exit::Done)
+            .map_err(|error| {
+                error.with_hint(
+            "the manifests and their boundary are applied; derive --save stores the proposals",
+        )
+            })?;
+    report(
+        "next: once traffic has confirmed the proposals, promote them; in protect mode a workload leaves the open inside",
+    );
+    Ok(exit)
+}
+
+/// Warns about the policies that an earlier run wrote for these applications, since none is deleted.
+fn report_leftovers(derivation: &Derivation<'_>, inputs: &Inputs, objects: &[Value]) {
+    for old in inputs.application_policies(derivation) {
+        let name = &old.value["metadata"]["labels"][APPLICATION_LABEL];
+        let is_own = derivation.applications.is_empty()
+            || *name == *old.namespace
+            || derivation.applications.iter().any(|application| *name == application.name);
+        if is_own && !objects.iter().any(|new| execute::describe(new) == old.describe()) {
+            report(&escaped(&format!(
+                "warning: {} is no longer derived, and still allows traffic; delete it",
+                old.describe()
+            )));
+        }
+    }
 }
 
 // === impl Args ===
@@ -144,6 +202,9 @@ impl Args {
             Language::NetworkPolicy => false,
         };
         match self.form {
+            None | Some(Form::Native) if self.input.is_for_applications() && !self.scheduling_gates => Ok(Form::Native),
+            _ if self.input.is_for_applications() => Err(CommandError::usage("--scope application writes only native policies")
+                .with_hint("leave out --form and --scheduling-gates")),
             Some(Form::Native) if self.scheduling_gates => Err(CommandError::usage(
                 "the agent removes scheduling gates only for its own policies",
             )

@@ -9,8 +9,9 @@ use crate::error::{CommandError, Exit};
 use crate::output::{self, print};
 use crate::wiring::FlowInput;
 use crate::wiring::policies::PolicyInput;
-use crate::wiring::policies::overview::{Declaring, Inventory};
+use crate::wiring::policies::overview::report_unread;
 
+mod environments;
 mod lines;
 mod text;
 
@@ -33,6 +34,9 @@ mod text;
 
   # In CI: audit manifests for code scanning, and fail on findings of high severity
   kubectl netenf audit -f manifests -o sarif --fail-on high
+
+  # Audit a repository with its kustomizations, charts, and objects of Flux or Argo CD
+  kubectl netenf audit -f manifests --render --exclude examples
 
   # In a pull request: fail only on what it adds
   kubectl netenf audit -f manifests --base ../main/manifests --fail-on medium")]
@@ -77,14 +81,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         return Err(CommandError::failed(format!("there is no {}", path.display()))
             .with_hint("check the name after --base"));
     }
-    let read = |input: &PolicyInput| Inventory::read(input, &args.flows, global, Declaring::All);
-    let base =
-        (!args.base.is_empty()).then(|| read(&args.input.with_base(&args.base)?)).transpose()?;
-    let inventory = read(&args.input)?;
-    let mut overview = inventory.analyze(netenf_overview::audit)?;
-    if let Some(base) = base {
-        overview.compare_with(base.evaluate(&base.policies(), netenf_overview::audit));
-    }
+    let (overview, is_complete) = environments::audit(global, args)?;
     let listing = match args.fail_on {
         _ if args.all => Listing::All,
         Some(FailOn::Low) => Listing::Short(Severity::Low),
@@ -106,11 +103,13 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     });
     let fails = limit
         .is_some_and(|limit| overview.open_findings().any(|finding| finding.severity >= limit));
-    let mut exit = inventory.fail_if_unread(if fails { Exit::Negative } else { Exit::Done });
+    let mut exit = if fails { Exit::Negative } else { Exit::Done };
+    if !is_complete {
+        exit = report_unread();
+    }
     if limit.is_some() && exit == Exit::Done && !overview.unread.is_empty() {
         output::report("error: the audit is incomplete, so it cannot pass --fail-on");
         exit = Exit::Failed;
     }
-    std::mem::forget(inventory);
     Ok(exit)
 }

@@ -13,12 +13,11 @@ use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, print, report};
 use crate::wiring::derivation::{
-    DeriveArgs, Inputs, Secrets, is_incomplete, lacks_objects, summary,
+    DeriveArgs, Inputs, Secrets, is_incomplete, lacks_objects, store, summary,
 };
 
 mod audit;
 mod explain;
-mod store;
 
 /// The value of `--against` for the cluster's own policies.
 const CLUSTER: &str = "cluster";
@@ -36,7 +35,10 @@ const CLUSTER: &str = "cluster";
 /// Exits with 1 if a document cannot be read or workloads are not rendered; the rest is still used.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
-  # Print the policies for files, or for what runs in a namespace; -k and --chart render first
+  # Begin here: close the boundary of each application, and leave its inside open
+  kubectl netenf derive -f manifests --enforcer calico --scope application
+
+  # Print narrow policies for files, or for what runs in a namespace; -k and --chart render first
   kubectl netenf derive -f manifests --enforcer calico
   kubectl netenf derive -n shop
 
@@ -205,6 +207,13 @@ impl Args {
                 "--form intent only prints YAML",
                 "leave out --save, --explain, --against, --order-for and -o",
             )
+        } else if self.input.is_for_applications()
+            && (self.against.is_some() || matches!(self.form, Form::Monitor | Form::Protect))
+        {
+            (
+                "--against, --form monitor and --form protect are for narrow policies",
+                "leave out --scope application",
+            )
         } else {
             return Ok(());
         };
@@ -219,6 +228,7 @@ impl Args {
         derivation: &Derivation<'_>,
         inputs: &Inputs,
     ) -> Result<Exit, CommandError> {
+        self.input.check_internet(derivation)?;
         summary::report_errors(derivation);
         if self.strict && is_incomplete(derivation) {
             return Err(CommandError::failed(
@@ -249,8 +259,14 @@ impl Args {
         if let Some(store) = store {
             exit = store::write(store, derivation, &policies, self.dry_run, self.explain, exit)?;
         } else if !self.explain {
-            self.print_objects(derivation, &policies)?;
+            self.print_objects((derivation, inputs), &policies)?;
         }
+        // What the proposals lack is left to learning.
+        let policies = if self.input.is_for_applications() {
+            derivation.policies(derivation.enforcer.language)
+        } else {
+            policies
+        };
         if self.explain {
             print(&if is_json {
                 explain::json(derivation, &policies)?
@@ -261,10 +277,11 @@ impl Args {
             summary::report_warnings(derivation, &policies);
         }
         if store.is_none() && self.form != Form::Proposal {
-            summary::report_assumed_dns(derivation);
+            summary::report_assumptions(derivation);
         }
         summary::report_counts(derivation, inputs);
         summary::report_missing(derivation, &policies);
+        summary::report_applications(derivation);
         self.report_next_step(derivation, store.is_some());
         Ok(exit)
     }
@@ -272,6 +289,13 @@ impl Args {
     fn report_next_step(&self, derivation: &Derivation<'_>, is_stored: bool) {
         if !derivation.workloads.values().any(|workload| workload.is_managed) {
             return report("next: add the manifests of the workloads, or use --running");
+        }
+        if self.input.is_for_applications() {
+            return report(if is_stored {
+                "next: enforce the boundary with apply --scope application, and promote the proposals once traffic has confirmed them"
+            } else {
+                "next: apply the policies, store narrow proposals with --save, and promote them once traffic has confirmed them"
+            });
         }
         let has_intents = !netenf_derive::backend::intent::templates(derivation).is_empty();
         let declare = match self.form {
@@ -286,20 +310,23 @@ impl Args {
             Form::Monitor | Form::Proposal => "monitor",
             Form::Native | Form::Protect | Form::Intent => "monitor with --save and promote",
         };
-        report(&format!("next: {declare}{monitor}, and protect when no violations appear"));
+        let first = if is_stored || self.form != Form::Native {
+            ""
+        } else {
+            "begin with --scope application; or "
+        };
+        report(&format!("next: {first}{declare}{monitor}, and protect when no violations appear"));
     }
 
     fn print_objects(
         &self,
-        derivation: &Derivation<'_>,
+        (derivation, inputs): (&Derivation<'_>, &Inputs),
         policies: &[netenf_derive::Policy<'_>],
     ) -> Result<(), CommandError> {
         let language = derivation.enforcer.language;
         let mut objects: Vec<Value> = match self.form {
             Form::Intent => return print(&escaped(&backend::intent::templates(derivation))),
-            Form::Native => {
-                policies.iter().map(|policy| backend::native(policy, language)).collect()
-            }
+            Form::Native => inputs.native_policies(derivation, policies, language),
             Form::Monitor => backend::for_agent(policies, netenf_api::Mode::Monitor),
             Form::Protect => backend::for_agent(policies, netenf_api::Mode::Protect),
             Form::Proposal => policies

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use clap::ValueEnum;
 use netenf_analysis::connection::lookup;
@@ -145,6 +146,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             skipped.push(&stored.object);
         }
     }
+    if args.form == Form::Native && args.into.is_none() {
+        let policies = selected.iter().filter_map(|stored| args.policy(&stored.object));
+        report_applications(&index, policies.filter(|policy| policy.spec.mode == Mode::Protect));
+    }
     if !skipped.is_empty() {
         report(&format!(
             "not exported, as not in protect mode: {}; --assume-protect also exports these",
@@ -261,6 +266,34 @@ fn add_extended_rules(
         )));
     }
     Ok(native.add_extended_rules(&policy.spec, enforcer))
+}
+
+/// Says how to take the workloads of `exported` out of the policies of their applications.
+fn report_applications(index: &Index, exported: impl Iterator<Item = WorkloadNetworkPolicy>) {
+    let mut by_namespace = BTreeMap::<String, Vec<_>>::new();
+    for object in exported.map(Resource::from) {
+        let namespace = object.key().namespace;
+        if index.application_policies(&namespace).next().is_some() {
+            by_namespace
+                .entry(namespace)
+                .or_default()
+                .extend(object.translate().map(|(model, _)| Arc::new(model)));
+        }
+    }
+    for (namespace, models) in &by_namespace {
+        for object in index.application_policies(namespace) {
+            let updated = index.updated_application_policy(
+                object,
+                models.iter().chain(index.promoted_policies(namespace)),
+            );
+            if let Some(selector) = updated.and_then(|policy| policy.spec?.pod_selector) {
+                report(&escaped(&format!(
+                    "warning: {object} keeps these workloads open; without the agent, apply the export and set its podSelector to {}",
+                    json!(selector)
+                )));
+            }
+        }
+    }
 }
 
 /// Prints the policy that sends lookups through Cilium's DNS proxy.

@@ -1,9 +1,8 @@
 //! Reads Kubernetes objects from files, folders, standard input and a cluster.
 
-use std::collections::BTreeMap;
-use std::io::{BufRead, BufReader};
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::BufRead;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use netenf_api::Backend;
 use netenf_client::{Connection, ListedResource};
@@ -17,8 +16,10 @@ use netenf_objects::{Diagnostic, Index, Object};
 use netenf_policy::PolicyObject;
 use netenf_workflow::UserMessage;
 
+use super::object_files::read_files;
 use super::object_source::{self, Origin};
 use super::renderer::{RenderArgs, require_rendered};
+use super::repository::{RepositoryArgs, is_folder};
 use super::state_args::StateArgs;
 use crate::error::CommandError;
 use crate::output::Reporter;
@@ -29,9 +30,6 @@ pub(crate) const GET_STATE: &str =
 
 /// The location of problems with the objects of a cluster.
 const CLUSTER: &str = "the cluster";
-
-/// How much of a file is read at once.
-const BUFFER_SIZE: usize = 256 << 10;
 
 /// The objects of files, folders and standard input.
 #[derive(Debug, Default)]
@@ -50,6 +48,12 @@ pub(super) struct ClusterObjects {
     pub(super) origins: Option<Vec<Origin>>,
     /// How many of the policies are from the cluster or `--cluster-state`.
     pub(super) policies_of_state: usize,
+    /// What was skipped or cannot be seen.
+    pub(super) notes: Vec<String>,
+    /// The namespaces into which a repository deploys from elsewhere.
+    unrendered: BTreeSet<String>,
+    /// The positions in `policies` of the objects of Flux and Argo CD that a repository accounts for.
+    followed: BTreeSet<usize>,
     count: usize,
     /// The file of each policy of a network plugin or mesh.
     files: BTreeMap<PolicyObject, String>,
@@ -81,9 +85,14 @@ impl ClusterObjects {
         if let Some(cluster) = cluster {
             self.fetch(cluster, namespace)?;
         }
-        self.read(&state.cluster_state, "--cluster-state", namespace)?;
+        let repository = Some(&state.rendered.repository);
+        self.read(
+            &state.cluster_state,
+            ("--cluster-state", repository.filter(|args| args.is_given())),
+            namespace,
+        )?;
         self.policies_of_state = self.policies.len();
-        self.read(files, "--filename", namespace)?;
+        self.read(files, ("--filename", repository), namespace)?;
         self.render(&state.rendered, namespace)?;
         if let (Some(plugin), Enforcer::Absent { why }) =
             (state.enforcer, self.index.enforcer(None, Backend::Kubernetes))
@@ -152,16 +161,19 @@ impl ClusterObjects {
     }
 
     /// Adds the objects of `paths`, which are the values of `flag`. A folder is read with its
-    /// subfolders, and `-` is standard input. Objects without a namespace belong to `namespace`.
+    /// subfolders or as a `repository`, and `-` is standard input. Objects without a namespace belong to `namespace`.
     pub(super) fn read(
         &mut self,
         paths: &[PathBuf],
-        flag: &str,
+        (flag, repository): (&str, Option<&RepositoryArgs>),
         namespace: Option<&str>,
     ) -> Result<(), CommandError> {
         let (count, known) = (self.count, self.diagnostics.len());
         for path in paths {
-            self.read_path(path, flag, namespace)?;
+            match repository.filter(|_| is_folder(path)) {
+                Some(args) => self.read_repository(path, args, namespace)?,
+                None => self.read_path(path, flag, namespace)?,
+            }
         }
         if self.count > count || paths.is_empty() {
             return Ok(());
@@ -196,14 +208,79 @@ impl ClusterObjects {
     ) -> Result<(), CommandError> {
         require_rendered(path, Some(flag))?;
         read_files(path, flag, &mut |location, text| {
-            let known = self.origins.as_ref().map_or(0, Vec::len);
-            self.read_text(location, text, namespace)?;
-            let origins = self.origins.iter_mut().flat_map(|origins| &mut origins[known..]);
-            for (_, source) in origins.filter(|_| path != Path::new("-")) {
-                source.file = Some(location.to_owned());
-            }
-            Ok(())
+            self.read_file(
+                (location, (path != Path::new("-")).then_some(location)),
+                text,
+                namespace,
+            )
         })
+    }
+
+    fn read_repository(
+        &mut self,
+        folder: &Path,
+        args: &RepositoryArgs,
+        namespace: Option<&str>,
+    ) -> Result<(), CommandError> {
+        let repository = args.open(folder, namespace)?;
+        let parts = repository.parts(args)?;
+        self.notes.extend(repository.notes(&parts));
+        for part in &parts {
+            self.unrendered.extend(part.unrendered.iter().cloned());
+            if let Some(problem) = &part.failure {
+                let name = part.folder.display().to_string();
+                self.diagnostics.push(Diagnostic::new(
+                    &name,
+                    format!("{problem}; correct it, or add --exclude"),
+                ));
+                self.policies.push(Object::Broken { kind: String::new(), name });
+            }
+        }
+        // One environment without objects must not hide the others.
+        self.count +=
+            usize::from(!parts.is_empty() && (!repository.is_plain || args.environment.is_some()));
+        for (part, manifest) in repository.manifests(&parts) {
+            let (file, namespace) =
+                (manifest.file.display().to_string(), part.namespace.as_deref().or(namespace));
+            let known = self.policies.len();
+            manifest.read(&mut |location, text| {
+                self.read_file((location, Some(&file)), text, namespace)
+            })?;
+            let installers = self.policies[known..].iter().zip(known..);
+            self.followed.extend(
+                installers
+                    .filter(|(object, _)| part.accounts_for(object))
+                    .map(|(_, position)| position),
+            );
+        }
+        Ok(())
+    }
+
+    /// The namespaces that get objects which the files do not show.
+    pub(super) fn unrendered_namespaces(&self) -> BTreeSet<String> {
+        let others = self
+            .policies
+            .iter()
+            .enumerate()
+            .filter(|(position, _)| !self.followed.contains(position));
+        others
+            .filter_map(|(_, object)| object_source::unrendered_namespace(object))
+            .chain(self.unrendered.iter().cloned())
+            .collect()
+    }
+
+    fn read_file(
+        &mut self,
+        (location, file): (&str, Option<&str>),
+        text: &mut dyn BufRead,
+        namespace: Option<&str>,
+    ) -> std::io::Result<()> {
+        let known = self.origins.as_ref().map_or(0, Vec::len);
+        self.read_text(location, text, namespace)?;
+        for (_, source) in self.origins.iter_mut().flat_map(|origins| &mut origins[known..]) {
+            source.file = file.map(str::to_owned);
+        }
+        Ok(())
     }
 
     fn read_text(
@@ -245,9 +322,9 @@ impl ClusterObjects {
         let mut declarations = self.declarations.take();
         let add = &mut |entry| self.add(entry, namespace);
         let result = match &mut declarations {
-            Some(declarations) => {
-                read_with_declared(location, text, add, &mut |object| declarations.add(object))
-            }
+            Some(declarations) => read_with_declared(location, text, add, &mut |object| {
+                declarations.add_in(object, namespace)
+            }),
             None => read_objects(location, text, Detail::Used, add),
         };
         self.declarations = declarations;
@@ -315,27 +392,6 @@ fn plugin_policy_name(object: &Object) -> Option<PolicyObject> {
     Some(kind.object(text("namespace").unwrap_or("default"), text("name")?))
 }
 
-/// Passes the name and the text of each file of `path`, which is the value of `flag`, to `read`.
-pub(super) fn read_files(
-    path: &Path,
-    flag: &str,
-    read: &mut dyn FnMut(&str, &mut dyn BufRead) -> std::io::Result<()>,
-) -> Result<(), CommandError> {
-    let failed = |error| {
-        CommandError::failed(format!("cannot read {}", path.display()))
-            .with_cause(error)
-            .with_hint(format!("check the name after {flag}"))
-    };
-    if path != Path::new("-") && path.is_dir() {
-        let files = object_files(path).map_err(failed)?;
-        return files.iter().try_for_each(|file| read_files(file, flag, read));
-    }
-    let input = Input::from_argument(path);
-    let name = input.name();
-    let text = input.open(&Arc::default()).map_err(failed)?;
-    read(&name, &mut BufReader::with_capacity(BUFFER_SIZE, text)).map_err(failed)
-}
-
 /// Prints the first diagnostics as warnings, and the number of the others.
 pub(crate) fn report_diagnostics<'a>(diagnostics: impl Iterator<Item = &'a Diagnostic>) {
     Reporter::default().send(UserMessage::of_diagnostics(diagnostics));
@@ -349,27 +405,6 @@ fn describe_empty(path: &Path) -> String {
     } else {
         format!("{name} has none")
     }
-}
-
-/// The subfolders and the YAML and JSON files of a folder, sorted by name, without hidden ones.
-fn object_files(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
-    let mut paths = std::fs::read_dir(folder)?
-        .map(|entry| entry.map(|entry| entry.path()))
-        .collect::<Result<Vec<PathBuf>, _>>()?;
-    paths.sort();
-    paths.retain(|path| {
-        let is_hidden =
-            path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."));
-        !is_hidden && (path.is_dir() || has_objects(path))
-    });
-    Ok(paths)
-}
-
-/// Whether a file has objects by its name, which may end with that of a compression.
-fn has_objects(path: &Path) -> bool {
-    let name = path.file_name().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
-    let name = [".gz", ".zst"].iter().find_map(|end| name.strip_suffix(end)).unwrap_or(&name);
-    [".yaml", ".yml", ".json"].iter().any(|end| name.ends_with(end))
 }
 
 /// The resources of all kinds of policies that other projects define.

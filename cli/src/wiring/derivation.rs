@@ -4,20 +4,27 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::ValueEnum;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use netenf_api::metadata::APPLICATION_LABEL;
 use netenf_client::Connection;
 use netenf_derive::{
-    Binding, Derivation, Document, Documents, FindingKind, Hints, NoEnforcer, Options, Plugin,
-    Symbol,
+    Binding, Derivation, Document, Documents, FindingKind, Hints, Language, NoEnforcer, Options,
+    Plugin, Policy, Symbol,
 };
 use netenf_objects::Object;
+use netenf_objects::index::keep_exclusions;
 use netenf_objects::object::{Detail, parse_object};
 use netenf_objects::translation::CILIUM_SETTINGS;
+use serde::Deserialize as _;
+use serde_json::{Value, json};
 
-use super::cluster_state::{GET_STATE, read_files};
+use super::cluster_state::GET_STATE;
+use super::object_files::read_files;
 use crate::error::CommandError;
 
 mod running;
 mod source;
+pub(crate) mod store;
 pub(crate) mod summary;
 
 pub(crate) use running::Secrets;
@@ -34,6 +41,12 @@ pub(crate) struct DeriveArgs {
     #[arg(long, value_name = "NAME", ignore_case = true)]
     #[arg(value_parser = super::state_args::plugin_parser())]
     enforcer: Option<Plugin>,
+    /// What the policies protect; begin with application
+    #[arg(long, value_enum, default_value_t = Scope::Workload, value_name = "SCOPE")]
+    scope: Scope,
+    /// With --scope application, who may reach the internet: [KIND/]NAME, all or none
+    #[arg(long, value_delimiter = ',', value_name = "WORKLOADS")]
+    internet: Vec<String>,
     /// Directions that are denied for all pods of the managed namespaces
     #[arg(long, value_enum, default_value_t = DefaultDeny::Both, value_name = "DIRECTIONS")]
     default_deny: DefaultDeny,
@@ -73,6 +86,14 @@ pub(crate) struct DeriveArgs {
     /// Who may use internal load balancers
     #[arg(long, value_name = "PEER", help_heading = PEERS)]
     internal_clients: Vec<Binding>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Scope {
+    /// Each workload, with only its declared connections
+    Workload,
+    /// The boundary of each release, kustomization or namespace; the inside stays open
+    Application,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -140,6 +161,28 @@ impl DeriveArgs {
         netenf_derive::derive(&inputs.manifests, &inputs.cluster.objects, &options)
     }
 
+    pub(crate) fn reads_repository(&self) -> bool {
+        self.source.rendered.repository.is_given()
+    }
+
+    pub(crate) fn is_for_applications(&self) -> bool {
+        self.scope == Scope::Application
+    }
+
+    /// Fails if `--internet` would have no effect.
+    pub(crate) fn check_internet(&self, derivation: &Derivation<'_>) -> Result<(), CommandError> {
+        if !self.internet.is_empty() && !self.is_for_applications() {
+            return Err(CommandError::usage("--internet needs --scope application")
+                .with_hint("add it, or declare world in an intent"));
+        }
+        derivation.unknown_internet_user().map_or(Ok(()), |name| {
+            Err(CommandError::usage(format!(
+                "--internet names {name}, and no workload with policies has that name"
+            ))
+            .with_hint("write it like web or deployment/web"))
+        })
+    }
+
     /// What the flags say about the cluster.
     pub(crate) fn state_args(&self) -> super::StateArgs {
         let cluster_domain = Some(self.cluster_domain.clone());
@@ -159,6 +202,12 @@ impl DeriveArgs {
         ];
         Options {
             enforcer: None,
+            scope: match self.scope {
+                Scope::Workload => netenf_derive::Scope::Workload,
+                Scope::Application => netenf_derive::Scope::Application,
+            },
+            internet: self.internet.clone(),
+            sources: self.source.rendered.application_names(),
             node_resolvers: Vec::new(),
             default_deny: match self.default_deny {
                 DefaultDeny::Both => netenf_derive::DefaultDeny::Both,
@@ -238,6 +287,40 @@ impl Inputs {
             parse_object(document.kind(), value).ok()
         });
         objects.collect()
+    }
+
+    /// The native objects for `policies`. Promoted workloads stay out of those for applications.
+    pub(crate) fn native_policies(
+        &self,
+        derivation: &Derivation<'_>,
+        policies: &[Policy<'_>],
+        language: Language,
+    ) -> Vec<Value> {
+        let mut objects = netenf_derive::backend::native_policies(derivation, policies, language);
+        for object in objects.iter_mut().filter(|_| !derivation.applications.is_empty()) {
+            let selector =
+                |policy: &Value| LabelSelector::deserialize(&policy["spec"]["podSelector"]).ok();
+            let [namespace, name] = ["namespace", "name"]
+                .map(|field| object["metadata"][field].as_str().unwrap_or_default());
+            let stored =
+                self.policies(namespace, name)[0].and_then(|stored| selector(&stored.value));
+            if let Some((stored, mut new)) = stored.zip(selector(object)) {
+                keep_exclusions(stored, &mut new);
+                object["spec"]["podSelector"] = json!(new);
+            }
+        }
+        objects
+    }
+
+    /// The policies for applications in the managed namespaces of the cluster.
+    pub(crate) fn application_policies(
+        &self,
+        derivation: &Derivation<'_>,
+    ) -> impl Iterator<Item = &Document> {
+        self.cluster.objects.iter().filter(|document| {
+            document.value["metadata"]["labels"][APPLICATION_LABEL].is_string()
+                && derivation.managed_namespaces.contains(&document.namespace)
+        })
     }
 
     /// The native policies of this name in the cluster and in the manifests.

@@ -17,6 +17,7 @@ use netenf_analysis::reachability::Reachability;
 use netenf_analysis::recorded_traffic::peer_selector;
 use netenf_api::PeerRef;
 use netenf_client::Connection;
+use netenf_derive::declared::Declarations;
 use netenf_learn::Workload;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::{Diagnostic, Index, Object};
@@ -86,7 +87,10 @@ impl PolicyInput {
     /// what needs -k or --chart.
     pub(crate) fn with_store(&self, global: &GlobalArgs) -> Result<GlobalArgs, CommandError> {
         if self.has_files() {
-            self.filename.iter().try_for_each(|path| require_rendered(path, None))?;
+            self.filename
+                .iter()
+                .filter(|path| !path.is_dir())
+                .try_for_each(|path| require_rendered(path, None))?;
             return Ok(global.clone());
         }
         global.with_store().map_err(|error| {
@@ -188,6 +192,8 @@ impl PolicyInput {
         let mut objects = ClusterObjects::default();
         objects.index = Index::of(known);
         objects.load(global.cluster.as_ref(), (&self.state, &self.filename), namespace)?;
+        objects.notes.iter().for_each(|note| report_note(note));
+        add_operands(&mut objects, namespace);
         let (state, files) = objects.policies.split_at(objects.policies_of_state);
         report_replaced(state, files);
         if !objects.index.top_workloads().any(|workload| &*workload.namespace == "default") {
@@ -223,6 +229,19 @@ impl Sources {
             ignored,
             is_incomplete: self.is_incomplete,
         }
+    }
+}
+
+/// Adds the pods that operators will create for the custom resources.
+fn add_operands(objects: &mut ClusterObjects, namespace: Option<&str>) {
+    let mut declarations = Declarations::new(namespace);
+    for object in &objects.policies {
+        if let Object::Other(document) = object {
+            declarations.add(document.clone());
+        }
+    }
+    for (workload, pod) in declarations.into_operands(&objects.index) {
+        objects.index.expect_workload(workload, &pod);
     }
 }
 

@@ -1,21 +1,23 @@
 //! Renders kustomizations and charts, whose files are not what gets installed.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
 
+use super::repository::{CHART, KUSTOMIZATIONS, RepositoryArgs};
 use super::state_args::HEADING;
 use crate::error::CommandError;
 use crate::output::{escaped, report};
 
 /// Kustomize quotes its input after these words.
-const QUOTING_PHRASES: [&str; 2] = ["literal source", "in object"];
+const QUOTING_PHRASES: [&str; 4] = ["literal source", "in object", "patch from", "[patch:"];
 
-/// The names under which kustomize finds its file.
-const KUSTOMIZATIONS: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
+/// The most bytes of a renderer's error that a report has.
+const MAX_MESSAGE: usize = 400;
 
 /// The fields of a kustomization that change no object.
 const PLAIN_FIELDS: [&str; 4] = ["apiVersion", "kind", "metadata", "resources"];
@@ -41,6 +43,15 @@ pub(crate) struct RenderArgs {
     /// Value of the chart, as for helm (repeatable)
     #[arg(long, value_name = "KEY=VALUE", requires = "chart", help_heading = HEADING)]
     set: Vec<String>,
+    #[command(flatten)]
+    pub(crate) repository: RepositoryArgs,
+}
+
+/// A folder whose files are not what gets installed.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Template {
+    Chart,
+    Kustomization,
 }
 
 /// A program that prints manifests.
@@ -83,6 +94,23 @@ impl RenderArgs {
         kustomizations.chain(self.helm(namespace)).collect()
     }
 
+    /// The name of the release or kustomization, by the name of its renderer.
+    pub(super) fn application_names(&self) -> BTreeMap<String, String> {
+        let of_folders = self.kustomize.iter().map(|folder| {
+            let parts: Vec<_> = folder
+                .iter()
+                .filter(|part| *part != "overlays")
+                .map(|part| part.to_string_lossy())
+                .collect();
+            parts[parts.len().saturating_sub(2)..].join("-")
+        });
+        self.renderers("")
+            .iter()
+            .map(Renderer::name)
+            .zip(of_folders.chain(self.release.clone()))
+            .collect()
+    }
+
     /// The flags for a suggested command. The values of `--set` may be secret, so they are left out.
     pub(super) fn flags(&self) -> Vec<String> {
         let paths = [
@@ -100,6 +128,7 @@ impl RenderArgs {
             .chain(texts)
             .chain(hidden)
             .flat_map(|(flag, value)| [flag.to_owned(), value])
+            .chain(self.repository.flags())
             .collect()
     }
 
@@ -165,11 +194,6 @@ fn without_values(line: &str) -> Cow<'_, str> {
 pub(crate) fn require_rendered(path: &Path, flag: Option<&str>) -> Result<(), CommandError> {
     let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     let folder = path.parent().filter(|folder| *folder != Path::new("")).unwrap_or(Path::new("."));
-    let shown = folder.display();
-    let hint = |own_flags: String, program: &str| match flag {
-        None => format!("use {own_flags}, or pass the output of {program} {shown} to -f -"),
-        Some(flag) => format!("pass the output of {program} {shown} to {flag} -"),
-    };
     if path.is_dir() {
         let entries = path.read_dir().into_iter().flatten().flatten();
         let visible =
@@ -178,15 +202,65 @@ pub(crate) fn require_rendered(path: &Path, flag: Option<&str>) -> Result<(), Co
         // The outermost one is named.
         paths.sort_by_cached_key(|path| (path.is_dir(), path.clone()));
         paths.iter().try_for_each(|path| require_rendered(path, flag))
-    } else if name == "Chart.yaml" && path.exists() {
-        Err(CommandError::usage(format!("{shown} is a Helm chart"))
-            .with_hint(hint(format!("--chart {shown} --release NAME"), "helm template")))
+    } else if name == CHART && path.exists() {
+        Err(needs_rendering(Template::Chart, folder, flag))
     } else if KUSTOMIZATIONS.contains(&name) && !is_plain_kustomization(path, folder) {
-        Err(CommandError::usage(format!("{shown} is a kustomization that changes or adds objects"))
-            .with_hint(hint(format!("-k {shown}"), "kubectl kustomize")))
+        Err(needs_rendering(Template::Kustomization, folder, flag))
     } else {
         Ok(())
     }
+}
+
+/// The error of [`require_rendered`].
+pub(super) fn needs_rendering(
+    template: Template,
+    folder: &Path,
+    flag: Option<&str>,
+) -> CommandError {
+    let shown = folder.display();
+    let (what, own_flags, program) = match template {
+        Template::Chart => {
+            ("a Helm chart", format!("--chart {shown} --release NAME"), "helm template")
+        }
+        Template::Kustomization => (
+            "a kustomization that changes or adds objects",
+            format!("-k {shown}"),
+            "kubectl kustomize",
+        ),
+    };
+    CommandError::usage(format!("{shown} is {what}")).with_hint(match flag {
+        None => format!("use {own_flags}, or pass the output of {program} {shown} to -f -"),
+        Some(flag) => format!("pass the output of {program} {shown} to {flag} -"),
+    })
+}
+
+/// Runs a renderer in `folder`, and returns its output, or its error on one line.
+pub(super) fn run_quietly(command: &mut Command, folder: &Path) -> Result<String, String> {
+    let output = command.current_dir(folder).stdin(Stdio::null()).output();
+    let program = command.get_program().display();
+    let output = output.map_err(|error| format!("cannot run {program}: {error}"))?;
+    if output.status.success() {
+        return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
+    }
+    let text = String::from_utf8_lossy(&output.stderr).replace(&*folder.to_string_lossy(), "");
+    let lines = text
+        .lines()
+        .filter(|line| !line.starts_with("# Warning") && !line.starts_with("Use --debug"));
+    let line = lines.flat_map(str::split_whitespace).collect::<Vec<_>>().join(" ");
+    let line = without_values(&line);
+    // The cause comes last.
+    Err(format!(
+        "{program}: {}",
+        &line[line.ceil_char_boundary(line.len().saturating_sub(MAX_MESSAGE))..]
+    ))
+}
+
+/// Writes a file for a renderer, with its folders.
+pub(super) fn write_file(path: &Path, content: impl AsRef<[u8]>) -> Result<(), String> {
+    let folder = path.parent().map_or(Ok(()), std::fs::create_dir_all);
+    folder
+        .and_then(|()| std::fs::write(path, content))
+        .map_err(|error| format!("cannot write {}: {error}", path.display()))
 }
 
 /// Whether it only lists files in its folder or below.

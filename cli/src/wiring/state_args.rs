@@ -18,7 +18,7 @@ pub(crate) struct StateArgs {
     #[arg(long, value_name = "PLACE", help_heading = HEADING)]
     pub(crate) cluster_state: Vec<PathBuf>,
     #[command(flatten)]
-    pub(super) rendered: RenderArgs,
+    pub(crate) rendered: RenderArgs,
     /// The network plugin that enforces the policies; by default it is found among the objects
     #[arg(long, value_name = "NAME", ignore_case = true, value_parser = plugin_parser(), help_heading = HEADING)]
     pub(crate) enforcer: Option<Plugin>,

@@ -11,6 +11,7 @@ mod checks;
 mod corpora;
 mod outages;
 mod pull_request;
+mod repository;
 
 const AUDIT: &str = "audit --cluster-state state.yaml -f policy.yaml";
 

@@ -66,10 +66,9 @@ impl Environment {
     /// Creates the same folder, and adds the files of a folder in `tests/testdata`.
     pub(crate) fn with_testdata(folder: &str) -> Self {
         let environment = Self::new();
-        for entry in netenf_testkit::testdata(folder).read_dir().unwrap() {
-            let path = entry.unwrap().path();
-            let name = path.file_name().unwrap().to_str().unwrap();
-            environment.write(name, fs::read(&path).unwrap());
+        for (name, content) in environment.files(netenf_testkit::testdata(folder).to_str().unwrap())
+        {
+            environment.write(&name, content);
         }
         environment
     }

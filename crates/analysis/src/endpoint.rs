@@ -168,8 +168,11 @@ pub fn endpoint_name(endpoint: &Endpoint) -> String {
         Endpoint::Pod(pod) => match &pod.name {
             Some(name) => format!("{}/pod/{name}", pod.namespace),
             None => {
+                // The name of a Job that has not started says little beside other labels.
+                let own = pod.labels.filtered(|key| !key.ends_with("job-name"));
+                let shown = if own.is_empty() { &pod.labels } else { &own };
                 let labels: Vec<String> =
-                    pod.labels.iter().map(|(key, value)| format!("{key}={value}")).collect();
+                    shown.iter().map(|(key, value)| format!("{key}={value}")).collect();
                 format!("{}/pod{{{}}}", pod.namespace, labels.join(","))
             }
         },

@@ -36,6 +36,10 @@ pub const EXPORTED_LABEL: &str = "networkenforcer.kubewarden.io/exported";
 /// Label on a proposal or on any policy that was derived from manifests.
 pub const DERIVED_LABEL: &str = "networkenforcer.kubewarden.io/derived";
 
+/// Label on a derived policy for an application: its name. Workloads with a policy in protect mode are
+/// taken out of a `NetworkPolicy` with this label.
+pub const APPLICATION_LABEL: &str = "networkenforcer.kubewarden.io/application";
+
 /// Annotation on a derived native policy: the declared connections for which it has no rule.
 pub const UNCOVERED_ANNOTATION: &str = "networkenforcer.kubewarden.io/uncovered";
 

@@ -56,7 +56,7 @@ notDialedLast: [image, images, pass, passwd, password, pw, pwd]
 doubtful: [bind, callback, server name, servername]
 
 # A key or a port with one of these is for the members of a cluster, so a workload may connect to itself there.
-members: [bus, cluster, controller, dist, election, epmd, follower, gossip, internode, join, member, memberlist, members, membership, peer, peers, quorum, raft, ring, seed, seeds, transport, voters]
+members: [bus, cluster, controller, dist, election, epmd, follower, followers, gossip, internode, join, member, memberlist, members, membership, peer, peers, quorum, raft, ring, seed, seeds, transport, voters]
 
 # A key or a port with one of these is for scrapers.
 metrics: [exporter, metric, metrics, monitoring, prom, prometheus, stats, telemetry]
@@ -66,3 +66,9 @@ sidePorts: [admin, debug, health, jmx, management, mgmt, replication, status]
 
 # A key that ends with one of these names a place to download from.
 repositories: [mirror, registry, repo, repositories, repository]
+
+# A port with one of these is for the kubelet or for kubectl port-forward.
+diagnostics: [admin, debug, health, healthcheck, healthz, jmx, live, liveness, livez, management, pprof, probe, probes, profiling, readiness, ready, readyz, status]
+
+# The value of a key with one of these is mostly for browsers, so the audit does not fail if it is denied.
+links: [avatar, docs, documentation, favicon, help, homepage, icon, imprint, link, logo, next public, nuxt public, privacy, react app, support, terms, vite, vue app]

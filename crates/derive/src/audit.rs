@@ -152,7 +152,7 @@ pub fn denials(
         (Direction::Ingress, netenf_policy::Direction::Ingress, &edge.destination),
     ];
     let denied =
-        ends.into_iter().filter(|(_, direction, own)| !is_group(own) && is_denied(*direction));
+        ends.into_iter().filter(|(_, direction, own)| !own.is_group() && is_denied(*direction));
     let denied: Vec<Direction> = denied.map(|(direction, ..)| direction).collect();
     (!denied.is_empty() || !is_unknown).then_some(denied)
 }
@@ -295,9 +295,11 @@ fn allowed_egress(
 
 /// The declared ports of each pair. An edge also declares the workloads that its ends name.
 fn declared_ports(derivation: &Derivation<'_>) -> BTreeMap<(EdgeEnd, EdgeEnd), TransportSet> {
-    let peers = |peer: &EdgeEnd| -> Vec<EdgeEnd> {
-        let named =
-            derivation.workloads_of(peer).into_iter().map(|it| EdgeEnd::Workload(it.id.clone()));
+    let peers = |edge: &Edge, peer: &EdgeEnd| -> Vec<EdgeEnd> {
+        let named = derivation
+            .workloads_at(edge, peer)
+            .into_iter()
+            .map(|it| EdgeEnd::Workload(it.id.clone()));
         let is_anywhere = *peer == EdgeEnd::Symbol(Symbol::WebhookClients)
             && !derivation.is_bound(Symbol::WebhookClients);
         named
@@ -307,18 +309,14 @@ fn declared_ports(derivation: &Derivation<'_>) -> BTreeMap<(EdgeEnd, EdgeEnd), T
     };
     let mut declared: BTreeMap<(EdgeEnd, EdgeEnd), TransportSet> = BTreeMap::new();
     for edge in derivation.edges.iter().filter(|edge| derivation.is_accepted(edge)) {
-        for source in peers(&edge.source) {
-            for server in peers(&edge.destination) {
+        for source in peers(edge, &edge.source) {
+            for server in peers(edge, &edge.destination) {
                 let ports = declared.entry((source.clone(), server)).or_default();
                 *ports = ports.union(&to_set(edge.port));
             }
         }
     }
     declared
-}
-
-fn is_group(peer: &EdgeEnd) -> bool {
-    *peer == EdgeEnd::AllPods || peer.pods().is_some_and(|(_, selector)| selector.is_empty())
 }
 
 fn has_ports(set: &TransportSet) -> bool {

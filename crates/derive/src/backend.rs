@@ -11,8 +11,10 @@ use netenf_proposals::backend::{
 use serde_json::{Value, json};
 
 use crate::derivation::Derivation;
+use crate::options::Scope;
 use crate::policy::Policy;
 
+pub mod application;
 pub mod delivery;
 pub mod intent;
 pub mod proposal;
@@ -22,6 +24,18 @@ pub const DEFAULT_DENY: &str = "default-deny";
 
 /// The most uncovered connections that the annotation of a policy lists.
 const MAX_LISTED: usize = 50;
+
+/// The objects that enforce [`Derivation::policies`] for the same language, without default-deny.
+pub fn native_policies(
+    derivation: &Derivation<'_>,
+    policies: &[Policy<'_>],
+    language: Language,
+) -> Vec<Value> {
+    match derivation.options.scope {
+        Scope::Workload => policies.iter().map(|policy| native(policy, language)).collect(),
+        Scope::Application => application::objects(derivation, policies, language),
+    }
+}
 
 /// A policy as an object that a network plugin enforces. `policy` is one of
 /// [`Derivation::policies`] for the same language.

@@ -6,6 +6,7 @@ use std::fmt;
 use netenf_objects::{Language, Plugin};
 use netenf_policy::Protocol;
 
+use crate::application::Application;
 use crate::document::Document;
 use crate::edge::Evidence;
 use crate::finding::{Finding, FindingKind};
@@ -36,6 +37,7 @@ pub(crate) struct Compiler<'a, 'b> {
     pub(crate) enforcer: Plugin,
     pub(crate) edges: Edges,
     gaps: Vec<Gap>,
+    pub(crate) applications: Vec<Application>,
     /// The ports and unknown peers for which an intent says that nothing is missing.
     pub(crate) ignored: BTreeSet<(WorkloadId, String)>,
     /// The hosts under which routes publish Services.
@@ -61,6 +63,7 @@ impl<'a, 'b> Compiler<'a, 'b> {
             enforcer,
             edges: BTreeMap::new(),
             gaps: Vec::new(),
+            applications: Vec::new(),
             ignored: BTreeSet::new(),
             public_hosts: BTreeSet::new(),
             findings: BTreeSet::new(),
@@ -97,6 +100,13 @@ impl<'a, 'b> Compiler<'a, 'b> {
             let key = (source.clone(), destination.clone(), port);
             self.edges.entry(key).or_default().insert(evidence.clone());
         }
+    }
+
+    /// Whether the whole namespace is one application, so that unknown pods in it need no rules.
+    pub(crate) fn is_one_application(&self, namespace: &str) -> bool {
+        self.applications
+            .iter()
+            .any(|application| *application.namespace == *namespace && application.is_namespace())
     }
 
     pub(crate) fn report(

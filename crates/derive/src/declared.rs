@@ -64,6 +64,18 @@ impl Declarations {
         self.derive(index, |edge| !edge.is_for_more_replicas())
     }
 
+    /// Only [`Declared::operands`].
+    pub fn into_operands(mut self, index: &Index) -> Vec<(Workload, PodEndpoint)> {
+        self.documents.objects.retain(|document| {
+            document.group().contains('.') && !document.group().ends_with(".k8s.io")
+        });
+        if self.documents.objects.is_empty() {
+            Vec::new()
+        } else {
+            self.derive(index, |_| false).operands
+        }
+    }
+
     fn derive(self, index: &Index, is_wanted: fn(&&Edge) -> bool) -> Declared {
         // The network plugin decides about rules, and not about connections.
         let options = Options {
@@ -123,12 +135,17 @@ impl Declarations {
     }
 
     /// Adds an object or a list, except what only repeats its owner's template: most of a cluster.
-    pub fn add(&mut self, mut value: Value) {
+    pub fn add(&mut self, value: Value) {
+        self.add_in(value, None);
+    }
+
+    /// Like [`Self::add`], with another namespace for objects without one.
+    pub fn add_in(&mut self, mut value: Value, namespace: Option<&str>) {
         if let Some(items) = take_items(&mut value) {
-            return items.into_iter().for_each(|item| self.add(item));
+            return items.into_iter().for_each(|item| self.add_in(item, namespace));
         }
         if may_declare(&value) && value["metadata"]["name"].is_string() {
-            let namespace = value["metadata"]["namespace"].as_str();
+            let namespace = value["metadata"]["namespace"].as_str().or(namespace);
             let namespace = namespace.map_or_else(|| self.namespace.clone(), Arc::from);
             self.documents.objects.push(Document { file: "".into(), line: 0, namespace, value });
         }
@@ -240,7 +257,7 @@ fn connection(edge: &Edge) -> Option<DeclaredConnection> {
 
 fn certainty(edge: &Edge) -> Certainty {
     let of_evidence = |evidence: &Evidence| match (evidence.rule, evidence.confidence) {
-        _ if evidence.shared_by.is_some() => Certainty::Possible,
+        _ if evidence.shared_by.is_some() || evidence.may_be_unused => Certainty::Possible,
         (Rule::Scrape, _) if evidence.path.contains("annotations") => Certainty::Possible,
         (Rule::UnknownClients | Rule::ShippedPolicy | Rule::Replicas | Rule::Operand, _)
         | (_, Confidence::Hint) => Certainty::Possible,

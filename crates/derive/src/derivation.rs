@@ -6,12 +6,15 @@ use std::sync::Arc;
 use netenf_objects::Plugin;
 use netenf_policy::Labels;
 
+use crate::application::Application;
 use crate::edge::{Edge, Rule};
 use crate::finding::{Finding, FindingKind};
 use crate::inventory::workloads_in;
-use crate::options::{DefaultDeny, Hints, Options};
-use crate::peer::{Binding, EdgeEnd, Symbol, WorkloadId};
-use crate::workload::Workload;
+use crate::options::{DefaultDeny, Hints, Options, Scope};
+use crate::peer::{Binding, EdgeEnd, Symbol, Unknown, WorkloadId};
+use crate::workload::{Origin, Workload};
+
+mod boundary;
 
 /// What the manifests declare. It is equal for the same objects in any order.
 #[derive(Debug, Clone)]
@@ -24,6 +27,12 @@ pub struct Derivation<'a> {
     pub workloads: BTreeMap<WorkloadId, Workload<'a>>,
     /// The namespaces that get policies.
     pub managed_namespaces: BTreeSet<Arc<str>>,
+    /// The applications; none unless they are the scope.
+    pub applications: Vec<Application>,
+    /// Their workloads that may reach the internet.
+    pub internet: BTreeSet<WorkloadId>,
+    /// The gaps that the open inside of an application covers. Only proposals list them.
+    pub(crate) inner_gaps: Vec<Edge>,
     /// The connections, sorted.
     pub edges: Vec<Edge>,
     /// The connections of workloads whose other end is [unknown](EdgeEnd::Unknown), sorted. Each has
@@ -47,7 +56,18 @@ impl<'a> Derivation<'a> {
     /// The namespaces that get a default-deny policy.
     pub fn denied_namespaces(&self) -> impl Iterator<Item = &Arc<str>> {
         let rendered = self.managed_namespaces.difference(&self.unrendered);
-        rendered.filter(|_| self.options.default_deny != DefaultDeny::None)
+        rendered.filter(|_| {
+            self.options.default_deny != DefaultDeny::None && self.options.scope == Scope::Workload
+        })
+    }
+
+    /// The gaps to ask about. A value that several workloads read is one question.
+    pub fn questions(&self) -> impl Iterator<Item = &Edge> {
+        let mut asked = BTreeSet::new();
+        self.gaps.iter().filter(move |gap| {
+            !matches!(gap.destination, EdgeEnd::Unknown(Unknown::Host(_)))
+                || asked.insert((&gap.destination, &gap.evidence))
+        })
     }
 
     /// Whether there is a finding of this kind.
@@ -90,8 +110,29 @@ impl<'a> Derivation<'a> {
         bound.map_or(vec![peer], |all| all.iter().map(|binding| &binding.peer).collect())
     }
 
-    /// The workloads that a peer names. A whole namespace or all pods name none: such a rule opens
-    /// one end only.
+    /// Whether the client is a pod of `helm test`, without which the application works.
+    pub(crate) fn is_of_test(&self, edge: &Edge) -> bool {
+        matches!(&edge.source, EdgeEnd::Workload(id) if self.workloads[id].document.is_test())
+    }
+
+    /// The workloads that get a rule for one end of an edge. Those in a whole namespace do only if a
+    /// person named it, in an intent or a flag.
+    pub(crate) fn workloads_at(&self, edge: &Edge, end: &EdgeEnd) -> Vec<&Workload<'a>> {
+        let mut found = self.workloads_of(end);
+        let is_answer = edge.has_rule(Rule::Intent)
+            || edge.has_rule(Rule::UnknownClients)
+            || matches!(end, EdgeEnd::Symbol(_));
+        for group in self.bind(end).into_iter().filter(|peer| is_answer && peer.is_group()) {
+            let namespace = group.pods().map(|(namespace, _)| namespace);
+            found.extend(self.workloads.values().filter(|workload| {
+                workload.origin != Origin::Service
+                    && namespace.is_none_or(|name| workload.id.namespace == *name)
+            }));
+        }
+        found
+    }
+
+    /// The workloads that a peer names. A whole namespace or all pods name none.
     pub(crate) fn workloads_of(&self, peer: &EdgeEnd) -> Vec<&Workload<'a>> {
         let named = |peer: &EdgeEnd| match (peer, peer.pods()) {
             (EdgeEnd::Workload(id), _) => vec![&self.workloads[id]],

@@ -49,6 +49,9 @@ pub struct Evidence {
     /// The number of workloads that read the value, if there are several. Not all of them may use it.
     #[serde(rename = "sharedBy", skip_serializing_if = "Option::is_none")]
     pub shared_by: Option<usize>,
+    /// Whether the value looks like a link, or its feature is turned off.
+    #[serde(skip)]
+    pub(crate) may_be_unused: bool,
 }
 
 /// How certain it is that a text means a connection.
@@ -161,6 +164,7 @@ impl Evidence {
             file: Arc::clone(&document.file),
             line: document.line,
             shared_by: None,
+            may_be_unused: false,
         }
     }
 

@@ -18,6 +18,8 @@ struct Words {
     metrics: Vec<String>,
     side_ports: Vec<String>,
     repositories: Vec<String>,
+    diagnostics: Vec<String>,
+    links: Vec<String>,
 }
 
 #[expect(clippy::expect_used, reason = "every test reads the list")]
@@ -117,6 +119,21 @@ impl Key {
 
     pub(crate) fn is_for_metrics(&self) -> bool {
         self.has_phrase(&WORDS.metrics)
+    }
+
+    pub(crate) fn is_for_diagnostics(&self) -> bool {
+        self.has_phrase(&WORDS.diagnostics)
+    }
+
+    pub(crate) fn is_link(&self) -> bool {
+        self.has_phrase(&WORDS.links)
+    }
+
+    /// Whether this turns the feature of `other` on and off: `MAIL_ENABLED` for `MAIL_HOST`.
+    pub(crate) fn is_switch_of(&self, other: &Self) -> bool {
+        let feature: Vec<_> =
+            self.0.iter().filter(|word| !word.starts_with("enable")).cloned().collect();
+        (1..self.0.len()).contains(&feature.len()) && other.0.starts_with(&feature)
     }
 
     /// Whether the value is a place that its reader downloads from. Nodes download the images.

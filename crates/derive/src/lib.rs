@@ -14,6 +14,7 @@
 //! The crate is pure: no client, no clock, no I/O.
 
 mod address;
+mod application;
 pub mod audit;
 pub mod backend;
 mod cilium;
@@ -40,13 +41,14 @@ mod service;
 mod setting;
 mod workload;
 
+pub use application::Application;
 pub use derivation::Derivation;
 pub use document::{Document, Documents};
 pub use edge::{Confidence, Edge, Evidence, Rule};
 pub use enforcer::NoEnforcer;
 pub use finding::{Finding, FindingKind};
 pub use netenf_objects::{Language, Plugin};
-pub use options::{DefaultDeny, Hints, Options, UnknownClients};
+pub use options::{DefaultDeny, Hints, Options, Scope, UnknownClients};
 pub use peer::{Binding, EdgeEnd, InvalidPeer, Symbol, Unknown, WorkloadId};
 pub use policy::{Policy, Uncovered};
 pub use port::Port;

@@ -12,6 +12,12 @@ use crate::peer::{Binding, Symbol};
 pub struct Options {
     /// What enforces them; without it, it has to be among the objects.
     pub enforcer: Option<Plugin>,
+    /// What a policy protects.
+    pub scope: Scope,
+    /// For applications, who may reach the internet: `[[NAMESPACE/]KIND/]NAME`, `all` or `none`.
+    pub internet: Vec<String>,
+    /// The names of releases and kustomizations, by the [file](crate::Document::file) of their objects.
+    pub sources: BTreeMap<String, String>,
     /// The directions that are denied by default.
     pub default_deny: DefaultDeny,
     /// Who may connect to a Service without a declared client.
@@ -26,6 +32,16 @@ pub struct Options {
     pub bindings: BTreeMap<Symbol, Vec<Binding>>,
     /// The addresses at which nodes report that they answer DNS queries themselves.
     pub node_resolvers: Vec<std::net::IpAddr>,
+}
+
+/// What a policy protects.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Scope {
+    /// Each workload.
+    #[default]
+    Workload,
+    /// The boundary of each [application](crate::Application).
+    Application,
 }
 
 /// The directions that are denied for all pods of a namespace.
@@ -69,6 +85,9 @@ impl Default for Options {
         Self {
             node_resolvers: Vec::new(),
             enforcer: None,
+            scope: Scope::default(),
+            internet: Vec::new(),
+            sources: BTreeMap::new(),
             default_deny: DefaultDeny::default(),
             unknown_clients: UnknownClients::default(),
             hints: Hints::default(),

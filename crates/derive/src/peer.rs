@@ -101,6 +101,11 @@ impl EdgeEnd {
         Some((namespace, Selector::of_labels(labels.clone())))
     }
 
+    /// Whether it is a whole namespace or all pods.
+    pub(crate) fn is_group(&self) -> bool {
+        *self == Self::AllPods || matches!(self, Self::Pods(_, labels) if labels.is_empty())
+    }
+
     fn parse(text: &str) -> Option<Self> {
         Some(match text {
             "world" => Self::World,

@@ -67,7 +67,8 @@ const NODE_ENTITIES: [Target; 2] = [Target::Entity("host"), Target::Entity("remo
 
 impl<'a> Derivation<'a> {
     /// The policies as objects of `language` can express them. If the cluster's DNS is unknown,
-    /// they allow its usual pods, since without DNS nothing works.
+    /// they allow its usual pods, since without DNS nothing works. For applications, they have
+    /// only what crosses a boundary.
     pub fn policies(&'a self, language: Language) -> Vec<Policy<'a>> {
         self.assemble(Form::Native(language))
     }
@@ -91,16 +92,16 @@ impl<'a> Derivation<'a> {
                 policies.insert((&workload.id, direction), policy);
             }
         }
-        for edge in self.edges.iter().chain(&self.gaps) {
+        let is_narrow = form == Form::Proposal;
+        let edges =
+            self.edges.iter().filter(|edge| is_narrow || !self.needs_no_boundary_rule(edge));
+        for edge in edges.chain(&self.gaps).chain(self.inner_gaps.iter().filter(|_| is_narrow)) {
             let ends = [
                 (Direction::Egress, &edge.source, &edge.destination),
                 (Direction::Ingress, &edge.destination, &edge.source),
             ];
             for (direction, own, peer) in ends {
-                let is_opened = direction == Direction::Egress
-                    && edge.has_rule(Rule::UnknownClients)
-                    && !matches!(own, EdgeEnd::Unknown(_));
-                for workload in if is_opened { self.members(own) } else { self.workloads_of(own) } {
+                for workload in self.workloads_at(edge, own) {
                     if let Some(policy) = policies.get_mut(&(&workload.id, direction)) {
                         self.add(policy, edge, peer, form);
                     }
@@ -113,19 +114,10 @@ impl<'a> Derivation<'a> {
                 || !policy.allowed.is_empty()
                 || policy.uncovered.iter().any(|item| !matches!(item.peer, EdgeEnd::Unknown(_)))
         };
+        for policy in policies.values_mut() {
+            policy.uncovered.retain(|item| !self.is_of_test(item.edge));
+        }
         policies.into_values().filter(is_needed).collect()
-    }
-
-    /// The workloads of a whole namespace, or all.
-    fn members(&self, group: &EdgeEnd) -> Vec<&Workload<'a>> {
-        let is_member = |it: &&Workload<'_>| {
-            group.pods().is_none_or(|(namespace, _)| it.id.namespace == *namespace)
-        };
-        self.workloads
-            .values()
-            .filter(|it| it.origin != Origin::Service)
-            .filter(is_member)
-            .collect()
     }
 
     fn add(&'a self, policy: &mut Policy<'a>, edge: &'a Edge, peer: &'a EdgeEnd, form: Form) {

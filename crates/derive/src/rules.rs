@@ -1,15 +1,15 @@
 //! The rules that turn objects into edges, in three phases.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::cilium;
 use crate::compiler::{Compiler, Edges};
 use crate::derivation::Derivation;
 use crate::document::{Document, Documents};
 use crate::edge::Edge;
 use crate::enforcer::{NoEnforcer, find_plugin};
 use crate::inventory::Inventory;
-use crate::options::Options;
+use crate::options::{Options, Scope};
+use crate::{application, cilium};
 
 mod connection;
 mod coverage;
@@ -74,11 +74,18 @@ pub fn derive<'a>(
     workload_phase(&mut compiler);
     instance_phase(&mut compiler);
     cluster_phase(&mut compiler);
+    if options.scope == Scope::Application {
+        let of_operators =
+            unrendered::unknown_resources(&inventory).map(|document| document.namespace.clone());
+        let growing = compiler.namespaces_with_created_pods().chain(of_operators).collect();
+        compiler.applications = application::find(&inventory, options, &growing);
+    }
     coverage::report(&mut compiler, enforcer);
     let unrendered = unrendered::report(&mut compiler);
-    let gaps = compiler.take_gaps();
+    let (gaps, inner_gaps) = compiler.take_gaps();
+    coverage::lower_findings_of_tests(&mut compiler);
 
-    let Compiler { edges, bindings, mut findings, ignored, .. } = compiler;
+    let Compiler { edges, bindings, mut findings, ignored, applications, .. } = compiler;
     let skipped = skipped_kinds(&inventory);
     findings.extend(inventory.findings.into_iter().chain(manifests.findings.iter().cloned()));
     Ok(Derivation {
@@ -94,7 +101,11 @@ pub fn derive<'a>(
         bindings,
         findings: findings.into_iter().collect(),
         skipped,
-    })
+        applications,
+        inner_gaps: to_list(inner_gaps),
+        internet: BTreeSet::new(),
+    }
+    .with_internet())
 }
 
 fn to_list(edges: Edges) -> Vec<Edge> {

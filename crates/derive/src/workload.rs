@@ -101,6 +101,14 @@ impl<'a> Workload<'a> {
         format!("{}{field}", self.template_path.unwrap_or_default())
     }
 
+    /// Whether it is a StatefulSet, and this is the name of one of its pods.
+    pub(crate) fn has_pod_named(&self, name: &str) -> bool {
+        &*self.id.kind == "StatefulSet"
+            && name.rsplit_once('-').is_some_and(|(set, ordinal)| {
+                *set == *self.id.name && ordinal.parse::<u32>().is_ok()
+            })
+    }
+
     /// The number of the port with this name.
     pub(crate) fn named_port(&self, name: &str, protocol: Protocol) -> Option<Port> {
         let mut ports = self.ports.iter();
@@ -113,10 +121,7 @@ impl<'a> Workload<'a> {
     pub(crate) fn is_selected_by(&self, selector: &Labels) -> bool {
         selector.iter().all(|(key, value)| match self.labels.value(key) {
             Some(own) => own == value,
-            None if key == POD_NAME => {
-                let set = value.rsplit_once('-').map(|(set, _)| set);
-                &*self.id.kind == "StatefulSet" && set == Some(&self.id.name)
-            }
+            None if key == POD_NAME => self.has_pod_named(value),
             // Controllers add such labels later, so only the other labels decide.
             None => label::is_volatile(key, selector) && self.has_stable_labels_of(selector),
         })

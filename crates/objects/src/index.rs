@@ -16,6 +16,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use netenf_learn::cluster_lookup::AddressMatching;
 use netenf_learn::label::{Keys, LabelRules};
@@ -29,6 +30,7 @@ use crate::object::{Kind, Object};
 use crate::translation::UnsupportedPolicy;
 
 mod ambient;
+mod application;
 mod apply;
 mod change_log;
 mod cluster_dns;
@@ -59,6 +61,7 @@ mod small_set;
 mod socket;
 mod workload;
 
+pub use application::keep_exclusions;
 pub use apply::ObjectNames;
 pub use change_log::Revision;
 use deleted_pod::DeletedPods;
@@ -111,6 +114,8 @@ pub struct Index {
     /// Ports and addresses of the API server by the object that lists them.
     api_server: BTreeMap<KindAndName, Vec<PortsAndAddresses>>,
     policies: BTreeMap<PolicyObject, policy::IndexedPolicy>,
+    /// The NetworkPolicies for applications.
+    applications: BTreeMap<PolicyObject, NetworkPolicy>,
     changed_policies: change_log::ChangeLog,
     /// Network plugins by the object that shows them.
     detected_plugins: BTreeMap<(Kind, ObjectKey), DetectedPlugin>,

@@ -33,6 +33,8 @@ struct Audit<'a> {
     notes: Vec<String>,
     /// The rules with a finding that says why they do not work.
     explained: BTreeSet<(PolicyObject, String)>,
+    /// The rules that have a Service's port, each with the port of the pods.
+    misnumbered: Vec<(&'a WrittenRule<'a>, u16)>,
 }
 
 /// The findings, the most severe first, and what was not checked.
@@ -40,8 +42,8 @@ pub(crate) fn find<'a>(
     cluster: &'a Cluster<'a>,
     traffic: &'a Traffic<'a>,
 ) -> (Vec<Finding>, Vec<String>) {
-    let (findings, notes, explained) = Default::default();
-    let mut audit = Audit { cluster, traffic, findings, notes, explained };
+    let (findings, notes, explained, misnumbered) = Default::default();
+    let mut audit = Audit { cluster, traffic, findings, notes, explained, misnumbered };
     unexpected_denials::check(&mut audit);
     enforcement::check(&mut audit);
     selectors::check(&mut audit);
@@ -155,6 +157,7 @@ impl<'a> Audit<'a> {
             accepted: reason.filter(|reason| !reason.trim().is_empty()).cloned(),
             file: source.and_then(|source| source.file.clone()),
             workloads: Vec::new(),
+            environments: Vec::new(),
             identity: Vec::new(),
         })
     }

@@ -25,7 +25,7 @@ pub fn markdown(overview: &Overview, listing: Listing) -> String {
             namespace.next.as_ref().map(|next| format!("{}: {}", next.workload, next.reason));
         text.push_str(&format!(
             "| {} | {} | {} | {} | {} |\n",
-            markdown_text(&namespace.name),
+            markdown_text(&namespace.title()),
             namespace.workloads,
             namespace.ingress,
             namespace.egress,

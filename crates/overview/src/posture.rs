@@ -3,10 +3,9 @@
 use std::cmp::Reverse;
 
 use netenf_api::{Backend, Mode};
-use netenf_learn::ClusterLookup as _;
 use netenf_learn::wording::pluralize;
 use netenf_objects::Enforcer;
-use netenf_policy::Direction;
+use netenf_policy::{Direction, Policy, PolicyObject};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::render;
 
@@ -63,6 +62,7 @@ pub(crate) fn namespaces(cluster: &Cluster<'_>, statuses: &[Status]) -> Vec<Name
         let steps = statuses().filter_map(|status| Some((status.next.as_ref()?, status.clients)));
         let next = steps.min_by_key(|(step, clients)| (step.rank, Reverse(*clients)));
         NamespaceSummary {
+            environment: None,
             name: group[0].0.id.namespace.to_string(),
             workloads: group.len(),
             ingress: count(statuses().map(|status| status.postures.ingress)),
@@ -76,16 +76,25 @@ pub(crate) fn namespaces(cluster: &Cluster<'_>, statuses: &[Status]) -> Vec<Name
         .collect()
 }
 
-/// The command that shows the policies of a workload. Only the audit knows the pods that an
-/// operator has yet to create.
+/// The command that shows the policies of a workload.
 pub(crate) fn explain_command(cluster: &Cluster<'_>, member: &Member<'_>) -> String {
     let (input, workload) = (cluster.input, member.short_name());
-    let is_operand = member.has_object && !cluster.index.has_workload(&member.id);
-    let verb: &[&str] = if is_operand { &["audit"] } else { &["explain", &workload] };
     command(
-        &[verb, &["-n", &member.id.namespace]].concat(),
+        &["explain", &workload, "-n", &member.id.namespace],
         &[&input.store_flags, &input.object_flags(None)],
     )
+}
+
+fn has_policies(cluster: &Cluster<'_>, namespace: &str) -> bool {
+    let mut following = cluster.input.sources.range(PolicyObject::namespaced("", namespace, "")..);
+    following.next().is_some_and(|(object, _)| object.key().0 == namespace)
+}
+
+/// Whether no stranger can connect to any pod of a policy.
+pub(crate) fn are_protected(cluster: &Cluster<'_>, policy: &Policy) -> bool {
+    let mut probes = Probes::new(cluster);
+    let postures = cluster.subjects(policy).map(|(_, pod)| probes.posture(Direction::Ingress, pod));
+    postures.min() == Some(Posture::Protected)
 }
 
 fn count(postures: impl Iterator<Item = Posture>) -> Counts {
@@ -166,6 +175,11 @@ fn next_step(
             } else if cluster.index.enforcer(None, Backend::Kubernetes) == Enforcer::Unknown {
                 let enforcer = if cluster.index.is_for_cilium() { "cilium" } else { "other" };
                 flags.extend(["--enforcer", enforcer].map(str::to_owned));
+            }
+            // An open inside would widen the policies that exist, and traffic allows narrow ones.
+            let is_new = input.edges.is_empty() && !has_policies(cluster, namespace);
+            if is_new && !namespace.starts_with("kube-") {
+                flags.push("--scope=application".to_owned());
             }
             // Without this flag, all namespaces of the files get policies, and none of the system.
             if has_files || namespace.starts_with("kube-") {

@@ -5,6 +5,7 @@ use netenf_proposals::text::format_duration;
 use serde::Serialize;
 
 mod comparison;
+mod environments;
 mod finding;
 mod group;
 
@@ -49,6 +50,9 @@ pub struct Window {
 pub struct NamespaceSummary {
     /// Its name.
     pub name: String,
+    /// Its environment, if several are audited.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub environment: Option<String>,
     /// The number of its workloads.
     pub workloads: usize,
     /// How their ingress is protected.
@@ -299,6 +303,16 @@ impl std::fmt::Display for Counts {
             .filter(|(count, _)| *count > 0)
             .map(|(count, name)| format!("{count} {name}"));
         formatter.write_str(&parts.collect::<Vec<_>>().join(", "))
+    }
+}
+
+impl NamespaceSummary {
+    /// Its name with its environment.
+    pub fn title(&self) -> String {
+        self.environment.as_ref().map_or_else(
+            || self.name.clone(),
+            |environment| format!("{} ({environment})", self.name),
+        )
     }
 }
 

@@ -17,6 +17,7 @@ use netenf_proposals::lifecycle::{Resource, ResourceKey};
 use netenf_proposals::native_policy::NativePolicy;
 
 mod acknowledgement;
+mod application;
 mod condition;
 mod decisions;
 mod effect;
@@ -34,6 +35,7 @@ mod stale;
 use condition::{ConditionStatus, ConditionUpdate};
 
 pub use acknowledgement::reconcile_acknowledgements;
+pub use application::reconcile_application;
 pub use decisions::reconcile_decisions;
 pub use event::{Event, EventKind};
 pub use learned::{LearnedChange, LearnedInput, reconcile_learned};

@@ -51,6 +51,7 @@ pub(super) fn run(command: &Command) -> anyhow::Result<Measurement> {
 /// Runs a command on one core, with this standard input.
 pub(super) fn run_with_input(command: &Command, input: Stdio) -> anyhow::Result<Measurement> {
     let mut timed = on_one_core()?;
+    timed.envs(command.get_envs().filter_map(|(name, value)| Some((name, value?))));
     timed.args(["/usr/bin/time", "--format", "%e %U %S %M"]);
     timed.arg(command.get_program()).args(command.get_args());
     if let Some(folder) = command.get_current_dir() {

@@ -45,7 +45,11 @@ pub(super) fn run(
             .with_hint("apply the manifests of one namespace at a time, with -n"));
     }
     let is_new = |policy: &&Policy<'_>| {
-        inputs.policies(&policy.workload.id.namespace, &policy.name())[0].is_none()
+        let name = derivation.application_of(policy.workload).map_or_else(
+            || policy.name(),
+            |application| backend::application::policy_name(application, policy.direction),
+        );
+        inputs.policies(&policy.workload.id.namespace, &name)[0].is_none()
     };
     let running = policies.iter().filter(|it| it.workload.is_running).filter(is_new);
     let isolated = derivation
@@ -78,6 +82,11 @@ pub(super) fn run(
     let error = CommandError::negative(
         "nothing was applied, since the policies may block traffic that is needed",
     );
+    let error = if derivation.applications.is_empty() && !derivation.gaps.is_empty() {
+        error.with_hint("begin with --scope application, which leaves the connections within the application open")
+    } else {
+        error
+    };
     Err(failures.fold(error, |error, (check, found)| {
         error.with_hint(check.hint(&list_some(found, MAX_EXAMPLES)))
     }))
@@ -127,7 +136,9 @@ fn replaced(
 ) -> BTreeSet<String> {
     let default_deny = backend::default_deny_policies(derivation, language);
     let mut replaced = BTreeSet::new();
-    for new in policies.iter().map(|policy| backend::native(policy, language)).chain(default_deny) {
+    for new in
+        inputs.native_policies(derivation, policies, language).into_iter().chain(default_deny)
+    {
         let [namespace, name] =
             ["namespace", "name"].map(|field| new["metadata"][field].as_str().unwrap_or_default());
         let mut existing = inputs

@@ -50,7 +50,14 @@ impl<'a> Lines<'a> {
             };
             File { starts, lines: text.lines().map(str::to_owned).collect() }
         });
-        let start = *file.starts.get(&finding.object)?;
+        // A kustomization may set the namespace, and add to the name.
+        let similar = file.starts.iter().filter(|(object, _)| {
+            object.kind == finding.object.kind && finding.object.name.contains(&object.name)
+        });
+        let start = *file
+            .starts
+            .get(&finding.object)
+            .or_else(|| Some(similar.max_by_key(|(object, _)| object.name.len())?.1))?;
         let in_object = || {
             let end = file
                 .starts

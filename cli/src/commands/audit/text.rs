@@ -91,7 +91,7 @@ fn namespaces(overview: &Overview, limit: usize) -> String {
     let mut table = Table::new(&["NAMESPACE", "WORKLOADS", "INGRESS", "EGRESS", "NEXT"]);
     for namespace in overview.namespaces.iter().take(limit) {
         table.row(vec![
-            namespace.name.clone(),
+            namespace.title(),
             namespace.workloads.to_string(),
             namespace.ingress.to_string(),
             namespace.egress.to_string(),

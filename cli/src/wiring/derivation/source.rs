@@ -1,13 +1,15 @@
 //! Reads manifests from files, and from the programs that render them.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use netenf_derive::Documents;
+use netenf_derive::{Documents, Finding, FindingKind};
 use netenf_objects::object::Detail;
 
 use crate::error::CommandError;
-use crate::wiring::cluster_state::read_files;
+use crate::wiring::object_files::read_files;
+use crate::wiring::policies::report_note;
 use crate::wiring::renderer::{RenderArgs, require_rendered};
+use crate::wiring::repository::is_folder;
 
 /// The flags that name manifests.
 #[derive(Debug, clap::Args)]
@@ -16,7 +18,7 @@ pub(super) struct SourceArgs {
     #[arg(short = 'f', long = "filename", value_name = "PLACE")]
     filename: Vec<PathBuf>,
     #[command(flatten)]
-    rendered: RenderArgs,
+    pub(super) rendered: RenderArgs,
 }
 
 // === impl SourceArgs ===
@@ -30,6 +32,10 @@ impl SourceArgs {
     pub(super) fn read(&self, namespace: &str, detail: Detail) -> Result<Documents, CommandError> {
         let mut documents = Documents::default();
         for path in &self.filename {
+            if self.rendered.repository.is_given() && is_folder(path) {
+                self.read_repository(path, &mut documents, (namespace, detail))?;
+                continue;
+            }
             require_rendered(path, None)?;
             read_files(path, "--filename", &mut |name, text| {
                 documents.read(name, text, detail, namespace)
@@ -61,6 +67,27 @@ impl SourceArgs {
             cause.unwrap_or_default()
         ))
         .with_hint("give YAML or JSON files, a kustomization with -k, or a chart with --chart"))
+    }
+
+    fn read_repository(
+        &self,
+        folder: &Path,
+        documents: &mut Documents,
+        (namespace, detail): (&str, Detail),
+    ) -> Result<(), CommandError> {
+        let repository = self.rendered.repository.open(folder, Some(namespace))?;
+        let parts = repository.parts(&self.rendered.repository)?;
+        repository.notes(&parts).iter().for_each(|note| report_note(note));
+        let failures = parts.iter().filter_map(|part| {
+            Some(Finding::new(FindingKind::Invalid, part.folder.display(), part.failure.as_ref()?))
+        });
+        documents.findings.extend(failures);
+        for (part, manifest) in repository.manifests(&parts) {
+            manifest.read(&mut |name, text| {
+                documents.read(name, text, detail, part.namespace.as_deref().unwrap_or(namespace))
+            })?;
+        }
+        Ok(())
     }
 
     pub(super) fn render_chart(&self, namespace: &str) -> Result<Documents, CommandError> {

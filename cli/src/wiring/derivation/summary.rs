@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_api::Direction;
-use netenf_derive::{Derivation, EdgeEnd, Finding, FindingKind, Origin, Policy, Symbol};
+use netenf_derive::{
+    Derivation, Edge, EdgeEnd, Finding, FindingKind, Language, Origin, Policy, Scope, Symbol,
+};
 
 use super::Inputs;
 use crate::output::list_some;
@@ -54,7 +56,7 @@ pub(crate) fn report_missing(derivation: &Derivation<'_>, policies: &[Policy<'_>
             " without rules",
         ),
         (ports, "port", " without a client"),
-        (derivation.gaps.len() - ports, "unknown peer", ""),
+        (derivation.questions().count() - ports, "unknown peer", ""),
         (connections, "connection", " without a rule"),
     ];
     let missing = counts.iter().filter(|(count, ..)| *count > 0);
@@ -120,15 +122,59 @@ fn uncovered(policies: &[Policy<'_>]) -> BTreeMap<String, BTreeSet<String>> {
     groups
 }
 
-/// Says that native policies allow the usual DNS pods, if the cluster's are unknown.
-pub(crate) fn report_assumed_dns(derivation: &Derivation<'_>) {
-    if !derivation.is_bound(Symbol::Dns)
-        && derivation.options.default_deny.directions().contains(&Direction::Egress)
-    {
+/// Says what the egress rules assume about DNS, the API server and the internet.
+pub(crate) fn report_assumptions(derivation: &Derivation<'_>) {
+    if !derivation.options.default_deny.directions().contains(&Direction::Egress) {
+        return;
+    }
+    if !derivation.is_bound(Symbol::Dns) {
         report(
             "note: the cluster's DNS is assumed to be kube-system/k8s-app=kube-dns; if it is not, add --dns or --cluster-state",
         );
     }
+    let lacks_port =
+        |edge: &Edge| edge.destination == EdgeEnd::Symbol(Symbol::ApiServer) && edge.port.is_none();
+    if derivation.enforcer.language == Language::Cilium && derivation.edges.iter().any(lacks_port) {
+        report(
+            "note: the API server is assumed to listen on 443 or 6443; if it does not, add --api-server or --cluster-state",
+        );
+    }
+    if derivation.options.scope == Scope::Workload {
+        report(
+            "note: the internet is closed unless a rule names it; to open it for a workload, add to: [world:443] to its NetworkIntent",
+        );
+    }
+}
+
+/// Names the applications, and asks who needs the internet.
+pub(crate) fn report_applications(derivation: &Derivation<'_>) {
+    for application in &derivation.applications {
+        let pods = if application.is_namespace() {
+            "all pods of the namespace".to_owned()
+        } else {
+            pluralize(application.members.len(), "workload")
+        };
+        report(&escaped(&format!(
+            "application {}/{} ({pods}): the inside is open on all ports, and only declared connections cross the boundary",
+            application.namespace, application.name
+        )));
+    }
+    let options = &derivation.options;
+    if derivation.applications.is_empty()
+        || !options.default_deny.directions().contains(&Direction::Egress)
+    {
+        return;
+    }
+    let candidates = match list_some(derivation.internet_candidates(), MAX_MINOR) {
+        names if names.is_empty() => names,
+        names => format!("; these name outside hosts: {names}"),
+    };
+    let text = match list_some(derivation.internet.iter().map(|id| EdgeEnd::Workload(id.clone())), MAX_MINOR) {
+        _ if options.internet.is_empty() => "question: who needs the internet? It is closed; answer with --internet WORKLOAD,..., all or none".to_owned(),
+        names if names.is_empty() => "note: the internet is closed".to_owned(),
+        names => format!("note: the internet, without private networks, is open only for {names}"),
+    };
+    report(&escaped(&(text + &candidates)));
 }
 
 /// Prints the numbers of objects, workloads and connections, without those for DNS.

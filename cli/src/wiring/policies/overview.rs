@@ -54,6 +54,7 @@ pub(crate) struct Inventory {
     sources: Sources,
     denials: Vec<Violation>,
     declared: Declared,
+    unrendered: BTreeSet<String>,
     files: BTreeMap<PolicyObject, Source>,
     /// What of the store could not be read.
     unread: Vec<String>,
@@ -95,6 +96,8 @@ impl Inventory {
                 )
             }));
         }
+        let unrendered = objects.unrendered_namespaces();
+        notes.append(&mut objects.notes);
         notes.extend(repeated(&objects.policies[objects.policies_of_state..]));
         let mut diagnostics = mem::take(&mut objects.diagnostics);
         diagnostics.extend(objects.policy_diagnostics());
@@ -144,6 +147,7 @@ impl Inventory {
             traffic,
             denials,
             declared,
+            unrendered,
             unread,
             notes,
         })
@@ -200,12 +204,7 @@ impl Inventory {
             context: loaded.query_context(&self.global),
             policies,
             completeness: self.completeness(),
-            unrendered: self
-                .sources
-                .policies
-                .iter()
-                .filter_map(object_source::unrendered_namespace)
-                .collect(),
+            unrendered: self.unrendered.clone(),
             operands: &self.declared.operands,
             sources: &self.files,
             idle,
@@ -254,20 +253,20 @@ impl Inventory {
 
     /// `exit`, or `Failed` if objects or policies are missing, so that the result may be wrong.
     pub(crate) fn fail_if_unread(&self, exit: Exit) -> Exit {
+        if self.is_complete() { exit } else { report_unread() }
+    }
+
+    /// Whether all objects and policies were read.
+    pub(crate) fn is_complete(&self) -> bool {
         let is_broken = |object: &Object| matches!(object, Object::Broken { .. });
         let is_misspelled = || {
             let ignored = super::find_ignored(&self.sources.policies, &[], &mut Vec::new());
             ignored.iter().any(|policy| policy.is_unreadable)
         };
-        if self.unread.is_empty()
+        self.unread.is_empty()
             && !self.sources.is_incomplete
             && !self.sources.policies.iter().any(is_broken)
             && !is_misspelled()
-        {
-            return exit;
-        }
-        report("error: some objects could not be read, so the result may be wrong");
-        Exit::Failed
     }
 
     /// What of the store could not be read, and what else is missing.
@@ -300,6 +299,18 @@ impl Inventory {
 }
 
 impl PolicyInput {
+    /// The names of the alternatives in the folders of `-f`; none if there is no choice.
+    pub(crate) fn environments(&self, global: &GlobalArgs) -> Result<Vec<String>, CommandError> {
+        self.state.rendered.repository.alternatives(&self.filename, global.selected_namespace())
+    }
+
+    /// The same input for one of them.
+    pub(crate) fn in_environment(&self, name: Option<&String>) -> Self {
+        let mut input = self.clone();
+        input.state.rendered.repository.environment = name.cloned();
+        input
+    }
+
     /// The same input with the places of `--base` for those of `-f`, `-k` or `--chart`.
     pub(crate) fn with_base(&self, base: &[std::path::PathBuf]) -> Result<Self, CommandError> {
         let mut input = self.clone();
@@ -322,6 +333,12 @@ impl LoadedPolicies {
     pub(crate) fn diagnostics(&self) -> &[Diagnostic] {
         &self.diagnostics
     }
+}
+
+/// Says that objects are missing, and returns the exit code for that.
+pub(crate) fn report_unread() -> Exit {
+    report("error: some objects could not be read, so the result may be wrong");
+    Exit::Failed
 }
 
 /// A note for each policy that is given more than once.

@@ -46,7 +46,13 @@ fn only_the_faulty_policy_has_a_finding(
 #[case("pr-new-client", "audit -f base.yaml --base head.yaml --fail-on high", 0)]
 #[case("helm-release", "audit -f app.yaml --fail-on medium", 0)]
 #[case("operator-labels", "audit -f app.yaml --fail-on medium", 0)]
-#[case("variable-cidr", "audit -f all.yaml -f sync.yaml --fail-on medium", 0)]
+#[case("variable-cidr", "audit -f shop -f sync.yaml --fail-on medium", 0)]
+#[case(
+    "operator-labels",
+    "check -f app.yaml --from shop/deployment/api --to shop/cluster/pg:5432",
+    0
+)]
+#[case("operator-labels", "explain -f app.yaml cluster/pg -n shop", 0)]
 #[case("api-only", "audit -f app.yaml --fail-on medium", 0)]
 #[case("api-only", "diff --fail-on breaks", 2)]
 #[case("api-only", "audit --cluster-state app.yaml --base app.yaml", 2)]
@@ -118,5 +124,29 @@ fn a_shared_address_needs_one_allowed_reader(#[case] rules: &str, #[case] code: 
         [settings, &pod("one"), &pod("two"), &super::policy("api", rules)].concat(),
     );
     let run = environment.run("audit -f app.yaml -f more.yaml --fail-on medium");
+    assert_eq!(run.code, code, "{run}");
+}
+
+#[rstest]
+#[case::called("{name: MAIL_URL, value: 'https://mail.example.com'}", 1)]
+#[case::link("{name: PRIVACY_POLICY_URL, value: 'https://example.com'}", 0)]
+#[case::for_browsers("{name: NEXT_PUBLIC_API_URL, value: 'https://example.com'}", 0)]
+#[case::turned_off(
+    "{name: MAIL_URL, value: 'https://example.com'}, {name: MAIL_ENABLED, value: 'false'}",
+    0
+)]
+#[case::another_is_off(
+    "{name: MAIL_URL, value: 'https://example.com'}, {name: MAIL_TLS_ENABLED, value: 'false'}",
+    1
+)]
+fn only_an_address_that_is_called_fails(#[case] variables: &str, #[case] code: i32) {
+    let pod = format!(
+        "{{apiVersion: v1, kind: Pod, metadata: {{name: web, namespace: shop, labels: {{app: web}}}}, spec: {{containers: [{{name: main, env: [{variables}]}}]}}}}\n"
+    );
+    let policy = super::policy(
+        "web",
+        "policyTypes: [Egress], egress: [{ports: [{port: 53, protocol: UDP}, {port: 53}]}]",
+    );
+    let run = super::with_policy(&(pod + &policy)).run("audit -f policy.yaml --fail-on medium");
     assert_eq!(run.code, code, "{run}");
 }

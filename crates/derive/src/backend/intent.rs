@@ -28,7 +28,12 @@ pub fn templates(derivation: &Derivation<'_>) -> String {
             && derivation.is_accepted(edge)
             && derivation.lacks_addresses(edge)
     });
-    for edge in derivation.gaps.iter().chain(hints).chain(names) {
+    for edge in derivation
+        .questions()
+        .chain(hints)
+        .chain(names)
+        .filter(|edge| !derivation.is_of_test(edge) && !derivation.needs_no_boundary_rule(edge))
+    {
         let number = edge.port.map(|port| port.to_string());
         let port = number.as_ref().map(|port| format!(":{port}")).unwrap_or_default();
         let (workload, entries) = match (&edge.source, &edge.destination) {

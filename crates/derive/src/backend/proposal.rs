@@ -73,7 +73,11 @@ fn rules(allowed: &Allowed<'_>) -> Vec<DeclaredRule> {
             (reference.namespace, reference.address) = (None, Some(address(block)));
         }
         Target::Extended(target) => reference = extended::evidence_peer(target, &reference),
-        Target::AllPods | Target::Anywhere | Target::Entity(_) | Target::DomainName(_) => {}
+        Target::AllPods
+        | Target::Internet
+        | Target::Anywhere
+        | Target::Entity(_)
+        | Target::DomainName(_) => {}
     }
     let ports: Vec<_> = match (edge.port, &edge.destination) {
         (Some(port), _) => vec![(port.protocol, Some(port))],

@@ -1,6 +1,9 @@
 //! Collects the connections whose other end is unknown, until intents have been read.
 
+use std::sync::Arc;
+
 use netenf_api::Direction;
+use netenf_learn::name::is_namespace_name;
 
 use super::{Compiler, Edges};
 use crate::edge::{Confidence, Evidence, Rule};
@@ -28,6 +31,9 @@ impl Compiler<'_, '_> {
         finding: Finding,
     ) {
         match own {
+            EdgeEnd::Workload(id) if self.inventory.workloads[id].document.is_test() => {
+                self.findings.insert(finding);
+            }
             EdgeEnd::Workload(id) if self.inventory.workloads[id].is_managed => {
                 // No flag can accept it, so it is no hint.
                 let confidence = evidence.confidence.min(Confidence::Name);
@@ -55,12 +61,19 @@ impl Compiler<'_, '_> {
         self.add_gap(source, Unknown::Host(host.to_owned()), port, evidence, finding);
     }
 
-    /// Returns the gaps that no intent closes, and reports them.
-    pub(crate) fn take_gaps(&mut self) -> Edges {
+    /// The namespaces of the workloads that may create pods.
+    pub(crate) fn namespaces_with_created_pods(&self) -> impl Iterator<Item = Arc<str>> {
+        let gaps =
+            self.gaps.iter().filter(|gap| gap.peer == Unknown::CreatedPods && !self.is_closed(gap));
+        gaps.map(|gap| gap.workload.namespace.clone())
+    }
+
+    /// Returns the gaps that no intent closes: those that it reports, and those within an application.
+    pub(crate) fn take_gaps(&mut self) -> (Edges, Edges) {
         let all = std::mem::take(&mut self.gaps);
         let has_egress = self.options.default_deny.directions().contains(&Direction::Egress);
         let has_only_egress = self.options.default_deny.directions() == [Direction::Egress];
-        let mut edges = Edges::new();
+        let (mut reported, mut inner) = (Edges::new(), Edges::new());
         for gap in &all {
             if self.is_closed(gap) || (has_only_egress && gap.peer.is_client()) {
                 continue;
@@ -74,7 +87,15 @@ impl Compiler<'_, '_> {
                 self.report(FindingKind::Ambiguous, subject, message);
                 continue;
             }
-            self.findings.insert(gap.finding.clone());
+            if self.share_answer(gap, &all) {
+                continue;
+            }
+            let edges = if self.is_within_application(gap) {
+                &mut inner
+            } else {
+                self.findings.insert(gap.finding.clone());
+                &mut reported
+            };
             let own = EdgeEnd::Workload(gap.workload.clone());
             let peer = EdgeEnd::Unknown(gap.peer.clone());
             let key = match gap.peer {
@@ -84,22 +105,71 @@ impl Compiler<'_, '_> {
             };
             edges.entry(key).or_default().insert(gap.evidence.clone());
         }
-        edges
+        (reported, inner)
+    }
+
+    fn is_within_application(&self, gap: &Gap) -> bool {
+        let is_whole = self.is_one_application(&gap.workload.namespace);
+        match &gap.peer {
+            Unknown::Clients => !self.applications.is_empty(),
+            Unknown::CreatedPods | Unknown::Unrendered(_) => is_whole,
+            // A short name resolves in the pod's own namespace. A key may hold any address.
+            Unknown::Host(name) => {
+                is_whole
+                    && gap.finding.kind == FindingKind::Dangling
+                    && is_namespace_name(name)
+                    && *name != gap.evidence.key
+            }
+            Unknown::Backends | Unknown::ScrapeTargets => false,
+        }
+    }
+
+    /// Applies the answer of another workload that reads the same value. Returns whether there is one.
+    fn share_answer(&mut self, gap: &Gap, all: &[Gap]) -> bool {
+        let has_intents = self.inventory.of_kind("NetworkIntent").next().is_some();
+        let readers = all.iter().filter(|other| {
+            matches!(gap.peer, Unknown::Host(_))
+                && other.workload != gap.workload
+                && (&other.peer, &other.evidence) == (&gap.peer, &gap.evidence)
+        });
+        let own = EdgeEnd::Workload(gap.workload.clone());
+        for other in readers.take_while(|_| has_intents) {
+            let reader = EdgeEnd::Workload(other.workload.clone());
+            match self.intended_server(other, all) {
+                Some(server) => self.add(&own, &server, gap.port, &gap.evidence),
+                // Any of its own peers may stand for the name.
+                None if self.is_closed(other) && self.intended(&reader).next().is_none() => {}
+                None => continue,
+            }
+            let message = format!(
+                "it shares {} with {reader}, whose intent applies to both",
+                gap.peer.name()
+            );
+            self.report(FindingKind::Ambiguous, own, message);
+            return true;
+        }
+        false
+    }
+
+    /// The servers and ports that intents give a client.
+    fn intended(&self, client: &EdgeEnd) -> impl Iterator<Item = (&EdgeEnd, Option<Port>)> {
+        let own = self.edges.iter().filter(move |((source, ..), evidence)| {
+            source == client && evidence.iter().any(|place| place.rule == Rule::Intent)
+        });
+        own.map(|((_, server, port), _)| (server, *port))
     }
 
     fn is_closed(&self, gap: &Gap) -> bool {
         let own = EdgeEnd::Workload(gap.workload.clone());
-        let mut intended = self.edges.iter().filter(|((source, ..), evidence)| {
-            *source == own && evidence.iter().any(|place| place.rule == Rule::Intent)
-        });
+        let mut intended = self.intended(&own);
         let is_declared = match gap.peer {
             Unknown::Clients => return false,
-            Unknown::CreatedPods => intended.any(|((_, server, _), _)| {
+            Unknown::CreatedPods => intended.any(|(server, _)| {
                 *server == EdgeEnd::AllPods
                     || matches!(server, EdgeEnd::Workload(id) if &*id.kind == "NetworkIntent")
             }),
             Unknown::Backends | Unknown::ScrapeTargets => {
-                intended.any(|((_, server, _), _)| *server == EdgeEnd::AllPods)
+                intended.any(|(server, _)| *server == EdgeEnd::AllPods)
             }
             Unknown::Unrendered(_) => self.edges.iter().any(|((client, server, _), evidence)| {
                 let is_wide = match client {
@@ -110,9 +180,9 @@ impl Compiler<'_, '_> {
                 };
                 is_wide && *server == own && evidence.iter().any(|place| place.rule == Rule::Intent)
             }),
-            Unknown::Host(ref host) => intended.any(|((_, server, port), _)| {
+            Unknown::Host(ref host) => intended.any(|(server, port)| {
                 matches!(server, EdgeEnd::DomainName(name) if name == host)
-                    && (gap.port.is_none() || gap.port == *port)
+                    && (gap.port.is_none() || gap.port == port)
             }),
         };
         is_declared || self.ignored.contains(&(gap.workload.clone(), gap.peer.name().to_owned()))

@@ -1,10 +1,10 @@
 //! Collects the workloads of the manifests and the cluster, each of them once.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_api::GROUP;
 use netenf_learn::label;
-use netenf_policy::Labels;
+use netenf_policy::{Labels, Operator, Requirement};
 
 use super::{Inventory, insert_service};
 use crate::cilium;
@@ -37,6 +37,7 @@ impl<'a> Inventory<'a> {
         self.narrow_selectors(&live_labels);
         self.select_jobs_by_name();
         self.remove_mixed_tests();
+        self.select_jobs_without_labels();
     }
 
     /// Removes the labels that Cilium ignores from selectors, which would match no pod with them.
@@ -85,6 +86,36 @@ impl<'a> Inventory<'a> {
         }
     }
 
+    /// Selects the pods of a `CronJob` without labels as those of Jobs that lack the labels of the others.
+    fn select_jobs_without_labels(&mut self) {
+        let is_job = |workload: &&Workload<'_>| workload.document.group() == "batch";
+        let bare = self.declared_workloads().filter(is_job).filter(|job| job.selector.is_empty());
+        let selectors = bare.map(|job| {
+            let others = self.workloads_in(&job.id.namespace).filter_map(|other| {
+                let (key, value) = other
+                    .selector
+                    .labels
+                    .iter()
+                    .find(|(key, _)| job.labels.value(key).is_none())?;
+                let operator = if key == "job-name" {
+                    Operator::NotIn(vec![value.into()])
+                } else {
+                    Operator::DoesNotExist
+                };
+                Some(Requirement { key: key.into(), operator })
+            });
+            let own = Requirement { key: "job-name".into(), operator: Operator::Exists };
+            (job.id.clone(), others.chain([own]).collect::<BTreeSet<_>>())
+        });
+        for (id, requirements) in selectors.collect::<Vec<_>>() {
+            let Some(job) = self.workloads.get_mut(&id) else { continue };
+            job.selector.requirements.extend(requirements);
+            job.labels = job.labels.iter().chain([("job-name", &*id.name)]).collect();
+            let message = "its pods have no lasting label, so its rules apply to each Job that lacks the labels of the other workloads";
+            self.findings.insert(Finding::new(FindingKind::Broad, describe(&id), message));
+        }
+    }
+
     /// Removes the pods of `helm test` that no selector tells from other pods, which would get their
     /// rules.
     fn remove_mixed_tests(&mut self) {
@@ -97,7 +128,7 @@ impl<'a> Inventory<'a> {
             self.workloads.remove(&id);
             let message =
                 "it has no label of its own and gets no rules, so helm test may fail; add one";
-            self.findings.insert(Finding::new(FindingKind::Unsupported, describe(&id), message));
+            self.findings.insert(Finding::new(FindingKind::Foreign, describe(&id), message));
         }
     }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::{dynamic, hint, route};
+use super::{dynamic, hint, replicas, route};
 use crate::address::{self, Address};
 use crate::compiler::{Compiler, Host};
 use crate::document::Document;
@@ -58,6 +58,7 @@ pub(super) fn add<'a>(compiler: &mut Compiler<'a, '_>, workload: &Workload<'a>) 
             add_setting(compiler, reader, setting);
             dynamic::add_discovery(compiler, workload, setting);
         }
+        replicas::add_configured_ports(compiler, workload, &settings.found);
         route::add_streams(compiler, workload, &settings.found);
         missing.append(&mut settings.missing);
     }
@@ -75,11 +76,14 @@ pub(super) fn add_setting<'a>(
     for mut address in dialed_addresses(setting) {
         let mut aliases = reader.workload.template().items("spec.hostAliases").iter();
         let alias = aliases.find(|alias| alias.texts("hostnames").any(|name| name == address.host));
-        let evidence = evidence(setting, &address);
+        let mut evidence = evidence(setting, &address);
         if let Some(alias) = alias.and_then(|alias| alias.text("ip")) {
             alias.clone_into(&mut address.host);
         }
         let key = Key::new(&address.key);
+        evidence.may_be_unused = reader.siblings.iter().any(|other| {
+            other.text.eq_ignore_ascii_case("false") && Key::new(&other.key).is_switch_of(&key)
+        });
         address.sibling_port = address.sibling_port.or_else(|| sibling_port(reader.siblings, &key));
         if address.host == NODE_HOST {
             node::add(compiler, reader, setting, &address, evidence);
@@ -263,6 +267,7 @@ fn add_address<'a>(
         Host::Outside(peer)
             if is_named || address.port.is_some() || (address.has_shape() && !setting.is_file) =>
         {
+            evidence.may_be_unused |= key.is_link();
             let is_certain = !setting.is_file
                 && !key.is_doubtful()
                 // A workload often reads its public address only to write links.
@@ -279,6 +284,17 @@ fn add_address<'a>(
         Host::UnknownService if address.has_shape() || is_named => {
             report_unknown(compiler, &source, setting, address, evidence);
         }
+        Host::Other if workload.has_pod_named(&address.host) => {
+            if let Some(number) = address.port {
+                compiler.add(
+                    &source,
+                    &source,
+                    Some(Port::new(address.protocol(), number)),
+                    &evidence,
+                );
+            }
+        }
+        Host::Other if is_display_name(setting) => {}
         Host::Other if is_short_name(&address.host) && !key.is_doubtful() => {
             let has_port = address.has_shape() || address.sibling_port.is_some();
             if is_url
@@ -352,6 +368,15 @@ fn report_unknown(
     let evidence = evidence.matching(Address { scheme, port, ..address.clone() }.describe());
     let port = port.or(address.default_port()).map(|number| Port::new(address.protocol(), number));
     compiler.add_unknown_host(source, &address.host, port, &evidence);
+}
+
+/// Whether the value is plain words, under a key for a single host.
+fn is_display_name(setting: &Setting<'_>) -> bool {
+    let text = setting.text.trim();
+    Key::new(&setting.key).is_certainly_address()
+        && !setting.key.ends_with(['s', 'S'])
+        && text.contains(' ')
+        && !text.contains([':', ',', '=', '\n'])
 }
 
 fn is_short_name(host: &str) -> bool {

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use netenf_api::metadata::APPLICATION_LABEL;
+use netenf_objects::index::is_written_by_us;
 use netenf_objects::{Language, Plugin};
 use netenf_policy::Protocol;
 
@@ -9,19 +11,25 @@ use crate::compiler::Compiler;
 use crate::edge::Confidence;
 use crate::finding::{Finding, FindingKind};
 use crate::inventory::Inventory;
-use crate::options::DefaultDeny;
+use crate::json::Fields as _;
+use crate::options::{DefaultDeny, Scope};
 use crate::peer::{EdgeEnd, Symbol, describe};
 use crate::workload::{Origin, Workload};
 
 pub(super) fn report(compiler: &mut Compiler<'_, '_>, enforcer: Plugin) {
     let inventory = compiler.inventory;
     for workload in inventory.workloads.values().filter(|it| !it.is_host_network) {
-        if let Some((kind, message)) =
-            check_workload(inventory, workload, compiler.options.default_deny)
-        {
+        let finding = match (compiler.options.scope, workload.origin) {
+            (Scope::Application, Origin::Cluster) => check_neighbor(compiler, workload),
+            (Scope::Application | Scope::Workload, _) => {
+                check_workload(inventory, workload, compiler.options.default_deny)
+            }
+        };
+        if let Some((kind, message)) = finding {
             compiler.report(kind, describe(&workload.id), message);
         }
     }
+    report_widened(compiler);
     for document in inventory.of_kind("ServiceEntry") {
         let message =
             "no rule is derived from a ServiceEntry; declare the clients of its hosts in an intent";
@@ -39,6 +47,63 @@ pub(super) fn report(compiler: &mut Compiler<'_, '_>, enforcer: Plugin) {
     }
     let findings = check_edges(compiler, enforcer);
     compiler.findings.extend(findings);
+}
+
+/// What a pod of `helm test` lacks blocks no traffic of the application.
+pub(super) fn lower_findings_of_tests(compiler: &mut Compiler<'_, '_>) {
+    let tests =
+        compiler.inventory.declared_workloads().filter(|workload| workload.document.is_test());
+    let tests: BTreeSet<String> = tests.map(|test| describe(&test.id)).collect();
+    let grave = compiler
+        .findings
+        .extract_if(.., |finding| finding.kind.is_grave() && tests.contains(&finding.subject));
+    let lowered: Vec<_> =
+        grave.map(|finding| Finding { kind: FindingKind::Foreign, ..finding }).collect();
+    compiler.findings.extend(lowered);
+}
+
+/// Reports the policies whose pods get the open inside too, since policies add up.
+fn report_widened(compiler: &mut Compiler<'_, '_>) {
+    let inventory = compiler.inventory;
+    for policy in inventory.known("NetworkPolicy").chain(inventory.known("CiliumNetworkPolicy")) {
+        let mut applications = compiler
+            .applications
+            .iter()
+            .filter(|application| application.namespace == policy.namespace);
+        let value = &policy.value;
+        let selects_members = applications.any(|application| {
+            let pods = value
+                .selector("spec.podSelector")
+                .or(value.selector("spec.endpointSelector"))
+                .unwrap_or_default();
+            application.members.iter().any(|id| pods.matches(&inventory.workloads[id].labels))
+        });
+        if selects_members
+            && value["metadata"]["labels"][APPLICATION_LABEL].is_null()
+            && !is_written_by_us(value)
+        {
+            let message =
+                "it no longer limits connections within the application, since policies add up";
+            compiler.report(FindingKind::Unsupported, policy.describe(), message);
+        }
+    }
+}
+
+/// Reports a running workload that an application takes in.
+fn check_neighbor(
+    compiler: &Compiler<'_, '_>,
+    workload: &Workload<'_>,
+) -> Option<(FindingKind, String)> {
+    let application =
+        compiler.applications.iter().find(|application| application.selects(workload))?;
+    let (kind, _) = check_workload(compiler.inventory, workload, DefaultDeny::Both)?;
+    let name = &application.name;
+    Some((
+        kind,
+        format!(
+            "it runs in the cluster and is not in the manifests, so it becomes a part of {name} and cannot cross that boundary"
+        ),
+    ))
 }
 
 fn check_workload(

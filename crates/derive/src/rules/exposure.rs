@@ -13,7 +13,7 @@ use crate::service::{PortChoice, Service};
 use crate::workload::Origin;
 
 /// The annotations with which cloud providers create an internal load balancer, and their values.
-const INTERNAL: [(&str, &str); 8] = [
+const INTERNAL: [(&str, &str); 13] = [
     ("cloud.google.com/load-balancer-type", "internal"),
     ("networking.gke.io/load-balancer-type", "internal"),
     ("service.beta.kubernetes.io/alibaba-cloud-loadbalancer-address-type", "intranet"),
@@ -21,7 +21,24 @@ const INTERNAL: [(&str, &str); 8] = [
     ("service.beta.kubernetes.io/aws-load-balancer-internal", "0.0.0.0/0"),
     ("service.beta.kubernetes.io/aws-load-balancer-scheme", "internal"),
     ("service.beta.kubernetes.io/azure-load-balancer-internal", "true"),
+    ("service.beta.kubernetes.io/do-loadbalancer-network", "internal"),
     ("service.beta.kubernetes.io/oci-load-balancer-internal", "true"),
+    ("service.beta.kubernetes.io/openstack-internal-load-balancer", "true"),
+    ("service.beta.kubernetes.io/scw-loadbalancer-private", "true"),
+    ("service.kubernetes.io/ibm-load-balancer-cloud-provider-ip-type", "private"),
+    ("oci-network-load-balancer.oraclecloud.com/internal", "true"),
+];
+
+/// The classes and annotations for the AWS Load Balancer Controller and EKS Auto Mode. Their load
+/// balancers are internal without one of [`AWS_PUBLIC`].
+const AWS_CLASSES: [&str; 2] = ["service.k8s.aws/nlb", "eks.amazonaws.com/nlb"];
+const AWS_TYPES: [(&str, &str); 2] = [
+    ("service.beta.kubernetes.io/aws-load-balancer-type", "external"),
+    ("service.beta.kubernetes.io/aws-load-balancer-type", "nlb-ip"),
+];
+const AWS_PUBLIC: [(&str, &str); 2] = [
+    ("service.beta.kubernetes.io/aws-load-balancer-scheme", "internet-facing"),
+    ("service.beta.kubernetes.io/aws-load-balancer-internal", "false"),
 ];
 
 const TRAFFIC_POLICY: &str = "spec.externalTrafficPolicy";
@@ -73,8 +90,11 @@ fn load_balancer_clients(compiler: &mut Compiler<'_, '_>, service: &Service<'_>)
     let has = |(name, value): &(&str, &str)| {
         document.annotation(name).is_some_and(|it| it.eq_ignore_ascii_case(value))
     };
+    let class = spec.text("loadBalancerClass").unwrap_or_default();
+    let is_of_aws = AWS_CLASSES.contains(&class) || AWS_TYPES.iter().any(has);
     let is_internal = INTERNAL.iter().any(has)
-        || spec.text("loadBalancerClass").is_some_and(|it| it.contains("internal"));
+        || class.contains("internal")
+        || (is_of_aws && !AWS_PUBLIC.iter().any(has));
     if ranges.is_empty() {
         return vec![if is_internal {
             EdgeEnd::Symbol(Symbol::InternalClients)

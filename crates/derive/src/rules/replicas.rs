@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::compiler::Compiler;
-use crate::edge::{Evidence, Rule};
+use crate::edge::{Confidence, Evidence, Rule};
 use crate::json::Fields as _;
 use crate::key::Key;
 use crate::peer::EdgeEnd;
 use crate::port::Port;
 use crate::service::Service;
+use crate::setting::Setting;
 use crate::workload::{Origin, Workload};
 
 pub(super) fn add<'a>(compiler: &mut Compiler<'a, '_>, workload: &Workload<'a>) {
@@ -33,10 +34,67 @@ pub(super) fn add<'a>(compiler: &mut Compiler<'a, '_>, workload: &Workload<'a>) 
         let evidence =
             Evidence::new(Rule::Replicas, workload.document, workload.path("metadata.labels"))
                 .into_hint();
-        for port in ports(other, None) {
+        for port in
+            ports(other, None).into_iter().filter(|port| !is_internal(other, *port, workload))
+        {
             compiler.add(&own, &EdgeEnd::Workload(other.id.clone()), Some(port), &evidence);
         }
     }
+}
+
+/// Adds the ports for members that only a variable or an argument names.
+pub(super) fn add_configured_ports(
+    compiler: &mut Compiler<'_, '_>,
+    workload: &Workload<'_>,
+    settings: &[Setting<'_>],
+) {
+    if workload.document.value.at("spec.replicas").as_u64().unwrap_or(1) < 2 {
+        return;
+    }
+    let own = EdgeEnd::Workload(workload.id.clone());
+    for setting in settings {
+        let (text, key) = (setting.text.trim(), Key::new(&setting.key));
+        let listener = text.trim_start_matches("0.0.0.0").strip_prefix(':');
+        let Some(port) = listener.or(key.has_word("port").then_some(text)).and_then(Port::parse)
+        else {
+            continue;
+        };
+        let is_of_other_host = settings.iter().any(|other| {
+            let host = Key::new(&other.key);
+            host.is_certainly_address()
+                && !host.is_not_dialed()
+                && !host.is_doubtful()
+                && key.is_port_of(&host)
+        });
+        if (key.is_for_members() || key.has_word("replication"))
+            && !key.is_for_metrics()
+            && !is_of_other_host
+        {
+            let confidence = if &*workload.id.kind == "StatefulSet" {
+                Confidence::Name
+            } else {
+                Confidence::Hint
+            };
+            let evidence = Evidence::new(Rule::Replicas, setting.document, &setting.path);
+            compiler.add(
+                &own,
+                &own,
+                Some(port),
+                &Evidence { key: setting.key.clone(), confidence, ..evidence },
+            );
+        }
+    }
+}
+
+/// Whether a port of `server` is named for its replicas. A client with such a port is a member too,
+/// and Kafka's brokers call its controllers.
+fn is_internal(server: &Workload<'_>, port: Port, client: &Workload<'_>) -> bool {
+    let is_for_members = |name: &str| Key::new(name).is_for_members();
+    &*server.id.kind == "StatefulSet"
+        && server.ports.iter().any(|(name, own)| {
+            *own == port && is_for_members(name) && !Key::new(name).has_word("controller")
+        })
+        && !client.ports.iter().any(|(name, own)| *own == port || is_for_members(name))
 }
 
 /// Guesses that workloads behind headless Services find each other, as the members of a ring do.
@@ -64,7 +122,10 @@ fn add_ring<'a>(compiler: &mut Compiler<'a, '_>, workload: &Workload<'a>) {
                 let name = Key::new(&port.name);
                 let is_for_ring =
                     (is_for_discovery || name.is_for_members()) && !name.is_for_metrics();
-                if let Some(port) = port.pod_port(server).filter(|_| is_for_ring) {
+                if let Some(port) = port
+                    .pod_port(server)
+                    .filter(|port| is_for_ring && !is_internal(server, *port, workload))
+                {
                     compiler.add(
                         &own,
                         &EdgeEnd::Workload(server.id.clone()),

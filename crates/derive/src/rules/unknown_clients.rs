@@ -6,8 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use netenf_policy::Labels;
 
 use crate::compiler::Compiler;
+use crate::document::Document;
 use crate::edge::{Confidence, Evidence, Rule};
 use crate::finding::{Finding, FindingKind};
+use crate::json::Fields as _;
 use crate::key::Key;
 use crate::options::{Hints, UnknownClients};
 use crate::peer::{EdgeEnd, Unknown, WorkloadId};
@@ -30,40 +32,59 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
     let clients = clients(compiler);
     let services =
         compiler.inventory.all_services().filter(|service| service.origin != Origin::Cluster);
+    let of_services = services.map(|service| {
+        (
+            service.describe(),
+            service.document,
+            "spec.ports".to_owned(),
+            unused_ports(compiler, &clients, service),
+        )
+    });
+    let workloads = compiler.inventory.declared_workloads();
+    let workloads =
+        workloads.filter(|workload| workload.is_managed && workload.origin == Origin::Manifest);
+    let of_containers = workloads.map(|workload| {
+        (
+            workload.document.describe(),
+            workload.document,
+            workload.path("spec.containers"),
+            unused_container_ports(compiler, &clients, workload),
+        )
+    });
     let unused: Vec<_> =
-        services.map(|service| (service, unused_ports(compiler, &clients, service))).collect();
-    for (service, targets) in unused.into_iter().filter(|(_, targets)| !targets.is_empty()) {
-        add_service(compiler, service, &targets);
+        of_services.chain(of_containers).filter(|(.., targets)| !targets.is_empty()).collect();
+    for (subject, document, path, targets) in unused {
+        add_ports(compiler, &subject, (document, &path), &targets);
     }
 }
 
-fn add_service(
+fn add_ports(
     compiler: &mut Compiler<'_, '_>,
-    service: &Service<'_>,
+    subject: &str,
+    (document, path): (&Document, &str),
     targets: &[(WorkloadId, Port)],
 ) {
-    let has_hint = |(backend, port): &(WorkloadId, Port)| {
-        let wanted = (&EdgeEnd::Workload(backend.clone()), &Some(*port));
-        compiler.edges.iter().any(|((_, server, port), evidence)| {
-            (server, port) == wanted
-                && evidence.iter().any(|place| place.confidence == Confidence::Hint)
-        })
-    };
+    let edges = compiler.edges.iter().filter(|((_, server, port), _)| {
+        matches!(server, EdgeEnd::Workload(id) if targets.iter().any(|(backend, own)| backend == id && Some(*own) == *port))
+    });
+    let (hints, others): (Vec<_>, Vec<_>) = edges
+        .flat_map(|(_, evidence)| evidence)
+        .partition(|place| place.confidence == Confidence::Hint);
     let (client, result) = match compiler.options.unknown_clients {
-        UnknownClients::Closed
-            if compiler.options.hints == Hints::Accept && targets.iter().any(has_hint) =>
-        {
-            (
-                None,
-                "at most guessed clients reach it; declare its clients in an intent, or learn them",
-            )
-        }
+        UnknownClients::Closed if compiler.options.hints == Hints::Accept && !hints.is_empty() => (
+            None,
+            "at most guessed clients reach it; declare its clients in an intent, or learn them",
+        ),
+        UnknownClients::Closed if !others.is_empty() => (
+            None,
+            "at most replicas, scrapers and tests reach it; declare its clients in an intent, learn them, or use --unknown-clients",
+        ),
         UnknownClients::Closed => (
             None,
             "it stays closed; declare its clients in an intent, learn them, or use --unknown-clients",
         ),
         UnknownClients::Namespace => (
-            Some(EdgeEnd::Pods(service.namespace.clone(), Labels::default())),
+            Some(EdgeEnd::Pods(document.namespace.clone(), Labels::default())),
             "it admits its whole namespace; narrow that with an intent",
         ),
         UnknownClients::Cluster => {
@@ -73,8 +94,8 @@ fn add_service(
     let ports: BTreeSet<Port> = targets.iter().map(|(_, port)| *port).collect();
     let ports = ports.iter().map(Port::to_string).collect::<Vec<_>>().join(", ");
     let message = format!("no client found for {ports}, so {result}");
-    let finding = Finding::new(FindingKind::Undeclared, service.describe(), message).about(ports);
-    let evidence = Evidence::new(Rule::UnknownClients, service.document, "spec.ports");
+    let finding = Finding::new(FindingKind::Undeclared, subject, message).about(ports);
+    let evidence = Evidence::new(Rule::UnknownClients, document, path);
     for (backend, port) in targets {
         let server = EdgeEnd::Workload(backend.clone());
         match &client {
@@ -140,6 +161,48 @@ fn unused_ports(
         }
     }
     unused
+}
+
+/// The ports that no Service has, which clients may find in a registry.
+fn unused_container_ports(
+    compiler: &Compiler<'_, '_>,
+    clients: &Clients<'_>,
+    workload: &Workload<'_>,
+) -> Vec<(WorkloadId, Port)> {
+    let services = compiler
+        .inventory
+        .services
+        .get(&workload.id.namespace)
+        .into_iter()
+        .flat_map(BTreeMap::values);
+    let listed = services
+        .filter(|service| service.backends.contains(&workload.id))
+        .flat_map(|service| &service.ports);
+    let listed: Vec<Port> = listed.filter_map(|port| port.pod_port(workload)).collect();
+    let unused = workload.ports.iter().filter(|(name, port)| {
+        let mut known = clients.get(&workload.id).into_iter().flatten();
+        !listed.contains(port)
+            && !known.any(|(_, allowed, _)| allowed.is_none_or(|allowed| allowed.contains(*port)))
+            && !compiler.ignored.contains(&(workload.id.clone(), port.to_string()))
+            && !needs_no_client(workload, name, *port)
+    });
+    unused.map(|(_, port)| (workload.id.clone(), *port)).collect()
+}
+
+/// Whether a port seems to be only for probes, metrics or the pod's other containers.
+fn needs_no_client(workload: &Workload<'_>, name: &str, port: Port) -> bool {
+    let (key, pod) = (Key::new(name), &workload.template()["spec"]);
+    let probes = ["liveness", "readiness", "startup"]
+        .map(|kind| pod.all(&format!("containers[].{kind}Probe.httpGet.port")));
+    let is_probed =
+        probes.iter().flatten().any(|(_, probed)| **probed == *name || **probed == port.first);
+    let text = pod.to_string();
+    key.is_for_metrics()
+        || key.is_for_diagnostics()
+        || is_probed
+        || ["localhost", "127.0.0.1"]
+            .iter()
+            .any(|host| text.contains(&format!("{host}:{}", port.first)))
 }
 
 fn has_client(clients: &Clients<'_>, service: &Service<'_>, target: &Target<'_, '_>) -> bool {

@@ -11,7 +11,7 @@ use crate::edge::{Evidence, Rule};
 use crate::finding::{Finding, FindingKind};
 use crate::inventory::Inventory;
 use crate::json::Fields as _;
-use crate::options::DefaultDeny;
+use crate::options::{DefaultDeny, Scope};
 use crate::peer::{EdgeEnd, Unknown};
 use crate::workload::{Origin, Workload};
 
@@ -45,13 +45,67 @@ const RELEASE_LABELS: [&str; 5] = [
 ];
 
 /// The fields by which a custom resource is known to describe pods.
-const POD_FIELDS: [&str; 6] = [
+const POD_FIELDS: [&str; 11] = [
+    "image",
     "instances",
+    "members",
+    "nodeSets",
     "podSpec",
     "podTemplate",
     "replicas",
     "resources.requests",
+    "size",
+    "storage",
     "template.spec.containers",
+];
+
+/// The endings of API groups and of kinds whose objects only configure something.
+const SETTING_GROUPS: [&str; 19] = [
+    ".k8s.aws",
+    ".k8s.io",
+    ".x-k8s.io",
+    "bitnami.com",
+    "cert-manager.io",
+    "cilium.io",
+    "crossplane.io",
+    "external-secrets.io",
+    "fluxcd.io",
+    "gatekeeper.sh",
+    "gke.io",
+    "istio.io",
+    "konghq.com",
+    "kubewarden.io",
+    "kyverno.io",
+    "linkerd.io",
+    "projectcalico.org",
+    "traefik.containo.us",
+    "traefik.io",
+];
+const SETTING_KINDS: [&str; 24] = [
+    "Authentication",
+    "Binding",
+    "Certificate",
+    "Class",
+    "Config",
+    "Configuration",
+    "Constraints",
+    "Dashboard",
+    "Datasource",
+    "Definition",
+    "ImageStream",
+    "Monitor",
+    "Monitoring",
+    "Policy",
+    "Project",
+    "Role",
+    "Route",
+    "Rule",
+    "ScaledObject",
+    "ScheduledBackup",
+    "Secret",
+    "Template",
+    "Topic",
+    "User",
 ];
 
 /// Reports these objects, and returns the namespaces that must not get default-deny.
@@ -66,6 +120,9 @@ pub(super) fn report(compiler: &mut Compiler<'_, '_>) -> BTreeSet<Arc<str>> {
                 continue;
             }
             let result = match target {
+                _ if compiler.options.scope == Scope::Application => {
+                    "a boundary may block them".to_owned()
+                }
                 Some(name) => format!("{name} gets no default-deny"),
                 None => "no namespace gets default-deny".to_owned(),
             };
@@ -157,17 +214,41 @@ fn is_rendered(inventory: &Inventory<'_>, document: &Document, target: Option<&s
 /// Reports where default-deny would block pods that nothing describes.
 fn report_unknown_pods(compiler: &mut Compiler<'_, '_>, denied: &BTreeSet<&Arc<str>>) {
     let inventory = compiler.inventory;
-    for namespace in denied.iter().filter(|name| inventory.workloads_in(name).next().is_none()) {
+    let has_default_deny = compiler.options.scope == Scope::Workload;
+    for namespace in denied
+        .iter()
+        .filter(|name| has_default_deny && inventory.workloads_in(name).next().is_none())
+    {
         let message = "it has no workload in the manifests, so default-deny blocks each pod that it gets; \
                        add their manifests";
         compiler.report(FindingKind::Undeclared, format!("namespace/{namespace}"), message);
     }
-    for document in inventory.manifests().filter(|document| document.group().contains('.')) {
+    for document in
+        unknown_resources(inventory).filter(|document| denied.contains(&document.namespace))
+    {
         let has_pods = POD_FIELDS.iter().any(|field| !document.value["spec"].at(field).is_null());
-        if has_pods && denied.contains(&document.namespace) && !super::is_used(inventory, document)
-        {
-            let message = "its operator may create pods, which get no rules; describe them in an OperandTable";
-            compiler.report(FindingKind::Isolated, document.describe(), message);
-        }
+        let kind = if has_pods { FindingKind::Isolated } else { FindingKind::Undeclared };
+        let message = if compiler.is_one_application(&document.namespace) {
+            "its operator may create pods, which reach neither it nor the API server; describe them in an OperandTable"
+        } else {
+            "its operator may create pods, which get no rules; describe them in an OperandTable"
+        };
+        compiler.report(kind, document.describe(), message);
     }
+}
+
+/// The custom resources that no rule reads, and for which an operator may create pods.
+pub(super) fn unknown_resources<'a>(
+    inventory: &Inventory<'a>,
+) -> impl Iterator<Item = &'a Document> {
+    inventory.manifests().filter(|document| document.group().contains('.')).filter(|document| {
+        let is_setting = SETTING_GROUPS.iter().any(|ending| document.group().ends_with(ending))
+            || SETTING_KINDS.iter().any(|ending| document.kind().ends_with(ending));
+        // The replicas of a topic are copies of its data.
+        let has_replicas =
+            document.value.at("spec.replicas").is_number() && !document.kind().ends_with("Topic");
+        (has_replicas || !is_setting)
+            && !INSTALLERS.iter().any(|installer| document.is(installer.group, installer.kind))
+            && !super::is_used(inventory, document)
+    })
 }

@@ -8,6 +8,9 @@ const MAX_VALUE: usize = 4096;
 /// A text that has grown by this much gets no more values.
 const MAX_GROWTH: usize = 64 << 10;
 
+/// What the OpenTelemetry Collector, Log4j, Keycloak and HOCON write before the name.
+const ENVIRONMENT_PREFIXES: [&str; 3] = ["env:", "env.", "?"];
+
 /// Replaces the references that `lookup` knows, and keeps the others.
 pub(super) fn expand(text: &str, lookup: impl Fn(&str) -> Option<String>) -> String {
     let mut expanded = String::with_capacity(text.len());
@@ -38,7 +41,9 @@ fn reference(text: &str) -> Option<(&str, Option<&str>, usize)> {
     let inner = &inner[..inner
         .find([')', '}', '$', '\n'])
         .filter(|end| inner[*end..].starts_with([')', '}']))?];
-    let (name, rest) = inner.split_at(name_length(inner));
+    let plain =
+        ENVIRONMENT_PREFIXES.iter().find_map(|prefix| inner.strip_prefix(prefix)).unwrap_or(inner);
+    let (name, rest) = plain.split_at(name_length(plain));
     // Spring writes `${NAME:DEFAULT}`.
     let default = [":-", ":=", ":"].iter().find_map(|mark| rest.strip_prefix(mark));
     (rest.is_empty() || default.is_some()).then_some((name, default, inner.len() + 2))

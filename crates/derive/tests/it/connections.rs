@@ -290,7 +290,11 @@ fn a_key_that_fits_two_services_is_no_guess() {
 
 #[rstest]
 #[case::config_map("v1 ConfigMap c", "data: {url: 'http://db'}", "!undeclared")]
-#[case::custom_resource("example.com/v1 Thing t", "spec: {targets: [db.shop.svc]}", "!undeclared")]
+#[case::custom_resource(
+    "example.com/v1 Thing t",
+    "spec: {targets: [db.shop.svc]}",
+    "!undeclared, !undeclared"
+)]
 #[case::certificate("cert-manager.io/v1 Certificate t", "spec: {dnsNames: [db.shop.svc]}", "")]
 fn an_address_without_a_known_reader_is_reported(
     #[case] head: &str,

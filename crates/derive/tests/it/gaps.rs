@@ -134,8 +134,8 @@ fn the_printed_intents_change_nothing_until_they_are_completed() {
 
 #[rstest]
 #[case::own_label("app: db, role: test", "pod/check > db 8080")]
-#[case::labels_of_a_server("app: db", "!unsupported")]
-#[case::no_label("", "!unsupported")]
+#[case::labels_of_a_server("app: db", "!foreign")]
+#[case::no_label("", "!foreign")]
 fn a_test_pod_gives_its_rules_to_no_other_pod(#[case] labels: &str, #[case] expected: &str) {
     let db = deployment("db", "") + &service("db", "ports: [{port: 80, targetPort: 8080}]");
     assert_eq!(derived(&(test_pod(labels) + &db)), expected);

@@ -73,7 +73,7 @@ fn an_operator_connects_on_behalf_of_its_objects() {
     "labels: {pg: '{name}'}, services: {xy: [11211]}",
     "web > cluster/xy 11211"
 )]
-#[case::unknown_field("example.com", "Cache", "label: {a: b}", "!invalid, !dangling")]
+#[case::unknown_field("example.com", "Cache", "label: {a: b}", "!invalid, !undeclared, !dangling")]
 #[case::no_labels(
     "example.com",
     "Cache",

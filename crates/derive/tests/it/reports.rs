@@ -66,6 +66,25 @@ fn plain(text: &str) -> String {
 #[case::self_address("self-address", "queue > queue 7093", "? > queue 7092")]
 #[case::host_and_url("host-and-url", "front > meter 7002", "? > meter 7001, ? > meter 7003")]
 #[case::two_jobs("two-jobs", "job/migrate > books 5432", "")]
+#[case::container_port(
+    "container-port",
+    "planner > registry 7000, runner > registry 7000",
+    "? > runner 7100"
+)]
+#[case::replica_port(
+    "replica-port",
+    "web > store 7000, store > store 7000, store > store 7101",
+    ""
+)]
+#[case::node_variable("node-variable", "daemonset/meter > nodes 10250", "")]
+#[case::unknown_operand("unknown-operand", "!isolated", "")]
+#[case::internal_class("internal-class", "world > site 7001, internal-clients > ledger 7000", "")]
+#[case::own_pods("own-pods", "web > keeper 7000, keeper > keeper 7000, keeper > keeper 7001", "")]
+#[case::sibling_guesses(
+    "sibling-guesses",
+    "web > relay 7100, keeper > keeper 7000, keeper > keeper 7001, keeper > relay 7100?, relay > keeper 7000, relay > relay 7100",
+    ""
+)]
 #[case::noise("noise", "", "")]
 fn the_edges_findings_and_gaps_are_right(
     #[case] name: &str,
@@ -116,6 +135,8 @@ fn accepted_hints_hide_no_port_without_a_client() {
 
 #[rstest]
 #[case::two_jobs("two-jobs", 0)]
+#[case::bare_cronjob("bare-cronjob", 0)]
+#[case::namespace_answer("namespace-answer", 0)]
 #[case::foreign_db("foreign-db", 2)]
 fn an_audit_of_the_own_policies_lists_only_the_gaps(#[case] name: &str, #[case] unchecked: usize) {
     check(name, &CALICO, |derivation| {
@@ -141,6 +162,53 @@ fn the_name_of_a_service_in_a_secret_is_quoted_with_its_port() {
     check("foreign-db", &CALICO, |derivation| {
         assert!(
             derivation.findings[1].message.starts_with("queue.data.svc.cluster.local:5672 names")
+        );
+    });
+}
+
+#[rstest]
+#[case::display_name(web("SMTP_HOSTNAME", "Corner Shop"), "")]
+#[case::any_fields(web("A", "b") + &object("example.com/v1 Queue mail", "spec: {shards: 2}"), "!undeclared")]
+#[case::only_settings(web("A", "b") + &object("cert-manager.io/v1 Issuer own", "spec: {selfSigned: {}}"), "")]
+#[case::metrics(
+    deployment(
+        "web",
+        "ports: [{name: metrics, containerPort: 1}, {name: healthz, containerPort: 2}]"
+    ),
+    ""
+)]
+#[case::probe(
+    deployment("web", "ports: [{containerPort: 1}], livenessProbe: {httpGet: {port: 1}}"),
+    ""
+)]
+fn only_a_sign_is_a_question(#[case] text: String, #[case] expected: &str) {
+    assert_eq!(
+        with(&text, "", &CALICO, |derivation| summary(derivation) + &gaps(derivation)),
+        expected
+    );
+}
+
+#[rstest]
+#[case::open("ignore: []", 1, "")]
+#[case::ignored("ignore: [mail]", 0, "")]
+#[case::answered("to: ['192.0.2.1:25']", 0, "192.0.2.1/32 25")]
+fn a_shared_name_is_one_question(
+    #[case] answer: &str,
+    #[case] questions: usize,
+    #[case] rule: &str,
+) {
+    let readers =
+        ["one", "two"].map(|name| deployment(name, "envFrom: [{configMapRef: {name: all}}]"));
+    let intent = object(
+        "networkenforcer.kubewarden.io/v1alpha1 NetworkIntent one",
+        &format!("spec: {{workload: deployment/one, {answer}}}"),
+    );
+    let text =
+        readers.concat() + &object("v1 ConfigMap all", "data: {MAIL_ADDR: 'mail:25'}") + &intent;
+    with(&text, "", &CALICO, |derivation| {
+        assert_eq!(
+            (derivation.questions().count(), &*rules(derivation, "deployment-two-egress")),
+            (questions, rule)
         );
     });
 }

@@ -11,6 +11,9 @@ use super::{
     Index, IndexedNode, MAX_OWNER_DEPTH, NamedPort, NodeAddress, ObjectKey, Pod, WorkloadEntry,
 };
 
+/// The labels that Kubernetes gives the pods of a Job.
+const JOB_NAME_LABELS: [&str; 2] = ["batch.kubernetes.io/job-name", "job-name"];
+
 impl Index {
     /// Every workload that is not part of another, sorted. A pod without a controller is a workload too.
     pub fn top_workloads(&self) -> impl Iterator<Item = &Workload> {
@@ -61,8 +64,21 @@ impl Index {
     /// any node.
     fn expected_endpoints(&self, workload: &Workload, entry: &WorkloadEntry) -> Vec<Endpoint> {
         if !entry.host_network {
+            let of_job = |name: &str| {
+                JOB_NAME_LABELS
+                    .map(|key| (key, name))
+                    .into_iter()
+                    .chain(entry.labels.iter())
+                    .collect()
+            };
+            let labels = match &*workload.kind {
+                "Job" => of_job(&workload.name),
+                // The name of each run ends with its time.
+                "CronJob" => of_job(&format!("{}-0", workload.name)),
+                _ => entry.labels.clone(),
+            };
             let pod = PodEndpoint {
-                labels: entry.labels.clone(),
+                labels,
                 ports: named(&entry.ports),
                 ..self.pod_in(&workload.namespace)
             };

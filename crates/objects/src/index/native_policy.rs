@@ -28,7 +28,7 @@ const CONFLICT: &str = "conflicts with the WorkloadNetworkPolicy of the same nam
 impl Index {
     /// All policies that decide together with `ours`: these, and those of the cluster without the
     /// native policies that were written for one of them. They are as the network plugin evaluates
-    /// them.
+    /// them, and the policies of applications lack the workloads of `ours`.
     ///
     /// One of `ours` for Istio selects pods of all namespaces if it is in the root namespace.
     pub fn policies_with<'a>(
@@ -37,7 +37,9 @@ impl Index {
     ) -> Vec<Arc<Policy>> {
         let names = native_names(ours.clone());
         let others = self.policies.values().filter(|policy| !is_replaced(policy, &names));
-        let ours = ours.into_iter().filter_map(|policy| self.adapt(&self.with_mesh_scope(policy)));
+        let others = others.filter_map(|policy| self.adapt_beside(policy, ours.clone()));
+        let ours =
+            ours.clone().into_iter().filter_map(|policy| self.adapt(&self.with_mesh_scope(policy)));
         let of_plugins = self.translation().output.policies.iter().filter(|policy| {
             let key = policy.object.key();
             let is_companion = *policy.object.kind == *COMPANION_KIND
@@ -46,7 +48,6 @@ impl Index {
             !is_companion
         });
         others
-            .filter_map(|policy| self.adapt_indexed(policy))
             .chain(ours)
             .chain(of_plugins.cloned().map(|policy| match policy.tier.layer {
                 Layer::Network => self.where_enforced(policy),
@@ -76,9 +77,19 @@ impl Index {
         });
         let removed = before.into_iter().map(|policy| policy.object.clone());
         let mut changes = BTreeMap::new();
-        for object in self.changed_policies.since(since)?.cloned().chain(native).chain(removed) {
+        let has_ours = !names.is_empty() || !names_before.is_empty();
+        let applications = self.applications.keys().filter(|_| has_ours);
+        for object in self
+            .changed_policies
+            .since(since)?
+            .chain(applications)
+            .cloned()
+            .chain(native)
+            .chain(removed)
+        {
             let policy = self.policies.get(&object).filter(|policy| !is_replaced(policy, &names));
-            changes.insert(object, policy.and_then(|policy| self.adapt_indexed(policy)));
+            changes
+                .insert(object, policy.and_then(|policy| self.adapt_beside(policy, ours.clone())));
         }
         for policy in ours {
             changes.insert(policy.object.clone(), self.adapt(&self.with_mesh_scope(policy)));
@@ -140,7 +151,7 @@ pub fn is_written_by_us(document: &Value) -> bool {
 
 /// Whether the `WorkloadNetworkPolicy` of the same name controls the object, or the object has the
 /// label of an export.
-fn is_marked_as_ours(metadata: &ObjectMeta) -> bool {
+pub(super) fn is_marked_as_ours(metadata: &ObjectMeta) -> bool {
     let is_controlled = controller(metadata).is_some_and(|owner| {
         owner.api_version.split('/').next() == Some(GROUP)
             && owner.kind == "WorkloadNetworkPolicy"

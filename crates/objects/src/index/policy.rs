@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use k8s_openapi::api::networking::v1::NetworkPolicy;
+use netenf_api::metadata::APPLICATION_LABEL;
 use netenf_policy::{Policy, PolicyObject};
 
 use super::extended_rules::add_annotated_rules;
@@ -18,6 +19,8 @@ pub(super) struct IndexedPolicy {
     pub(super) without_annotation: Option<Arc<Policy>>,
     /// Whether it is a NetworkPolicy that was written for the `WorkloadNetworkPolicy` of its name.
     pub(super) is_written_by_us: bool,
+    /// Whether its owner or a label shows that, and not only its name.
+    pub(super) is_promoted: bool,
     diagnostics: Vec<Diagnostic>,
 }
 
@@ -42,6 +45,17 @@ impl Index {
 
     pub(super) fn apply_network_policy(&mut self, policy: NetworkPolicy) {
         let (namespace, name) = self.register_object(Kind::NetworkPolicy, &policy.metadata);
+        let object = PolicyObject::namespaced(Kind::NetworkPolicy.name(), &namespace, &name);
+        let is_for_application = policy
+            .metadata
+            .labels
+            .as_ref()
+            .is_some_and(|labels| labels.contains_key(APPLICATION_LABEL));
+        if is_for_application {
+            self.applications.insert(object, policy.clone());
+        } else {
+            self.applications.remove(&object);
+        }
         // The API server reads a missing spec as an empty one, which isolates every pod.
         let spec = policy.spec.unwrap_or_default();
         let (mut model, mut diagnostics) =
@@ -53,6 +67,8 @@ impl Index {
             model: model.into(),
             without_annotation,
             is_written_by_us,
+            is_promoted: !is_for_application
+                && super::native_policy::is_marked_as_ours(&policy.metadata),
             diagnostics,
         });
     }
@@ -68,6 +84,7 @@ impl Index {
             model: model.into(),
             without_annotation: None,
             is_written_by_us: false,
+            is_promoted: false,
             diagnostics,
         });
     }
@@ -81,6 +98,7 @@ impl Index {
     }
 
     pub(super) fn remove_policy(&mut self, object: PolicyObject) {
+        self.applications.remove(&object);
         if self.policies.remove(&object).is_some() {
             self.changed_policies.push(object);
         }

@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::PodTemplateSpec;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use netenf_learn::label::{Keys, LabelRules, PodOrigin, differing_keys};
 use netenf_learn::{Timestamp, Workload};
-use netenf_policy::{Labels, Selector};
+use netenf_policy::{Labels, PodEndpoint, Selector};
 use serde_json::Value;
 
 use super::apply::remove_value;
@@ -22,6 +22,29 @@ use crate::object::{Kind, Object};
 use crate::translation;
 
 impl Index {
+    /// Adds a workload that an operator will create, with pods like `pod`.
+    pub fn expect_workload(&mut self, workload: Workload, pod: &PodEndpoint) {
+        self.workloads.entry(workload).or_insert_with(|| WorkloadEntry {
+            selector: Selector::of_labels(pod.labels.clone()),
+            left_out: Keys::new(),
+            labels: pod.labels.clone(),
+            ports: pod
+                .ports
+                .iter()
+                .map(|port| NamedPort {
+                    name: Some(port.name.clone()),
+                    protocol: port.protocol,
+                    number: port.number,
+                })
+                .collect(),
+            probe_ports: ProbePorts::default(),
+            account: None,
+            host_network: false,
+            has_own_resolver: false,
+            origin: Origin::Object,
+        });
+    }
+
     pub(super) fn apply_workload(&mut self, object: Object) {
         let kind = object.kind();
         match object {

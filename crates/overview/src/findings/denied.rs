@@ -28,7 +28,6 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     // An address without a port stands for each port of its Service, and needs only one.
     let working: BTreeSet<_> =
         links.iter().filter(|link| !link.verdict.is_denied()).filter_map(address).collect();
-    let misnumbered = rules_with_service_port(audit);
     let used: BTreeSet<_> =
         links.iter().filter(|link| !link.verdict.is_denied()).filter_map(setting).collect();
     let mut reported = BTreeSet::new();
@@ -36,7 +35,10 @@ pub(super) fn check(audit: &mut Audit<'_>) {
         // Lookups have a check of their own, and violations a command.
         if !is_cluster_lookup(&link.edge)
             && link.violations.is_empty()
-            && !misnumbered.iter().any(|rule| is_meant_for(cluster, rule, link))
+            && !audit
+                .misnumbered
+                .iter()
+                .any(|(rule, port)| *port == link.edge.port && is_meant_for(cluster, rule, link))
             && address(link).is_none_or(|address| !working.contains(&address))
         {
             // One of the workloads that read an address needs it.
@@ -71,19 +73,7 @@ fn setting<'a>(link: &Link<'a>) -> Option<(usize, &'a str)> {
     Some((link.members[1]?, &declared.place))
 }
 
-/// The finding `service-port` has the cause of the denials that these rules should prevent.
-fn rules_with_service_port<'a>(audit: &Audit<'a>) -> Vec<&'a WrittenRule<'a>> {
-    let found = audit.findings.iter().filter(|finding| finding.check == Check::ServicePort);
-    let found: BTreeSet<_> =
-        found.filter_map(|finding| Some((&finding.object, finding.rule.as_ref()?))).collect();
-    audit
-        .rules()
-        .filter(|rule| {
-            !found.is_empty() && found.contains(&(&(&rule.policy.object).into(), &rule.path))
-        })
-        .collect()
-}
-
+/// The finding `service-port` has the cause of the denials that such a rule should prevent.
 fn is_meant_for(cluster: &Cluster<'_>, rule: &WrittenRule<'_>, link: &Link<'_>) -> bool {
     let (own, other) = rule.direction.subject_and_peer(link.members[0], link.members[1]);
     let selects = |pods, member: Option<usize>| {

@@ -16,7 +16,7 @@ use netenf_proposals::native_policy::unenforceable_targets;
 use super::Audit;
 use super::selectors::{Outcome, judge_subject};
 use crate::input::Completeness;
-use crate::posture::{PUBLIC_IPV4, PUBLIC_IPV6};
+use crate::posture::{PUBLIC_IPV4, PUBLIC_IPV6, are_protected};
 use crate::report::{Check, Severity};
 use crate::rule::{Breadth, WrittenRule, breadth};
 
@@ -233,6 +233,11 @@ fn check_breadth(audit: &mut Audit<'_>, rule: &WrittenRule<'_>, denying: &Denial
     let is_for_nobody = matches!(judge_subject(audit.cluster, rule.policy), Outcome::Empty(_));
     let (severity, rest) = if is_for_nobody {
         (Severity::Low, ", as soon as it selects a pod")
+    } else if rule.policy.tier.layer == Layer::Mesh
+        && !is_limited
+        && are_protected(audit.cluster, rule.policy)
+    {
+        (Severity::Low, ", as far as other policies do")
     } else if is_limited {
         (Severity::Low, ", unless another of its rules denies it")
     } else if (rule.direction, breadth) == (Direction::Egress, Breadth::Everyone) {

@@ -64,6 +64,7 @@ pub(super) fn judge_subject(cluster: &Cluster<'_>, policy: &Policy) -> Outcome {
             .only_namespace()
             .is_some_and(|name| Some(name) == policy.object.namespace.as_deref());
     if is_for_later
+        || cluster.index.is_application_policy(&policy.object)
         || policy.subject == PodSet::default()
         || !cluster.with_labels(&policy.subject).is_empty()
     {

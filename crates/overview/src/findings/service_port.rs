@@ -46,6 +46,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
                 let fix = format!(
                     "allow port {target}: policies see a connection after the Service has translated it"
                 );
+                audit.misnumbered.push((rule, *target));
                 audit.add_for_rule((Check::ServicePort, Severity::High), rule, (message, fix));
             }
         }
@@ -73,6 +74,7 @@ fn check_names(audit: &mut Audit<'_>) {
                     cluster.names(&[*workload])
                 );
                 let fix = format!("allow port {target}, or use the name of the container's port");
+                audit.misnumbered.push((rule, *target));
                 audit.add_for_rule((Check::ServicePort, Severity::High), rule, (message, fix));
             }
         }

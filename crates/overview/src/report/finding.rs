@@ -1,5 +1,6 @@
 //! What the audit finds.
 
+use netenf_learn::wording::list_some;
 use serde::Serialize;
 
 use super::ObjectName;
@@ -29,6 +30,9 @@ pub struct Finding {
     /// The file of the object.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
+    /// The environments that have it, if several are audited.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub environments: Vec<String>,
     /// The positions of the workloads that it is about.
     #[serde(skip)]
     pub(crate) workloads: Vec<usize>,
@@ -73,11 +77,12 @@ pub enum Check {
 }
 
 impl Finding {
-    /// The object and the rule.
+    /// The object, the rule and the environments.
     pub fn place(&self) -> String {
-        match &self.rule {
-            Some(rule) => format!("{} {rule}", self.object),
-            None => self.object.to_string(),
+        let rule = self.rule.as_ref().map(|rule| format!(" {rule}")).unwrap_or_default();
+        match &self.environments[..] {
+            [] => format!("{}{rule}", self.object),
+            names => format!("{}{rule} in {}", self.object, list_some(names, 3)),
         }
     }
 }

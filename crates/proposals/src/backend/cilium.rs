@@ -11,7 +11,7 @@ use netenf_policy::{ExtendedTarget, Selector};
 use serde_json::{Value, json};
 
 use super::extended;
-use super::network_policy::{normalize_peer, normalize_port};
+use super::network_policy::{normalize_peer, normalize_port, public_blocks};
 use super::rule::{Rule, port_chunks, take_rules};
 use super::target::{Target, TargetRule};
 use crate::convert;
@@ -255,6 +255,9 @@ fn rule(prefix: &str, target: &Target, ports: &[NetworkPolicyPort]) -> Value {
             ("Endpoints", json!({"matchExpressions": [{"key": NAMESPACE, "operator": "Exists"}]}))
         }
         Target::Block(block) => ("CIDR", json!(block.to_string())),
+        Target::Internet => {
+            return with_ports(json!({ format!("{prefix}CIDRSet"): public_blocks() }), ports);
+        }
         Target::Anywhere => ("Entities", json!("all")),
         Target::Entity(name) => ("Entities", json!(name)),
         Target::DomainName(name) if name.contains('*') => ("FQDNs", json!({"matchPattern": name})),

@@ -61,9 +61,25 @@ pub fn target_peers(target: &Target) -> Option<Vec<NetworkPolicyPeer>> {
         Target::Pods(namespace, pods) => vec![pod_peer(namespace, convert::selector(pods))],
         Target::AllPods => vec![all_pods_peer()],
         Target::Block(block) => vec![block_peer(block)],
+        Target::Internet => public_blocks()
+            .map(|block| NetworkPolicyPeer {
+                ip_block: Some(block),
+                ..NetworkPolicyPeer::default()
+            })
+            .into(),
         Target::Anywhere => Vec::new(),
         Target::Entity(_) | Target::DomainName(_) | Target::Extended(_) => return None,
     })
+}
+
+/// IPv4 without RFC 1918, RFC 6598 and RFC 3927, and the global unicast addresses of IPv6.
+pub(super) fn public_blocks() -> [IPBlock; 2] {
+    let private =
+        ["10.0.0.0/8", "100.64.0.0/10", "169.254.0.0/16", "172.16.0.0/12", "192.168.0.0/16"];
+    [
+        IPBlock { cidr: "0.0.0.0/0".to_owned(), except: Some(private.map(str::to_owned).into()) },
+        IPBlock { cidr: "2000::/3".to_owned(), except: None },
+    ]
 }
 
 /// Renders the peer of a rule; `None` if a `NetworkPolicy` cannot name it.

@@ -15,6 +15,8 @@ pub enum Target {
     AllPods,
     /// Addresses.
     Block(IpNet),
+    /// All addresses but the private, shared and link-local ones.
+    Internet,
     /// Every peer.
     Anywhere,
     /// One of Cilium's entities.

@@ -87,7 +87,7 @@ impl Inventory {
         objects.index = std::mem::take(index);
         objects.declarations = Some(Declarations::new(namespace));
         objects.origins = Some(Vec::new());
-        objects.read(&draft.draft, "--draft", namespace)?;
+        objects.read(&draft.draft, ("--draft", None), namespace)?;
         self.notes.extend(repeated(&objects.policies));
         if objects.declarations.as_ref().is_some_and(Declarations::has_workloads_or_services) {
             let text = "left out: the connections that the draft's own workloads declare, and its changes of Services and container ports; derive --against compares those";

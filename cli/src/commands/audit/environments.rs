@@ -1,0 +1,90 @@
+//! Audits each environment of a repository by itself, and joins the results.
+
+use netenf_overview::Overview;
+use netenf_proposals::text::shell_word;
+
+use super::Args;
+use crate::args::GlobalArgs;
+use crate::error::{CommandError, Exit};
+use crate::wiring::policies::PolicyInput;
+use crate::wiring::policies::overview::{Declaring, Inventory};
+
+/// Returns the audit, and whether all objects were read.
+pub(super) fn audit(global: &GlobalArgs, args: &Args) -> Result<(Overview, bool), CommandError> {
+    let read = |input: &PolicyInput| Inventory::read(input, &args.flows, global, Declaring::All);
+    let environments =
+        |input: &PolicyInput| input.environments(global).map_err(|error| with_command(error, args));
+    let all = environments(&args.input)?;
+    let base = (!args.base.is_empty()).then(|| args.input.with_base(&args.base)).transpose()?;
+    let chosen = args.input.state.rendered.repository.environment.as_ref();
+    let names = if all.is_empty() || chosen.is_some() {
+        vec![chosen]
+    } else {
+        all.iter().map(Some).collect()
+    };
+    let (mut results, mut is_complete, mut unknown_namespace) = (Vec::new(), true, None);
+    for name in &names {
+        let inventory = read(&args.input.in_environment(*name))?;
+        let mut overview = match inventory.analyze(netenf_overview::audit) {
+            Ok(overview) => overview,
+            Err(error) => {
+                unknown_namespace = Some(error);
+                continue;
+            }
+        };
+        if let Some(base) = &base {
+            overview.compare_with(audit_before(&environments(base)?, *name, |name| {
+                read(&base.in_environment(name))
+            })?);
+        }
+        is_complete &= inventory.is_complete();
+        if names.len() == 1 {
+            // The process ends soon, and freeing thousands of objects takes long.
+            std::mem::forget(inventory);
+            return Ok((overview, is_complete));
+        }
+        results.extend(name.map(|name| (name.clone(), overview)));
+    }
+    match unknown_namespace {
+        Some(error) if results.is_empty() => Err(error),
+        Some(_) | None => Ok((Overview::of_environments(results), is_complete)),
+    }
+}
+
+/// The findings of the base in the environment of this name. One that is new or renamed is compared with all.
+fn audit_before(
+    all: &[String],
+    name: Option<&String>,
+    read: impl Fn(Option<&String>) -> Result<Inventory, CommandError>,
+) -> Result<Overview, CommandError> {
+    let audit =
+        |name| read(name).map(|base| base.evaluate(&base.policies(), netenf_overview::audit));
+    if all.is_empty() || name.is_some_and(|name| all.contains(name)) {
+        return audit(name);
+    }
+    let results: Result<Vec<_>, CommandError> =
+        all.iter().map(|name| Ok((name.clone(), audit(Some(name))?))).collect();
+    Ok(Overview::of_environments(results?))
+}
+
+/// Adds the command that renders, if the error asks for that.
+fn with_command(error: CommandError, args: &Args) -> CommandError {
+    if error.exit() != Exit::Usage {
+        return error;
+    }
+    let places = [("-f", &args.input.filename), ("--base", &args.base)];
+    let places = places.into_iter().flat_map(|(flag, paths)| {
+        paths.iter().map(move |path| format!("{flag} {}", shell_word(&path.to_string_lossy())))
+    });
+    let flags = args
+        .input
+        .state
+        .other_flags()
+        .into_iter()
+        .filter(|flag| flag != "--render")
+        .map(|flag| shell_word(&flag));
+    error.with_hint(format!(
+        "or render all with kubectl and helm: kubectl netenf audit {} --render",
+        places.chain(flags).collect::<Vec<_>>().join(" ")
+    ))
+}

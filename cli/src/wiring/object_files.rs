@@ -1,0 +1,54 @@
+//! Lists and opens the files with objects.
+
+use std::io::{BufRead, BufReader};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use netenf_input::Input;
+
+use crate::error::CommandError;
+
+/// How much of a file is read at once.
+const BUFFER_SIZE: usize = 256 << 10;
+
+/// Passes the name and the text of each file of `path`, which is the value of `flag`, to `read`.
+pub(super) fn read_files(
+    path: &Path,
+    flag: &str,
+    read: &mut dyn FnMut(&str, &mut dyn BufRead) -> std::io::Result<()>,
+) -> Result<(), CommandError> {
+    let failed = |error| {
+        CommandError::failed(format!("cannot read {}", path.display()))
+            .with_cause(error)
+            .with_hint(format!("check the name after {flag}"))
+    };
+    if path != Path::new("-") && path.is_dir() {
+        let files = object_files(path).map_err(failed)?;
+        return files.iter().try_for_each(|file| read_files(file, flag, read));
+    }
+    let input = Input::from_argument(path);
+    let name = input.name();
+    let text = input.open(&Arc::default()).map_err(failed)?;
+    read(&name, &mut BufReader::with_capacity(BUFFER_SIZE, text)).map_err(failed)
+}
+
+/// The subfolders and the YAML and JSON files of a folder, sorted by name, without hidden ones.
+pub(super) fn object_files(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
+    let mut paths = std::fs::read_dir(folder)?
+        .map(|entry| entry.map(|entry| entry.path()))
+        .collect::<Result<Vec<PathBuf>, _>>()?;
+    paths.sort();
+    paths.retain(|path| {
+        let is_hidden =
+            path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."));
+        !is_hidden && (path.is_dir() || has_objects(path))
+    });
+    Ok(paths)
+}
+
+/// Whether a file has objects by its name, which may end with that of a compression.
+fn has_objects(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
+    let name = [".gz", ".zst"].iter().find_map(|end| name.strip_suffix(end)).unwrap_or(&name);
+    [".yaml", ".yml", ".json"].iter().any(|end| name.ends_with(end))
+}

@@ -1,0 +1,179 @@
+//! Reads a folder as it is deployed: its kustomizations, its charts, and what Flux and Argo CD name.
+//!
+//! ```text
+//! tree (files) -> discovery (what is deployed as a whole) -> parts -> environments
+//!                   └─ kustomization, chart, gitops
+//! ```
+//!
+//! Renderers get a copy of the files that they need, and so cannot leave the repository.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::BufRead;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use super::object_files::read_files;
+use super::state_args::HEADING;
+use crate::error::CommandError;
+use crate::output::list_some;
+
+mod application_set;
+mod chart;
+mod discovery;
+mod environment;
+mod gitops;
+mod kustomization;
+mod loader;
+mod part;
+mod tree;
+
+pub(super) use part::{Manifest, Part};
+pub(super) use tree::{CHART, KUSTOMIZATIONS};
+
+/// The flags for a folder that is a repository.
+#[derive(Debug, Clone, Default, clap::Args)]
+pub(crate) struct RepositoryArgs {
+    /// Render the kustomizations and charts in a folder, with kubectl and helm
+    #[arg(long, help_heading = HEADING)]
+    pub(crate) render: bool,
+    /// File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)
+    #[arg(long, value_name = "PATTERN", value_parser = tree::parse_pattern, help_heading = HEADING)]
+    exclude: Vec<glob::Pattern>,
+    /// One of the alternatives in a folder, such as production
+    #[arg(long, value_name = "NAME", help_heading = HEADING)]
+    pub(crate) environment: Option<String>,
+    /// Copies share it, so that each folder is rendered once.
+    #[arg(skip)]
+    opened: Arc<Mutex<BTreeMap<PathBuf, Arc<Repository>>>>,
+}
+
+/// What a folder deploys.
+#[derive(Debug)]
+pub(super) struct Repository {
+    folder: PathBuf,
+    parts: Vec<Part>,
+    /// The positions of the parts that are deployed together, by name.
+    environments: BTreeMap<String, Vec<usize>>,
+    /// Whether it has only loose files.
+    pub(super) is_plain: bool,
+    /// What was skipped.
+    notes: Vec<String>,
+}
+
+impl RepositoryArgs {
+    pub(crate) fn is_given(&self) -> bool {
+        self.render || !self.exclude.is_empty() || self.environment.is_some()
+    }
+
+    /// The flags for a suggested command. Not every command reads a repository without one of them.
+    pub(super) fn flags(&self) -> Vec<String> {
+        let opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
+        let render = (self.render || opened.values().any(|repository| !repository.is_plain))
+            .then(|| "--render".to_owned());
+        let exclude = self.exclude.iter().map(|pattern| format!("--exclude={pattern}"));
+        let environment = self.environment.iter().map(|name| format!("--environment={name}"));
+        render.into_iter().chain(exclude).chain(environment).collect()
+    }
+
+    /// Reads a folder. `namespace` is that of the charts that nothing installs.
+    pub(super) fn open(
+        &self,
+        folder: &Path,
+        namespace: Option<&str>,
+    ) -> Result<Arc<Repository>, CommandError> {
+        let mut opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = opened.get(folder) {
+            return Ok(Arc::clone(known));
+        }
+        let tree = tree::Tree::scan(folder, &self.exclude)?;
+        let found = discovery::discover(&tree, self.render, namespace.unwrap_or("default"))?;
+        let discovery::Found { parts, is_plain, notes } = found;
+        let environments = environment::group(&parts);
+        let repository = Arc::new(Repository {
+            folder: folder.to_owned(),
+            parts,
+            environments,
+            is_plain,
+            notes,
+        });
+        opened.insert(folder.to_owned(), Arc::clone(&repository));
+        Ok(repository)
+    }
+
+    /// The names of the alternatives in the folders among `paths`; none if there is no choice.
+    pub(crate) fn alternatives(
+        &self,
+        paths: &[PathBuf],
+        namespace: Option<&str>,
+    ) -> Result<Vec<String>, CommandError> {
+        for path in paths.iter().filter(|path| is_folder(path)) {
+            let repository = self.open(path, namespace)?;
+            if repository.environments.len() > 1 {
+                return Ok(repository.environments.keys().cloned().collect());
+            }
+        }
+        Ok(Vec::new())
+    }
+}
+
+impl Repository {
+    /// What was skipped, and what `parts` take from elsewhere.
+    pub(super) fn notes(&self, parts: &[&Part]) -> Vec<String> {
+        let unseen: BTreeSet<_> = parts.iter().flat_map(|part| &part.unseen).collect();
+        let note = (!unseen.is_empty()).then(|| {
+            format!("not checked, since it is not in the repository: {}", list_some(unseen, 5))
+        });
+        self.notes.iter().cloned().chain(note).collect()
+    }
+
+    /// The manifests of `parts`. Loose files are in the order of their paths.
+    pub(super) fn manifests<'a>(&self, parts: &[&'a Part]) -> Vec<(&'a Part, &'a Manifest)> {
+        let mut all: Vec<_> = parts
+            .iter()
+            .flat_map(|part| part.manifests.iter().map(move |manifest| (*part, manifest)))
+            .collect();
+        if self.is_plain {
+            all.sort_by_key(|(_, manifest)| &manifest.file);
+        }
+        all
+    }
+
+    /// The parts of the environment of `--environment`, or of the only one.
+    pub(super) fn parts(&self, args: &RepositoryArgs) -> Result<Vec<&Part>, CommandError> {
+        let folder = self.folder.display();
+        let message =
+            match args.environment.as_ref().map(|name| self.environments.get(name).ok_or(name)) {
+                Some(Ok(positions)) => {
+                    return Ok(positions.iter().map(|position| &self.parts[*position]).collect());
+                }
+                _ if self.environments.len() <= 1 => return Ok(self.parts.iter().collect()),
+                // In loose files, a later object replaces an earlier one.
+                None if self.is_plain => return Ok(self.parts.iter().collect()),
+                None => format!("{folder} has alternatives that are not deployed together"),
+                Some(Err(name)) => format!("{folder} has no environment {name}"),
+            };
+        Err(CommandError::usage(message).with_hint(format!(
+            "choose with --environment: {}",
+            list_some(self.environments.keys(), 20)
+        )))
+    }
+}
+
+impl Manifest {
+    /// Passes its name in messages and its text to `read`.
+    pub(super) fn read(
+        &self,
+        read: &mut dyn FnMut(&str, &mut dyn BufRead) -> std::io::Result<()>,
+    ) -> Result<(), CommandError> {
+        match &self.rendered {
+            Some(text) => {
+                Ok(read(&format!("{} (rendered)", self.file.display()), &mut text.as_bytes())?)
+            }
+            None => read_files(&self.file, "--filename", read),
+        }
+    }
+}
+
+pub(super) fn is_folder(path: &Path) -> bool {
+    path != Path::new("-") && path.is_dir()
+}

@@ -1,0 +1,190 @@
+//! Reads which folders the objects of Flux and Argo CD deploy, and how.
+//!
+//! A source counts as this repository if its path exists here.
+
+use std::path::PathBuf;
+
+use serde_json::{Value, json};
+
+use super::application_set;
+use super::chart::Release;
+use super::tree::{CHART, Tree, items, kustomization_file};
+
+/// A text without one of these has no such object.
+pub(super) const GROUPS: [&str; 2] = [".toolkit.fluxcd.io/v", "argoproj.io/v1"];
+
+/// The fields that both pass on to kustomize.
+const KUSTOMIZE_FIELDS: [&str; 6] =
+    ["commonAnnotations", "commonLabels", "components", "namePrefix", "nameSuffix", "patches"];
+
+/// How Argo CD names its own cluster.
+const OWN_CLUSTER: [&str; 2] = ["in-cluster", "kubernetes.default.svc"];
+
+/// A folder that is deployed.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Target {
+    /// The name of the object that deploys it.
+    pub(super) name: String,
+    /// `None` if it is not in the repository.
+    pub(super) folder: Option<PathBuf>,
+    pub(super) method: Method,
+    /// The namespace of objects that name none.
+    pub(super) namespace: Option<String>,
+    /// The cluster, unless it is that of the object.
+    pub(super) cluster: Option<String>,
+    /// The values of variables such as `${NAME}`.
+    pub(super) variables: Value,
+    /// Whether a part of its values is not read.
+    pub(super) lacks_values: bool,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) enum Method {
+    /// The folder's kustomization.
+    #[default]
+    Kustomization,
+    /// These files.
+    Files(Vec<PathBuf>),
+    /// The folder's kustomization or else all below it, with these fields of a kustomization.
+    Overlay(Value),
+    /// The files that this `directory` of Argo CD selects.
+    Directory(Value),
+    Chart(Release),
+}
+
+/// What an object deploys; nothing for other kinds. `namespace` is its own.
+pub(super) fn targets(tree: &Tree<'_>, object: &Value, namespace: &str) -> Vec<Target> {
+    let group = object["apiVersion"].as_str().and_then(|version| version.split('/').next());
+    let named =
+        Target { name: text(&object["metadata"]["name"]).unwrap_or_default(), ..Target::default() };
+    match group.zip(object["kind"].as_str()) {
+        Some(("kustomize.toolkit.fluxcd.io", "Kustomization")) => {
+            vec![of_kustomization(tree, &object["spec"], named)]
+        }
+        Some(("helm.toolkit.fluxcd.io", "HelmRelease")) => {
+            vec![of_release(tree, &object["spec"], namespace, named)]
+        }
+        Some(("argoproj.io", "Application")) => of_application(tree, object),
+        Some(("argoproj.io", "ApplicationSet")) => {
+            let applications = application_set::generate(tree, &object["spec"]);
+            applications.iter().flat_map(|application| of_application(tree, application)).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+fn of_kustomization(tree: &Tree<'_>, spec: &Value, named: Target) -> Target {
+    let path = spec["path"].as_str().unwrap_or_default();
+    let is_own = !is_top(path) || spec["sourceRef"]["name"] == "flux-system";
+    Target {
+        folder: tree.find(path).filter(|_| is_own),
+        method: overlay(spec, &spec["targetNamespace"]),
+        namespace: text(&spec["targetNamespace"]),
+        cluster: text(&spec["kubeConfig"]["secretRef"]["name"]),
+        variables: spec["postBuild"]["substitute"].clone(),
+        ..named
+    }
+}
+
+fn of_release(tree: &Tree<'_>, spec: &Value, namespace: &str, named: Target) -> Target {
+    let (chart, target) = (&spec["chart"]["spec"], text(&spec["targetNamespace"]));
+    let path = chart["chart"].as_str().filter(|_| chart["sourceRef"]["kind"] != "HelmRepository");
+    let prefix = target.as_ref().map(|namespace| format!("{namespace}-")).unwrap_or_default();
+    let files = items(&chart["valuesFiles"]).iter().filter_map(Value::as_str);
+    Target {
+        folder: path.and_then(|path| tree.find(path)).filter(|folder| folder.join(CHART).is_file()),
+        method: Method::Chart(Release {
+            name: text(&spec["releaseName"]).unwrap_or(prefix + &named.name),
+            files: files.map(|file| tree.find(file).unwrap_or_else(|| file.into())).collect(),
+            values: Vec::from_iter(spec.get("values").map(Value::to_string)),
+            parameters: Vec::new(),
+        }),
+        namespace: target.or(Some(namespace.to_owned())),
+        lacks_values: ["valuesFrom", "postRenderers"]
+            .iter()
+            .any(|field| !items(&spec[field]).is_empty()),
+        ..named
+    }
+}
+
+fn of_application(tree: &Tree<'_>, application: &Value) -> Vec<Target> {
+    let (spec, name) =
+        (&application["spec"], text(&application["metadata"]["name"]).unwrap_or_default());
+    let namespace = text(&spec["destination"]["namespace"]);
+    let cluster = text(&spec["destination"]["name"]).or(text(&spec["destination"]["server"]));
+    let cluster = cluster.map(|url| url.trim_start_matches("https://").to_owned());
+    let cluster = cluster.filter(|name| {
+        !name.contains("{{") && !OWN_CLUSTER.iter().any(|own| name.starts_with(own))
+    });
+    let is_complete = namespace.as_ref().is_none_or(|name| !name.contains("{{"));
+    let sources = items(&spec["sources"]).iter().chain(spec.get("source"));
+    let targets = sources
+        .filter(|source| source["ref"].is_null() || source["path"].is_string())
+        .map(|source| {
+            let path = source["path"]
+                .as_str()
+                .filter(|_| is_complete && source["chart"].is_null() && source["plugin"].is_null());
+            let folder = path.filter(|path| !is_top(path)).and_then(|path| tree.find(path));
+            let method = match &folder {
+                Some(folder) if folder.join(CHART).is_file() => {
+                    Method::Chart(release(tree, folder, &source["helm"], &name))
+                }
+                Some(folder) if kustomization_file(folder).is_some() => {
+                    overlay(&source["kustomize"], &source["kustomize"]["namespace"])
+                }
+                Some(_) | None => Method::Directory(source["directory"].clone()),
+            };
+            Target {
+                name: name.clone(),
+                folder,
+                method,
+                namespace: namespace.clone(),
+                cluster: cluster.clone(),
+                ..Target::default()
+            }
+        });
+    targets.collect()
+}
+
+fn release(tree: &Tree<'_>, folder: &std::path::Path, helm: &Value, application: &str) -> Release {
+    let files = items(&helm["valueFiles"]).iter().filter_map(Value::as_str).map(|file| {
+        // `/PATH` and `$SOURCE/PATH` begin at the top of a repository.
+        let from_top = file.split_once('/').filter(|_| file.starts_with(['/', '$']));
+        from_top.and_then(|(_, path)| tree.find(path)).unwrap_or_else(|| file.into())
+    });
+    let parameter = |entry: &Value| {
+        Some(format!(
+            "{}={}",
+            entry["name"].as_str()?,
+            entry["value"].as_str()?.replace(',', "\\,")
+        ))
+    };
+    Release {
+        name: text(&helm["releaseName"])
+            .unwrap_or_else(|| application.replace(['{', '}', '.', ' '], "")),
+        files: files
+            .filter(|file| helm["ignoreMissingValueFiles"] != true || folder.join(file).exists())
+            .collect(),
+        values: Vec::from_iter(
+            helm.get("valuesObject").map(Value::to_string).or(text(&helm["values"])),
+        ),
+        parameters: items(&helm["parameters"]).iter().filter_map(parameter).collect(),
+    }
+}
+
+fn overlay(settings: &Value, namespace: &Value) -> Method {
+    let mut fields = json!({"namespace": namespace});
+    for name in KUSTOMIZE_FIELDS {
+        fields[name] = settings[name].clone();
+    }
+    Method::Overlay(fields)
+}
+
+/// Every repository has this path, so it does not show which one is meant.
+fn is_top(path: &str) -> bool {
+    path.trim_matches(['.', '/']).is_empty()
+}
+
+fn text(value: &Value) -> Option<String> {
+    value.as_str().filter(|text| !text.is_empty()).map(str::to_owned)
+}

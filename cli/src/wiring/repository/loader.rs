@@ -1,0 +1,260 @@
+//! Reads or renders a folder, and follows its objects of Flux and Argo CD to further ones.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::path::{Path, PathBuf};
+
+use glob::Pattern;
+use netenf_learn::name::short_hash;
+use serde_json::{Value, json};
+
+use super::chart;
+use super::gitops::{self, Method, Target};
+use super::kustomization::Build;
+use super::part::{Manifest, Part};
+use super::tree::{CHART, Tree, documents, kustomization_file};
+use crate::error::CommandError;
+use crate::wiring::renderer::{Template, needs_rendering};
+
+/// How often one folder may lead to itself, which it does for the bootstrap of a cluster.
+const MAX_REPEATS: usize = 2;
+
+pub(super) struct Loader<'a> {
+    pub(super) tree: &'a Tree<'a>,
+    pub(super) may_render: bool,
+    /// The namespace where nothing names one.
+    pub(super) namespace: &'a str,
+    /// Whether there may be alternatives. Otherwise most files need no parsing here.
+    pub(super) has_choice: bool,
+}
+
+/// A part with all that it deploys.
+#[derive(Default)]
+pub(super) struct Family {
+    pub(super) parts: Vec<Part>,
+    /// The files and folders of all parts but the first.
+    pub(super) reached: BTreeSet<PathBuf>,
+}
+
+impl Loader<'_> {
+    /// `first` says how the target is reached.
+    pub(super) fn load(&self, target: Target, first: Part) -> Result<Family, CommandError> {
+        let (mut family, mut seen) = (Family::default(), BTreeSet::new());
+        let mut waiting = VecDeque::from([(target, first, Vec::new())]);
+        while let Some((target, mut part, mut outer)) = waiting.pop_front() {
+            let Some(folder) =
+                target.folder.as_ref().filter(|folder| !self.tree.is_excluded(folder))
+            else {
+                continue;
+            };
+            if outer.iter().filter(|other| *other == folder).count() > MAX_REPEATS {
+                continue;
+            }
+            let used = self.read(&target, folder, &mut part)?;
+            if !outer.is_empty() {
+                family.reached.extend(used.into_iter().chain([folder.clone()]));
+            }
+            let next = self.inspect(&mut part, &target, outer.is_empty());
+            outer.push(folder.clone());
+            for next in
+                next.into_iter().filter(|next| seen.insert(format!("{next:?} {:?}", part.variants)))
+            {
+                let folders = next.folder.iter().flat_map(|folder| self.tree.names(folder));
+                let route =
+                    part.route.iter().cloned().chain(folders).chain([next.name.clone()]).collect();
+                let variants = part.variants.iter().chain(&next.cluster).cloned().collect();
+                waiting.push_back((
+                    next,
+                    Part { route, variants, is_aside: part.is_aside, ..Part::default() },
+                    outer.clone(),
+                ));
+            }
+            family.parts.push(part);
+        }
+        Ok(family)
+    }
+
+    /// Gives the part its manifests, and returns the files and folders that they are from.
+    fn read(
+        &self,
+        target: &Target,
+        folder: &Path,
+        part: &mut Part,
+    ) -> Result<BTreeSet<PathBuf>, CommandError> {
+        let tree = self.tree;
+        (part.folder, part.namespace) = (tree.shown(folder), target.namespace.clone());
+        if target.lacks_values {
+            part.unseen.insert(format!("the valuesFrom and postRenderers of {}", target.name));
+        }
+        let build = match &target.method {
+            Method::Files(files) => {
+                part.manifests = self.unchanged(files);
+                return Ok(BTreeSet::new());
+            }
+            Method::Chart(_) if !self.may_render => {
+                return Err(needs_rendering(Template::Chart, &part.folder, None));
+            }
+            Method::Chart(release) => {
+                let namespace = target.namespace.as_deref().unwrap_or(self.namespace);
+                match chart::render(tree, folder, (release, namespace), &mut part.unseen) {
+                    Ok(manifests) => part.manifests = manifests,
+                    Err(problem) => part.failure = Some(problem),
+                }
+                return Ok(BTreeSet::new());
+            }
+            Method::Kustomization => Build::of_folder(tree, folder),
+            Method::Overlay(fields) => {
+                let mut fields = fields.clone();
+                fields["resources"] = paths(&self.resources(folder));
+                Build::of_fields(tree, folder, &fields)
+            }
+            Method::Directory(settings) => Build::of_fields(
+                tree,
+                folder,
+                &json!({"resources": paths(&self.selected_files(folder, settings))}),
+            ),
+        };
+        let manifests = match &build.failure {
+            _ if build.changes_objects && !self.may_render => {
+                return Err(needs_rendering(Template::Kustomization, &part.folder, None));
+            }
+            Some(problem) => Err(problem.clone()),
+            None if build.changes_objects => build.render(tree, folder),
+            None => Ok(self.unchanged(&build.resources)),
+        };
+        match manifests {
+            Ok(manifests) => part.manifests = manifests,
+            Err(problem) => part.failure = Some(problem),
+        }
+        part.unseen.extend(build.unseen);
+        if !part.unseen.is_empty() || part.failure.is_some() {
+            part.unrendered.extend(build.namespaces);
+        }
+        Ok(build.used)
+    }
+
+    fn unchanged(&self, files: &[PathBuf]) -> Vec<Manifest> {
+        files.iter().map(|file| Manifest { file: self.tree.shown(file), rendered: None }).collect()
+    }
+
+    /// The folder's kustomization, or else what Flux lists in the one that it generates.
+    fn resources(&self, folder: &Path) -> Vec<PathBuf> {
+        if kustomization_file(folder).is_some() {
+            return vec![folder.to_owned()];
+        }
+        let mut found = self.tree.below(folder, &|inner| {
+            kustomization_file(inner).is_none() && !inner.join(CHART).exists()
+        });
+        found.retain(|path| {
+            if path.is_dir() {
+                kustomization_file(path).is_some()
+            } else {
+                self.tree.has_objects(path)
+            }
+        });
+        found
+    }
+
+    fn selected_files(&self, folder: &Path, settings: &Value) -> Vec<PathBuf> {
+        let matches = |field: &str, file: &Path| {
+            let patterns = settings[field]
+                .as_str()
+                .filter(|text| !text.is_empty())?
+                .trim_matches(['{', '}'])
+                .split(',');
+            let name = file.strip_prefix(folder).ok()?;
+            Some(
+                patterns
+                    .filter_map(|pattern| Pattern::new(pattern).ok())
+                    .any(|pattern| pattern.matches_path(name)),
+            )
+        };
+        let mut found = self.tree.below(folder, &|_| settings["recurse"] == true);
+        found.retain(|path| {
+            path.is_file()
+                && matches("include", path) != Some(false)
+                && matches("exclude", path) != Some(true)
+                && self.tree.has_objects(path)
+        });
+        found
+    }
+
+    /// Replaces variables, notes what the objects claim, and returns what they deploy from the repository.
+    fn inspect(&self, part: &mut Part, target: &Target, is_first: bool) -> Vec<Target> {
+        let default = target.namespace.as_deref().unwrap_or(self.namespace);
+        let lacks_pods = !part.unseen.is_empty() || part.failure.is_some();
+        let (mut manifests, mut next) = (std::mem::take(&mut part.manifests), Vec::new());
+        let mut namespaces = BTreeSet::from([default.to_owned()]);
+        for manifest in &mut manifests {
+            let Some(text) = self.substitute(manifest, &target.variables) else { continue };
+            let is_needed = self.has_choice
+                || lacks_pods
+                || gitops::GROUPS.iter().any(|group| text.contains(group));
+            for object in documents(if is_needed { &text } else { "" }) {
+                let namespace = object["metadata"]["namespace"].as_str().unwrap_or(default);
+                let targets = gitops::targets(self.tree, &object, namespace);
+                // Overlays of one base may differ only in a prefix of the names.
+                if is_first && has_pods(&object) {
+                    part.claims.insert(format!("{namespace} {}", manifest.file.display()), None);
+                }
+                note(part, &object, namespace, &targets);
+                namespaces.insert(namespace.to_owned());
+                next.extend(targets.into_iter().filter(|target| target.folder.is_some()));
+            }
+        }
+        if lacks_pods {
+            part.unrendered.extend(namespaces);
+        }
+        part.manifests = manifests;
+        next
+    }
+
+    /// Returns the text. One that cannot be read is left to the reader of the objects.
+    fn substitute(&self, manifest: &mut Manifest, variables: &Value) -> Option<String> {
+        let text = manifest.rendered.clone().or_else(|| self.tree.text(&manifest.file).ok())?;
+        if variables.is_null() || !text.contains("${") {
+            return Some(text);
+        }
+        let parts = text.split_inclusive('}').map(|part| {
+            let reference = part
+                .rsplit_once("${")
+                .filter(|(before, rest)| !before.ends_with('$') && rest.ends_with('}'));
+            let filled = reference.and_then(|(before, rest)| {
+                Some(format!(
+                    "{before}{}",
+                    variables[rest.split([':', '=', '}']).next()?].as_str()?
+                ))
+            });
+            filled.unwrap_or_else(|| part.to_owned())
+        });
+        Some(manifest.rendered.insert(parts.collect()).clone())
+    }
+}
+
+fn note(part: &mut Part, object: &Value, namespace: &str, targets: &[Target]) {
+    let [kind, name] = [&object["kind"], &object["metadata"]["name"]]
+        .map(|field| field.as_str().unwrap_or_default());
+    let claim = format!("{namespace}/{kind}/{name} {}", object["apiVersion"]);
+    if has_pods(object) && !name.is_empty() {
+        part.claims.insert(claim, None);
+    } else if kind.ends_with("Policy") || !targets.is_empty() {
+        part.claims.insert(claim, Some(short_hash(&object["spec"].to_string())));
+    }
+    for remote in targets.iter().filter(|target| target.folder.is_none()) {
+        part.unseen.insert(format!("{kind} {name}"));
+        part.unrendered.extend(remote.namespace.clone());
+    }
+    if !targets.is_empty() {
+        part.followed.insert(format!("{kind}/{name}"));
+    }
+}
+
+fn has_pods(object: &Value) -> bool {
+    let spec = &object["spec"];
+    spec["jobTemplate"].is_object()
+        || spec["containers"].is_array()
+        || spec["template"]["spec"]["containers"].is_array()
+}
+
+fn paths(paths: &[PathBuf]) -> Value {
+    paths.iter().map(|path| path.to_string_lossy()).collect()
+}

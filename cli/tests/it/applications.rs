@@ -1,0 +1,172 @@
+//! What derived policies allow on the first day, and `--scope application` up to narrow policies.
+
+use rstest::rstest;
+
+use crate::environment::Environment;
+
+const APPLICATION: &str = "--enforcer calico --scope application";
+
+fn of_case(name: &str) -> Environment {
+    let environment = Environment::new();
+    environment.write(
+        "app.yaml",
+        std::fs::read(netenf_testkit::testdata(&format!("derive/{name}.yaml"))).unwrap(),
+    );
+    environment
+}
+
+fn pod(name: &str, namespace: &str, labels: &str) -> String {
+    format!(
+        "---\n{{apiVersion: v1, kind: Pod, metadata: {{name: {name}, namespace: {namespace}, labels: {{app: {name}, {labels}}}}}, spec: {{containers: [{{name: main}}]}}}}\n"
+    )
+}
+
+/// Writes the policies, and a stranger.
+fn derive(environment: &Environment, flags: &str) {
+    let policies = environment.run_ok(&format!("derive -f app.yaml {flags}"));
+    environment.write(
+        "derived.yaml",
+        policies + &pod("stranger", "other", "") + &pod("neighbor", "default", ""),
+    );
+}
+
+/// `connection` is `CLIENT SERVER:PORT [FLAGS]`.
+#[track_caller]
+fn works(environment: &Environment, connection: &str) -> bool {
+    let run = environment.run(&format!(
+        "check -n default -f app.yaml -f derived.yaml --from {}",
+        connection.replacen(' ', " --to ", 1)
+    ));
+    assert!(run.code <= 1, "{run}");
+    run.code == 0
+}
+
+#[rstest]
+#[case(
+    "namespace-answer",
+    "--enforcer calico",
+    "deploy/planner deploy/runner:7000",
+    "deploy/planner deploy/runner:7001"
+)]
+#[case(
+    "bare-cronjob",
+    "--enforcer calico",
+    "cronjob/sweep deploy/books:5432",
+    "deploy/other deploy/books:5432"
+)]
+#[case(
+    "second-client",
+    APPLICATION,
+    "deploy/jobs deploy/books:5432",
+    "other/pod/stranger deploy/books:5432"
+)]
+#[case(
+    "container-port",
+    APPLICATION,
+    "deploy/planner deploy/runner:7100",
+    "deploy/planner 192.0.2.1:443"
+)]
+#[case("internal-class", APPLICATION, "192.0.2.1 deploy/site:7001", "192.0.2.1 deploy/ledger:7001")]
+#[case(
+    "internal-class",
+    "--enforcer cilium --scope application",
+    "192.0.2.1 deploy/site:7001",
+    "192.0.2.1 deploy/site:7000"
+)]
+#[case(
+    "internet",
+    "--enforcer calico --scope application --internet reader",
+    "deploy/reader 192.0.2.1:443",
+    "deploy/books 192.0.2.1:443"
+)]
+#[case(
+    "api-port",
+    "--enforcer cilium --scope application --internet all",
+    "deploy/watcher 192.0.2.1:80",
+    "deploy/watcher 10.0.0.1:80"
+)]
+fn the_right_connections_work(
+    #[case] name: &str,
+    #[case] flags: &str,
+    #[case] allowed: &str,
+    #[case] denied: &str,
+) {
+    let environment = of_case(name);
+    derive(&environment, flags);
+    assert_eq!([allowed, denied].map(|connection| works(&environment, connection)), [true, false]);
+}
+
+#[rstest]
+#[case("internet", "--enforcer calico", "the internet is closed")]
+#[case("api-port", "--enforcer cilium", "add --api-server")]
+#[case("test-hook", "--enforcer calico", "nothing is known to be missing")]
+#[case("self-address", "--enforcer calico", "no client found")]
+#[case("container-port", APPLICATION, "nothing is known to be missing")]
+#[case(
+    "internet",
+    "--enforcer calico --internet reader",
+    "error: --internet needs --scope application"
+)]
+#[case(
+    "internet",
+    "--enforcer calico --scope application --internet eader",
+    "error: --internet names eader"
+)]
+fn it_says_what_is_closed(#[case] name: &str, #[case] flags: &str, #[case] text: &str) {
+    let run = of_case(name).run(&format!("derive -f app.yaml {flags}"));
+    assert!(run.stderr.contains(text), "{run}");
+}
+
+#[test]
+fn an_application_has_few_policies_and_one_question() {
+    insta::assert_snapshot!(
+        of_case("second-client").run(&format!("derive -f app.yaml {APPLICATION}"))
+    );
+}
+
+#[test]
+fn releases_in_one_namespace_are_closed_to_each_other() {
+    let environment = Environment::new();
+    let pods = [
+        ("web", "release: shop"),
+        ("db", "app.kubernetes.io/instance: shop"),
+        ("wiki", "release: wiki"),
+    ];
+    environment.write("app.yaml", pods.map(|(name, label)| pod(name, "default", label)).concat());
+    derive(&environment, APPLICATION);
+    let connections = [
+        "pod/web pod/db:1",
+        "pod/db pod/web:1",
+        "pod/wiki pod/db:1",
+        "pod/neighbor pod/db:1",
+        "pod/neighbor 192.0.2.1:1",
+    ];
+    assert_eq!(
+        connections.map(|connection| works(&environment, connection)),
+        [true, true, false, false, true]
+    );
+}
+
+#[test]
+fn a_promoted_workload_leaves_the_open_inside() {
+    let environment = of_case("second-client");
+    derive(&environment, APPLICATION);
+    environment.run_ok(&format!("derive -f app.yaml {APPLICATION} --dir policies"));
+    let verdicts = || {
+        [
+            "deploy/jobs deploy/books:5432",
+            "deploy/core deploy/books:5432",
+            "deploy/books deploy/jobs:1",
+        ]
+        .map(|connection| works(&environment, &format!("{connection} --dir policies")))
+    };
+    let promote = "promote deployment/books -n default --direction ingress --dir policies";
+    environment.run_ok(promote);
+    assert_eq!(verdicts(), [true, true, true]);
+    environment.run_ok(&format!(
+        "{promote} --protect --accept window,quiet,traffic,enforcer -f app.yaml -f derived.yaml"
+    ));
+    assert_eq!(verdicts(), [false, true, true]);
+    let export = environment.run("export --dir policies -f app.yaml -f derived.yaml");
+    assert!(export.stderr.contains(r#"["promoted-by-netenf","books"]"#), "{export}");
+}

@@ -1,0 +1,143 @@
+//! Groups workloads into applications, whose pods may all reach each other.
+//!
+//! The groups depend only on the manifests, so that pods which come and go do not change them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use netenf_policy::{Labels, Operator, Requirement, Selector};
+
+use crate::inventory::Inventory;
+use crate::options::Options;
+use crate::peer::WorkloadId;
+use crate::workload::{Origin, Workload};
+
+/// The labels that name a release.
+const RELEASE_LABELS: [&str; 2] = ["app.kubernetes.io/instance", "release"];
+
+/// The label that names an application of several releases.
+const PART_OF: &str = "app.kubernetes.io/part-of";
+
+/// The label with which Flux marks the objects of a kustomization.
+const FLUX_NAME: &str = "kustomize.toolkit.fluxcd.io/name";
+
+/// The longest value of a label.
+const MAX_NAME: usize = 63;
+
+/// A release, a kustomization or a namespace.
+#[derive(Debug, Clone)]
+pub struct Application {
+    /// Its namespace.
+    pub namespace: Arc<str>,
+    /// Its name, which is a DNS label.
+    pub name: String,
+    /// Its workloads.
+    pub members: BTreeSet<WorkloadId>,
+    /// Together they select its pods.
+    pub(crate) selectors: Vec<Selector>,
+}
+
+impl Application {
+    /// Whether all pods of its namespace belong to it.
+    pub fn is_namespace(&self) -> bool {
+        self.selectors.iter().any(Selector::is_empty)
+    }
+
+    pub(crate) fn selects(&self, workload: &Workload<'_>) -> bool {
+        workload.id.namespace == self.namespace
+            && !workload.is_host_network
+            && self.selectors.iter().any(|selector| selector.matches(&workload.labels))
+    }
+}
+
+/// The applications of the managed namespaces. Those in `growing` get pods that no manifest describes.
+pub(crate) fn find(
+    inventory: &Inventory<'_>,
+    options: &Options,
+    growing: &BTreeSet<Arc<str>>,
+) -> Vec<Application> {
+    let mut applications = Vec::new();
+    for namespace in &inventory.managed {
+        let workloads = inventory.workloads_in(namespace);
+        let all: Vec<_> = workloads
+            .filter(|workload| workload.origin != Origin::Cluster && !workload.is_host_network)
+            .collect();
+        let mut groups: BTreeMap<String, Vec<&Workload<'_>>> = BTreeMap::new();
+        for workload in &all {
+            groups
+                .entry(dns_label(group_name(workload, options).unwrap_or_default()))
+                .or_default()
+                .push(workload);
+        }
+        let application = |name, members: &[&Workload<'_>], selectors| Application {
+            namespace: namespace.clone(),
+            name,
+            members: members.iter().map(|workload| workload.id.clone()).collect(),
+            selectors,
+        };
+        let has_unassigned_pods = groups.contains_key("")
+            || all.iter().any(|workload| workload.selector.is_empty())
+            || (groups.len() == 1 && growing.contains(namespace));
+        if has_unassigned_pods {
+            applications.push(application(namespace.to_string(), &all, vec![Selector::default()]));
+        } else {
+            applications.extend(
+                groups
+                    .into_iter()
+                    .map(|(name, members)| application(name, &members, selectors(&members, &all))),
+            );
+        }
+    }
+    applications
+}
+
+fn group_name<'a>(workload: &'a Workload<'_>, options: &'a Options) -> Option<&'a str> {
+    let of_object = |key: &str| workload.document.value["metadata"]["labels"][key].as_str();
+    // An operator names its own object in the labels of the pods.
+    let of_pods = |key| workload.labels.value(key).filter(|_| workload.origin == Origin::Manifest);
+    let source = options.sources.get(&*workload.document.file).map(String::as_str);
+    source.or_else(|| {
+        RELEASE_LABELS
+            .into_iter()
+            .chain([FLUX_NAME])
+            .find_map(|key| of_object(key).or(of_pods(key)))
+    })
+}
+
+fn dns_label(text: &str) -> String {
+    let name =
+        text.to_ascii_lowercase().replace(|letter: char| !letter.is_ascii_alphanumeric(), "-");
+    name[..name.len().min(MAX_NAME)].trim_matches('-').to_owned()
+}
+
+/// As few selectors as possible for `members`, and for no other workload among `all`.
+fn selectors(members: &[&Workload<'_>], all: &[&Workload<'_>]) -> Vec<Selector> {
+    let count = |workloads: &[&Workload<'_>], (key, value): (&str, &str)| {
+        workloads.iter().filter(|workload| workload.labels.value(key) == Some(value)).count()
+    };
+    let (mut values, mut others) = (BTreeMap::<&str, BTreeSet<&str>>::new(), BTreeSet::new());
+    for member in members {
+        let shared = RELEASE_LABELS
+            .into_iter()
+            .chain([PART_OF])
+            .filter_map(|key| Some((key, member.labels.value(key)?)));
+        let own = &member.selector;
+        let is_one_label = own.requirements.is_empty() && own.labels.iter().count() == 1;
+        let mut labels = shared.chain(own.labels.iter().filter(|_| is_one_label));
+        match labels.find(|label| count(members, *label) == count(all, *label)) {
+            Some((key, value)) => values.entry(key).or_default().insert(value),
+            None => others.insert(own.clone()),
+        };
+    }
+    let by_key = values.into_iter().map(|(key, values)| match Vec::from_iter(values).as_slice() {
+        [value] => Selector::of_labels(Labels::from_iter([(key, *value)])),
+        values => {
+            let operator = Operator::In(values.iter().copied().map(Arc::from).collect());
+            Selector {
+                requirements: vec![Requirement { key: key.into(), operator }],
+                ..Selector::default()
+            }
+        }
+    });
+    by_key.chain(others).collect()
+}

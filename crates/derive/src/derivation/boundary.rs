@@ -1,0 +1,87 @@
+//! Decides which connections cross the boundary of an application, and who may reach the internet.
+
+use std::collections::BTreeSet;
+
+use super::Derivation;
+use crate::application::Application;
+use crate::edge::Edge;
+use crate::options::Scope;
+use crate::peer::{EdgeEnd, WorkloadId, describe};
+use crate::workload::Workload;
+
+/// The ports of SSH, mail and the web. On others, as for a database, a name often has a private address.
+const PUBLIC_PORTS: [u16; 7] = [22, 25, 80, 443, 465, 587, 993];
+
+/// The last parts of names that have only private addresses.
+const PRIVATE_DOMAINS: [&str; 6] = [".corp", ".home", ".internal", ".intranet", ".lan", ".local"];
+
+impl Derivation<'_> {
+    /// The application of a workload.
+    pub fn application_of(&self, workload: &Workload<'_>) -> Option<&Application> {
+        self.applications.iter().find(|application| application.members.contains(&workload.id))
+    }
+
+    /// The workloads that name a public host, and that may not reach the internet.
+    pub fn internet_candidates(&self) -> BTreeSet<&EdgeEnd> {
+        let edges =
+            self.edges.iter().filter(|edge| is_to_public_host(edge) && !self.is_of_test(edge));
+        edges.filter(|edge| !self.has_internet(&edge.source)).map(|edge| &edge.source).collect()
+    }
+
+    /// An entry of [`Options::internet`](crate::Options::internet) that names no workload.
+    pub fn unknown_internet_user(&self) -> Option<&str> {
+        let mut names = self.options.internet.iter().map(String::as_str);
+        names.find(|name| *name != "none" && !self.internet.iter().any(|id| is_named(id, name)))
+    }
+
+    pub(crate) fn with_internet(mut self) -> Self {
+        let managed = self
+            .workloads
+            .values()
+            .filter(|workload| workload.is_managed)
+            .map(|workload| &workload.id);
+        self.internet = managed
+            .filter(|id| self.options.internet.iter().any(|name| is_named(id, name)))
+            .cloned()
+            .collect();
+        self
+    }
+
+    /// Whether the policies of applications need no rule for an edge. A guess about the internet is
+    /// left to [`Self::internet_candidates`].
+    pub(crate) fn needs_no_boundary_rule(&self, edge: &Edge) -> bool {
+        self.options.scope == Scope::Application
+            && (self.is_inside(&edge.source, &edge.destination)
+                || self.is_inside(&edge.destination, &edge.source)
+                || (is_to_public_host(edge)
+                    && (self.has_internet(&edge.source) || !self.is_accepted(edge))))
+    }
+
+    /// Whether `own` is a workload, and all of `peer` is in its application.
+    fn is_inside(&self, own: &EdgeEnd, peer: &EdgeEnd) -> bool {
+        let EdgeEnd::Workload(id) = own else { return false };
+        self.application_of(&self.workloads[id]).is_some_and(|application| {
+            matches!(peer, EdgeEnd::Workload(other) if application.selects(&self.workloads[other]))
+                || peer.pods().is_some_and(|(namespace, pods)| {
+                    *namespace == application.namespace
+                        && application
+                            .selectors
+                            .iter()
+                            .any(|selector| selector.matches(&pods.labels))
+                })
+        })
+    }
+
+    fn has_internet(&self, client: &EdgeEnd) -> bool {
+        matches!(client, EdgeEnd::Workload(id) if self.internet.contains(id))
+    }
+}
+
+fn is_named(id: &WorkloadId, name: &str) -> bool {
+    name == "all" || format!("/{}", describe(id)).ends_with(&format!("/{name}"))
+}
+
+fn is_to_public_host(edge: &Edge) -> bool {
+    matches!(&edge.destination, EdgeEnd::DomainName(name) if !PRIVATE_DOMAINS.iter().any(|end| name.ends_with(end)))
+        && edge.port.is_some_and(|port| PUBLIC_PORTS.contains(&port.first))
+}

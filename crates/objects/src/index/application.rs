@@ -1,0 +1,172 @@
+//! Takes workloads with policies of their own out of the wide policies of their application.
+//!
+//! A selector cannot negate several labels at once, so a workload is excluded by one of its labels.
+//! That is done only if no workload without its own policy has this label too.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use k8s_openapi::api::networking::v1::NetworkPolicy;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
+use netenf_policy::{Direction, Labels, Layer, Policy, PolicyObject, Selector};
+
+use super::Index;
+use super::policy::IndexedPolicy;
+use crate::translation;
+
+/// The first value of the expressions that exclude promoted workloads. It tells them from a person's.
+const MARKER: &str = "promoted-by-netenf";
+
+impl Index {
+    /// The names of a namespace's NetworkPolicies for applications.
+    pub fn application_policies(&self, namespace: &str) -> impl Iterator<Item = &PolicyObject> {
+        self.applications.keys().filter(move |object| object.key().0 == namespace)
+    }
+
+    /// Whether it is a NetworkPolicy for an application.
+    pub fn is_application_policy(&self, object: &PolicyObject) -> bool {
+        self.applications.contains_key(object)
+    }
+
+    /// The NetworkPolicies of a namespace that were written for policies in protect mode.
+    pub fn promoted_policies(&self, namespace: &str) -> impl Iterator<Item = &Arc<Policy>> {
+        let rest = self.policies.range(PolicyObject::namespaced("", namespace, "")..);
+        let own = rest.take_while(move |(object, _)| object.key().0 == namespace);
+        own.filter(|(_, policy)| policy.is_promoted).map(|(_, policy)| &policy.model)
+    }
+
+    /// A policy of an application without the workloads of `promoted`; `None` if it is stored like that.
+    pub fn updated_application_policy<'a>(
+        &self,
+        object: &PolicyObject,
+        promoted: impl IntoIterator<Item = &'a Arc<Policy>>,
+    ) -> Option<NetworkPolicy> {
+        let (stored, model) = (self.applications.get(object)?, &self.policies.get(object)?.model);
+        let replaces_it = |policy: &&Arc<Policy>| {
+            policy.tier.layer == Layer::Network
+                && policy.object.namespace == object.namespace
+                && Direction::BOTH
+                    .into_iter()
+                    .all(|side| model.rules(side).is_none() || policy.rules(side).is_some())
+        };
+        let promoted: Vec<_> =
+            promoted.into_iter().filter(replaces_it).map(|policy| &policy.subject.pods).collect();
+        let mut updated = stored.clone();
+        let selector = updated.spec.as_mut()?.pod_selector.get_or_insert_default();
+        let before = take_exclusions(selector);
+        let workloads = self.workload_labels(object.namespace.as_ref()?).map(|(_, labels)| labels);
+        let after = exclusions(&translation::selector(selector).0, &promoted, workloads);
+        (before != after).then(|| add_exclusions(selector, after))?;
+        Some(updated)
+    }
+
+    /// A policy of the cluster as the network plugin evaluates it once `ours` protect.
+    pub(super) fn adapt_beside<'a>(
+        &self,
+        policy: &IndexedPolicy,
+        ours: impl IntoIterator<Item = &'a Arc<Policy>>,
+    ) -> Option<Arc<Policy>> {
+        let object = &policy.model.object;
+        let narrowed = || {
+            self.applications.get(object)?;
+            let mut promoted: Vec<_> =
+                ours.into_iter().filter(|own| own.object.namespace == object.namespace).collect();
+            promoted.first()?;
+            promoted.extend(self.promoted_policies(object.key().0));
+            self.updated_application_policy(object, promoted)?.spec?.pod_selector
+        };
+        let Some(selector) = narrowed() else { return self.adapt_indexed(policy) };
+        let mut model = Arc::clone(&policy.model);
+        Arc::make_mut(&mut model).subject.pods = translation::selector(&selector).0;
+        self.adapt(&model)
+    }
+}
+
+/// Excludes from `new` the promoted workloads that `stored` excludes.
+pub fn keep_exclusions(mut stored: LabelSelector, new: &mut LabelSelector) {
+    add_exclusions(new, take_exclusions(&mut stored));
+}
+
+fn take_exclusions(selector: &mut LabelSelector) -> Vec<LabelSelectorRequirement> {
+    let all = selector.match_expressions.take().into_iter().flatten();
+    let (ours, others): (Vec<_>, Vec<_>) =
+        all.partition(|expression| expression.values.iter().flatten().any(|value| value == MARKER));
+    selector.match_expressions = Some(others).filter(|others| !others.is_empty());
+    ours
+}
+
+fn add_exclusions(selector: &mut LabelSelector, exclusions: Vec<LabelSelectorRequirement>) {
+    for exclusion in exclusions {
+        selector.match_expressions.get_or_insert_default().push(exclusion);
+    }
+}
+
+/// The expressions that take the pods of `promoted` out of `application`.
+fn exclusions<'a>(
+    application: &Selector,
+    promoted: &[&Selector],
+    workloads: impl Iterator<Item = &'a Labels>,
+) -> Vec<LabelSelectorRequirement> {
+    let (members, strangers): (Vec<_>, Vec<_>) =
+        workloads.partition(|labels| application.matches(labels));
+    let staying = members.iter().filter(|labels| !promoted.iter().any(|pods| pods.matches(labels)));
+    let needed: BTreeSet<_> = staying.flat_map(|labels| labels.iter()).collect();
+    let mut excluded = BTreeMap::<&str, BTreeSet<&str>>::new();
+    for pods in promoted {
+        let selects = |workloads: &[&Labels]| workloads.iter().any(|labels| pods.matches(labels));
+        let contradicts = pods
+            .labels
+            .iter()
+            .any(|(key, value)| application.labels.value(key).is_some_and(|own| own != value));
+        if contradicts || (!selects(&members) && selects(&strangers)) {
+            continue;
+        }
+        // The rarest label is the least likely to be on a later workload.
+        let rarest = pods.labels.iter().filter(|label| !needed.contains(label)).min_by_key(
+            |(key, value)| {
+                let users = members.iter().filter(|labels| labels.value(key) == Some(value));
+                (users.count(), application.labels.value(key).is_some())
+            },
+        );
+        if let Some((key, value)) = rarest {
+            excluded.entry(key).or_default().insert(value);
+        }
+    }
+    let expressions = excluded.into_iter().map(|(key, values)| LabelSelectorRequirement {
+        key: key.to_owned(),
+        operator: "NotIn".to_owned(),
+        values: Some([MARKER].into_iter().chain(values).map(str::to_owned).collect()),
+    });
+    expressions.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::collection::{btree_map, vec};
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        #[test]
+        fn only_promoted_workloads_leave_and_those_with_a_label_of_their_own_do(
+            workloads in vec((btree_map("[abc]", "[xyz]", 1..3), any::<bool>()), 1..6),
+        ) {
+            let all: Vec<Labels> = workloads.iter().map(|(labels, _)| labels.clone().into_iter().collect()).collect();
+            let chosen = all.iter().zip(&workloads).filter(|(_, (_, is_promoted))| *is_promoted);
+            let promoted: Vec<_> = chosen.map(|(labels, _)| Selector::of_labels(labels.clone())).collect();
+            let mut selector = LabelSelector::default();
+            add_exclusions(&mut selector, exclusions(&Selector::default(), &Vec::from_iter(&promoted), all.iter()));
+            let inside = translation::selector(&selector).0;
+            for (labels, (_, is_promoted)) in all.iter().zip(&workloads) {
+                prop_assert!(inside.matches(labels) || promoted.iter().any(|pods| pods.matches(labels)));
+                let is_own = |(key, value)| all.iter().filter(|other| other.value(key) == Some(value)).count() == 1;
+                if promoted.len() == all.len() || (*is_promoted && labels.iter().any(is_own)) {
+                    prop_assert!(!inside.matches(labels));
+                }
+            }
+            take_exclusions(&mut selector);
+            prop_assert_eq!(selector, LabelSelector::default());
+        }
+    }
+}

@@ -1,0 +1,58 @@
+//! Joins the audits of environments that are not deployed together.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{Base, Check, Finding, NamespaceSummary, Overview};
+
+impl Overview {
+    /// One audit of all environments. A finding that several have is listed once.
+    pub fn of_environments(all: Vec<(String, Self)>) -> Self {
+        let mut joined = Self::default();
+        let [mut findings, mut fixed, mut unchanged] = [(); 3].map(|()| Findings::default());
+        let has_base = all.iter().any(|(_, overview)| overview.base.is_some());
+        for (name, overview) in all {
+            joined.window = overview.window;
+            joined.unread.extend(overview.unread);
+            joined.notes.extend(overview.notes);
+            let namespaces = overview.namespaces.into_iter();
+            joined.namespaces.extend(
+                namespaces
+                    .map(|summary| NamespaceSummary { environment: Some(name.clone()), ..summary }),
+            );
+            findings.add(&name, overview.findings);
+            if let Some(base) = overview.base {
+                fixed.add(&name, base.fixed);
+                unchanged.add(&name, base.unchanged);
+            }
+        }
+        for texts in [&mut joined.unread, &mut joined.notes] {
+            let mut seen = BTreeSet::new();
+            texts.retain(|text| seen.insert(text.clone()));
+        }
+        joined.findings = findings.all;
+        joined.findings.sort_by_key(|finding| {
+            (std::cmp::Reverse(finding.severity), Check::NotEnforced.min(finding.check))
+        });
+        joined.base = has_base.then_some(Base { fixed: fixed.all, unchanged: unchanged.all });
+        joined
+    }
+}
+
+#[derive(Default)]
+struct Findings {
+    all: Vec<Finding>,
+    positions: BTreeMap<String, usize>,
+}
+
+impl Findings {
+    fn add(&mut self, environment: &str, findings: Vec<Finding>) {
+        for finding in findings {
+            let key = serde_json::to_string(&finding).unwrap_or_default();
+            let position = *self.positions.entry(key).or_insert_with(|| {
+                self.all.push(finding);
+                self.all.len() - 1
+            });
+            self.all[position].environments.push(environment.to_owned());
+        }
+    }
+}
