@@ -124,7 +124,7 @@ test-all: test test-rest ## Everything that CI runs; needs Go, micromamba, root 
 test-rest: deps
 	@tests/run.sh --continue lint extra fuzz interop cluster kernel e2e
 
-test-extra: toolchain ## The tests that `make test` skips: they need tmux, Chromium, Graphviz or ../shared
+test-extra: toolchain ## The tests that `make test` skips: they need tmux, jq, Chromium, Graphviz or ../shared
 	@tests/run.sh extra
 
 test-unit: toolchain ## Unit, property, snapshot, drift and tidy tests: no network, no privileges

@@ -1378,7 +1378,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --provider)
-                    COMPREPLY=($(compgen -W "cilium calico istio netenf" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "cilium calico istio netenf gke aws envoy plain" -- "${cur}"))
                     return 0
                     ;;
                 --fail-on)
@@ -2980,7 +2980,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --provider)
-                    COMPREPLY=($(compgen -W "cilium calico istio netenf" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "cilium calico istio netenf gke aws envoy plain" -- "${cur}"))
                     return 0
                     ;;
                 --cluster-state)
@@ -3739,7 +3739,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --provider)
-                    COMPREPLY=($(compgen -W "cilium calico istio netenf" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "cilium calico istio netenf gke aws envoy plain" -- "${cur}"))
                     return 0
                     ;;
                 --cluster-state)
@@ -5167,7 +5167,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --provider)
-                    COMPREPLY=($(compgen -W "auto cilium calico istio node" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "auto cilium calico istio node logs" -- "${cur}"))
                     return 0
                     ;;
                 --filename)
@@ -5376,7 +5376,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --provider)
-                    COMPREPLY=($(compgen -W "cilium calico istio netenf" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "cilium calico istio netenf gke aws envoy plain" -- "${cur}"))
                     return 0
                     ;;
                 --cluster-state)
@@ -5922,7 +5922,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --provider)
-                    COMPREPLY=($(compgen -W "cilium calico istio netenf" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "cilium calico istio netenf gke aws envoy plain" -- "${cur}"))
                     return 0
                     ;;
                 --output)
@@ -7975,7 +7975,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --provider)
-                    COMPREPLY=($(compgen -W "cilium calico istio netenf" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "cilium calico istio netenf gke aws envoy plain" -- "${cur}"))
                     return 0
                     ;;
                 --cluster-state)

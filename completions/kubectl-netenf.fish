@@ -121,7 +121,11 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l provider -d 'Provider that wrote the recording; found from its content by default' -r -f -a "cilium\t'Cilium: Hubble'
 calico\t'Calico: Goldmane'
 istio\t'Istio ambient: ztunnel'
-netenf\t'The agent: flows -o json on a cluster, or node --output'"
+netenf\t'The agent: flows -o json on a cluster, or node --output'
+gke\t'GKE: network policy log'
+aws\t'EKS: log of the network policy agent'
+envoy\t'Istio sidecars: access log of Envoy'
+plain\t'Any other source, as JSON Lines or CSV'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l fail-on -d 'Exit with 1 if there is a finding of this severity or a higher one that is not accepted' -r -f -a "low\t''
 medium\t''
 high\t''"
@@ -198,7 +202,11 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l in
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l provider -d 'Provider that wrote the recording; found from its content by default' -r -f -a "cilium\t'Cilium: Hubble'
 calico\t'Calico: Goldmane'
 istio\t'Istio ambient: ztunnel'
-netenf\t'The agent: flows -o json on a cluster, or node --output'"
+netenf\t'The agent: flows -o json on a cluster, or node --output'
+gke\t'GKE: network policy log'
+aws\t'EKS: log of the network policy agent'
+envoy\t'Istio sidecars: access log of Envoy'
+plain\t'Any other source, as JSON Lines or CSV'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -s o -l output -d 'Output: html, svg, mermaid, dot or json' -r -f -a "html\t''
 svg\t''
 mermaid\t''
@@ -247,7 +255,11 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l provider -d 'Provider that wrote the recording; found from its content by default' -r -f -a "cilium\t'Cilium: Hubble'
 calico\t'Calico: Goldmane'
 istio\t'Istio ambient: ztunnel'
-netenf\t'The agent: flows -o json on a cluster, or node --output'"
+netenf\t'The agent: flows -o json on a cluster, or node --output'
+gke\t'GKE: network policy log'
+aws\t'EKS: log of the network policy agent'
+envoy\t'Istio sidecars: access log of Envoy'
+plain\t'Any other source, as JSON Lines or CSV'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
@@ -600,7 +612,11 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l i
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l provider -d 'Provider that wrote the recording; found from its content by default' -r -f -a "cilium\t'Cilium: Hubble'
 calico\t'Calico: Goldmane'
 istio\t'Istio ambient: ztunnel'
-netenf\t'The agent: flows -o json on a cluster, or node --output'"
+netenf\t'The agent: flows -o json on a cluster, or node --output'
+gke\t'GKE: network policy log'
+aws\t'EKS: log of the network policy agent'
+envoy\t'Istio sidecars: access log of Envoy'
+plain\t'Any other source, as JSON Lines or CSV'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
@@ -1025,7 +1041,11 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l provider -d 'Provider that wrote the recording; found from its content by default' -r -f -a "cilium\t'Cilium: Hubble'
 calico\t'Calico: Goldmane'
 istio\t'Istio ambient: ztunnel'
-netenf\t'The agent: flows -o json on a cluster, or node --output'"
+netenf\t'The agent: flows -o json on a cluster, or node --output'
+gke\t'GKE: network policy log'
+aws\t'EKS: log of the network policy agent'
+envoy\t'Istio sidecars: access log of Envoy'
+plain\t'Any other source, as JSON Lines or CSV'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
@@ -1439,7 +1459,11 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l provider -d 'Provider that wrote the recording; found from its content by default' -r -f -a "cilium\t'Cilium: Hubble'
 calico\t'Calico: Goldmane'
 istio\t'Istio ambient: ztunnel'
-netenf\t'The agent: flows -o json on a cluster, or node --output'"
+netenf\t'The agent: flows -o json on a cluster, or node --output'
+gke\t'GKE: network policy log'
+aws\t'EKS: log of the network policy agent'
+envoy\t'Istio sidecars: access log of Envoy'
+plain\t'Any other source, as JSON Lines or CSV'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
@@ -1583,7 +1607,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -
 cilium\t''
 calico\t''
 istio\t''
-node\t''"
+node\t''
+logs\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s f -l filename -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l set -d 'Value of the chart, as for helm (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'

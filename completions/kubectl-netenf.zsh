@@ -82,7 +82,11 @@ _arguments "${_arguments_options[@]}" : \
 '--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
 calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
-netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
+netenf\:"The agent\: flows -o json on a cluster, or node --output"
+gke\:"GKE\: network policy log"
+aws\:"EKS\: log of the network policy agent"
+envoy\:"Istio sidecars\: access log of Envoy"
+plain\:"Any other source, as JSON Lines or CSV"))' \
 '--fail-on=[Exit with 1 if there is a finding of this severity or a higher one that is not accepted]:SEVERITY:(low medium high)' \
 '*--base=[What -f, -k or --chart named before a change; only new and fixed findings are reported (repeatable)]:PLACE:_files' \
 '-o+[Output\: text, json, markdown (for a pull request) or sarif (for code scanning)]:FORMAT:(text json markdown sarif)' \
@@ -150,7 +154,11 @@ _arguments "${_arguments_options[@]}" : \
 '--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
 calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
-netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
+netenf\:"The agent\: flows -o json on a cluster, or node --output"
+gke\:"GKE\: network policy log"
+aws\:"EKS\: log of the network policy agent"
+envoy\:"Istio sidecars\: access log of Envoy"
+plain\:"Any other source, as JSON Lines or CSV"))' \
 '-o+[Output\: html, svg, mermaid, dot or json]:FORMAT:(html svg mermaid dot json)' \
 '--output=[Output\: html, svg, mermaid, dot or json]:FORMAT:(html svg mermaid dot json)' \
 '--output-file=[File to write; - is standard output]:FILE:_files' \
@@ -202,7 +210,11 @@ _arguments "${_arguments_options[@]}" : \
 '--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
 calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
-netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
+netenf\:"The agent\: flows -o json on a cluster, or node --output"
+gke\:"GKE\: network policy log"
+aws\:"EKS\: log of the network policy agent"
+envoy\:"Istio sidecars\: access log of Envoy"
+plain\:"Any other source, as JSON Lines or CSV"))' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -540,7 +552,11 @@ egress\:"Out of the workload"))' \
 '--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
 calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
-netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
+netenf\:"The agent\: flows -o json on a cluster, or node --output"
+gke\:"GKE\: network policy log"
+aws\:"EKS\: log of the network policy agent"
+envoy\:"Istio sidecars\: access log of Envoy"
+plain\:"Any other source, as JSON Lines or CSV"))' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -985,7 +1001,11 @@ egress\:"Out of the workload"))' \
 '--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
 calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
-netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
+netenf\:"The agent\: flows -o json on a cluster, or node --output"
+gke\:"GKE\: network policy log"
+aws\:"EKS\: log of the network policy agent"
+envoy\:"Istio sidecars\: access log of Envoy"
+plain\:"Any other source, as JSON Lines or CSV"))' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -1406,7 +1426,11 @@ _arguments "${_arguments_options[@]}" : \
 '--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
 calico\:"Calico\: Goldmane"
 istio\:"Istio ambient\: ztunnel"
-netenf\:"The agent\: flows -o json on a cluster, or node --output"))' \
+netenf\:"The agent\: flows -o json on a cluster, or node --output"
+gke\:"GKE\: network policy log"
+aws\:"EKS\: log of the network policy agent"
+envoy\:"Istio sidecars\: access log of Envoy"
+plain\:"Any other source, as JSON Lines or CSV"))' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -1542,7 +1566,7 @@ never\:"Never"))' \
 (install)
 _arguments "${_arguments_options[@]}" : \
 '--image=[Image of the agent, which the plugin of a release knows; its tag is the version of this plugin by default]:REPOSITORY[:TAG][@DIGEST]:_default' \
-'--provider=[Source of the flows; a new installation takes the first that the cluster has]:NAME:(auto cilium calico istio node)' \
+'--provider=[Source of the flows; a new installation takes the first that the cluster has]:NAME:(auto cilium calico istio node logs)' \
 '*-f+[File with values of the chart (repeatable)]:FILE:_files' \
 '*--filename=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \

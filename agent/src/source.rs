@@ -98,6 +98,7 @@ impl dyn Source {
             Provider::Calico => "calico",
             Provider::Istio => "istio",
             Provider::Node => "node",
+            Provider::Logs => "logs",
             Provider::Replay | Provider::Unspecified => "replay",
         }
     }

@@ -227,7 +227,7 @@ fn recording_hint(content: &Content, forced: Option<&Format>) -> &'static str {
         | Content::JsonArray
         | Content::JsonObject(_)
         | Content::Text(_) => {
-            "give the output of hubble observe -o json, Goldmane's flows as JSON, or ztunnel's log"
+            "give the output of hubble observe -o json, Goldmane's flows as JSON, or a log that --provider lists"
         }
     }
 }

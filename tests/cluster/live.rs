@@ -13,6 +13,7 @@ mod export;
 mod flow;
 mod hubble_protocol;
 mod istio;
+mod logs;
 mod recordings;
 mod restarts;
 mod samples;

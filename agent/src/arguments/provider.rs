@@ -4,9 +4,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::{Context as _, anyhow};
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
 use netenf_api::Backend;
 use netenf_cluster::named_object::ObjectName;
+use netenf_flows::live::otlp::Log;
+use netenf_flows::{FORMATS, Format};
 use netenf_learn::Provider;
 use netenf_tls::ClientAuth;
 use rustls::pki_types::ServerName;
@@ -34,10 +37,14 @@ pub(crate) struct ProviderArguments {
     #[arg(long, env = "NETENF_PROVIDER_NAME")]
     provider_name: Option<ProviderName>,
 
-    /// HOST:PORT for cilium and calico, listen address for istio and node, path for replay
+    /// HOST:PORT for cilium and calico, listen address for istio, logs and node, path for replay
     /// [default: the usual one of the provider]
     #[arg(long, env = "NETENF_PROVIDER_ENDPOINT")]
     provider_endpoint: Option<String>,
+
+    /// Log that the shippers send, for the provider logs
+    #[arg(long, env = "NETENF_PROVIDER_LOG_FORMAT", value_parser = log_format())]
+    provider_log_format: Option<&'static Format>,
 
     /// Origin of the TLS certificates
     #[arg(long, env = "NETENF_PROVIDER_TLS_MODE")]
@@ -99,6 +106,8 @@ enum ProviderName {
     Cilium,
     /// Agents on the nodes, which report to :9444
     Node,
+    /// The log of --provider-log-format, which shippers send over OTLP to :4317
+    Logs,
     /// A recording or a named pipe at --provider-endpoint
     Replay,
 }
@@ -141,8 +150,14 @@ impl ProviderArguments {
             ProviderName::Cilium => Arc::new(self.hubble()?),
             ProviderName::Calico => Arc::new(self.goldmane()?),
             ProviderName::Istio => {
-                let ztunnel_namespace = self.ztunnel_namespace.clone();
-                Arc::new(self.listener(Senders::LogShippers { ztunnel_namespace }, OTLP_ENDPOINT)?)
+                let log = Log::Ztunnel(self.ztunnel_namespace.clone());
+                Arc::new(self.listener(Senders::LogShippers(log), OTLP_ENDPOINT)?)
+            }
+            ProviderName::Logs => {
+                let format = self
+                    .provider_log_format
+                    .context("--provider-name logs needs --provider-log-format")?;
+                Arc::new(self.listener(Senders::LogShippers(Log::Other(format)), OTLP_ENDPOINT)?)
             }
             ProviderName::Node => Arc::new(self.listener(
                 Senders::NodeAgents(netenf_flows::node::AgentStates::default()),
@@ -240,6 +255,7 @@ impl ProviderArguments {
                 ProviderName::Calico
                 | ProviderName::Cilium
                 | ProviderName::Node
+                | ProviderName::Logs
                 | ProviderName::Replay,
             )
             | None => Backend::Kubernetes,
@@ -253,7 +269,7 @@ impl ProviderArguments {
             ProviderName::Calico => Some(Provider::Goldmane),
             ProviderName::Cilium => Some(Provider::Hubble),
             ProviderName::Node => Some(Provider::Node),
-            ProviderName::Replay => None,
+            ProviderName::Logs | ProviderName::Replay => None,
         }
     }
 
@@ -298,6 +314,13 @@ impl ProviderArguments {
     fn is_insecure(&self) -> bool {
         self.provider_tls_mode == Some(TlsMode::Insecure)
     }
+}
+
+/// Reads the value of `--provider-log-format`.
+fn log_format() -> impl TypedValueParser<Value = &'static Format> {
+    let logs = || FORMATS.iter().copied().filter(|format| format.is_log);
+    PossibleValuesParser::new(logs().map(|format| format.provider))
+        .try_map(move |name| logs().find(|format| format.provider == name).ok_or("unknown log"))
 }
 
 /// Reads the value of `--provider-tls-server-name`.

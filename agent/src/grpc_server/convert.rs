@@ -65,6 +65,7 @@ pub(super) fn provider(provider: netenf_learn::Provider) -> v1::Provider {
         netenf_learn::Provider::Goldmane => v1::Provider::Calico,
         netenf_learn::Provider::Ztunnel => v1::Provider::Istio,
         netenf_learn::Provider::Node => v1::Provider::Node,
+        netenf_learn::Provider::Log(_) => v1::Provider::Logs,
     }
 }
 

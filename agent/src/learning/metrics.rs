@@ -21,6 +21,7 @@ pub(crate) struct Metrics {
     lost: Gauge,
     before_resume: Gauge,
     repeated: Gauge,
+    ignored_lines: Gauge,
     source_up: Gauge,
     source_failures: Gauge,
     edges: Gauge,
@@ -50,6 +51,7 @@ impl Metrics {
             lost: Gauge::default(),
             before_resume: Gauge::default(),
             repeated: Gauge::default(),
+            ignored_lines: Gauge::default(),
             source_up: Gauge::default(),
             source_failures: Gauge::default(),
             edges: Gauge::default(),
@@ -77,6 +79,11 @@ impl Metrics {
             "flows_repeated",
             "Records that arrived again and were left out",
             metrics.repeated.clone(),
+        );
+        registry.register(
+            "log_lines_ignored",
+            "Lines of a log that are not about a connection",
+            metrics.ignored_lines.clone(),
         );
         registry.register(
             "source_up",
@@ -165,6 +172,7 @@ impl Metrics {
         self.source_failures.set(saturating(counts.failures));
         self.before_resume.set(saturating(counts.skipped));
         self.repeated.set(saturating(counts.repeated));
+        self.ignored_lines.set(saturating(counts.ignored));
     }
 
     pub(super) fn set_dropped_violations(&self, count: u64) {

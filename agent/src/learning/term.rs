@@ -90,7 +90,7 @@ impl Term {
             missing_agents: MissingAgents::default(),
             silence: matches!(
                 learning.source.provider(),
-                Provider::Cilium | Provider::Calico | Provider::Istio
+                Provider::Cilium | Provider::Calico | Provider::Istio | Provider::Logs
             )
             .then(|| Silence::new(now())),
             restarts: Restarts::default(),

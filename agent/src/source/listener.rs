@@ -1,4 +1,4 @@
-//! The sources that connect to the agent: node agents, and the shippers of ztunnel's logs.
+//! The sources that connect to the agent: node agents, and the shippers of logs.
 
 use std::fmt;
 use std::sync::Arc;
@@ -32,7 +32,7 @@ pub(crate) struct Listener {
 #[derive(Debug)]
 pub(crate) enum Senders {
     NodeAgents(node::AgentStates),
-    LogShippers { ztunnel_namespace: String },
+    LogShippers(otlp::Log),
 }
 
 // === impl Listener ===
@@ -41,7 +41,8 @@ impl Source for Listener {
     fn provider(&self) -> Provider {
         match self.senders {
             Senders::NodeAgents(_) => Provider::Node,
-            Senders::LogShippers { .. } => Provider::Istio,
+            Senders::LogShippers(otlp::Log::Ztunnel(_)) => Provider::Istio,
+            Senders::LogShippers(otlp::Log::Other(_)) => Provider::Logs,
         }
     }
 
@@ -52,7 +53,7 @@ impl Source for Listener {
     fn history(&self) -> History {
         match self.senders {
             Senders::NodeAgents(_) => History::Unwritten,
-            Senders::LogShippers { .. } => History::None,
+            Senders::LogShippers(_) => History::None,
         }
     }
 
@@ -63,7 +64,7 @@ impl Source for Listener {
     fn agent_states(&self) -> Option<node::AgentStates> {
         match &self.senders {
             Senders::NodeAgents(agents) => Some(agents.clone()),
-            Senders::LogShippers { .. } => None,
+            Senders::LogShippers(_) => None,
         }
     }
 
@@ -116,9 +117,7 @@ impl Listener {
                     self.node_tokens.clone().map(|tokens| tokens as Arc<dyn node::Authenticator>);
                 node::serve(listener, tls, tokens, output.deliveries.clone(), agents.clone()).await
             }
-            Senders::LogShippers { ztunnel_namespace } => {
-                otlp::serve(listener, tls, ztunnel_namespace, output).await
-            }
+            Senders::LogShippers(log) => otlp::serve(listener, tls, log, output).await,
         };
         served.map_err(|error| self.failure(&error))
     }
@@ -136,7 +135,7 @@ impl Senders {
     fn service(&self) -> &'static str {
         match self {
             Self::NodeAgents(_) => "node",
-            Self::LogShippers { .. } => "otlp",
+            Self::LogShippers(_) => "otlp",
         }
     }
 }
@@ -145,7 +144,7 @@ impl fmt::Display for Senders {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(match self {
             Self::NodeAgents(_) => "node agents",
-            Self::LogShippers { .. } => "log shippers",
+            Self::LogShippers(_) => "log shippers",
         })
     }
 }

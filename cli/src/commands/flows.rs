@@ -177,7 +177,10 @@ impl Args {
             match (record, self.output) {
                 // Learning needs the replies, as they show which connections succeeded.
                 (Record::Flow(flow), Format::Json) if filter.matches_connection(flow) => {
-                    lines.add(&raw())?;
+                    // A line of a log may be text, or depend on a header.
+                    let is_log = matches!(flow.provider, netenf_learn::Provider::Log(_));
+                    let encoded = || escaped_json(&netenf_flows::netenf::encode_flow(flow.clone()));
+                    lines.add(&if is_log { encoded() } else { raw() })?;
                 }
                 (
                     Record::Lost(LostEvents { time, .. })

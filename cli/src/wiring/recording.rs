@@ -187,16 +187,17 @@ impl Recording {
 /// The backend of `--backend`, else that of the recording's provider.
 fn backend(given: Option<BackendName>, provider: Provider) -> Result<Backend, CommandError> {
     match (given, provider) {
-        (Some(BackendName::Istio), Provider::Hubble | Provider::Goldmane | Provider::Node) => {
-            Err(CommandError::usage(
-                "--backend istio needs ztunnel flows, because only they have mesh identities",
-            )
-            .with_hint("run without --backend, or give a ztunnel log"))
-        }
+        (
+            Some(BackendName::Istio),
+            Provider::Hubble | Provider::Goldmane | Provider::Node | Provider::Log(_),
+        ) => Err(CommandError::usage(
+            "--backend istio needs ztunnel flows, because only they have mesh identities",
+        )
+        .with_hint("run without --backend, or give a ztunnel log")),
         (Some(BackendName::Istio) | None, Provider::Ztunnel) => Ok(Backend::Istio),
         (
             Some(BackendName::Kubernetes) | None,
-            Provider::Hubble | Provider::Goldmane | Provider::Node,
+            Provider::Hubble | Provider::Goldmane | Provider::Node | Provider::Log(_),
         )
         | (Some(BackendName::Kubernetes), Provider::Ztunnel) => Ok(Backend::Kubernetes),
     }
@@ -225,7 +226,7 @@ fn feed(
             learner = Some((provider, backend, current));
         }
         let Some((_, _, learner)) = &mut learner else { continue };
-        if provider == Provider::Node {
+        if matches!(provider, Provider::Node | Provider::Log(_)) {
             require_objects(&item, index)?;
         }
         observe(learner, &item.record);
@@ -259,7 +260,7 @@ fn require_objects(item: &Item, index: &Index) -> Result<(), CommandError> {
     {
         return Ok(());
     }
-    Err(CommandError::usage(format!("{}: the recording of a node names no pods", item.location))
+    Err(CommandError::usage(format!("{}: the recording names no pods", item.location))
         .with_hint(format!("run {GET_STATE} > state.yaml, and add --cluster-state state.yaml")))
 }
 

@@ -137,37 +137,37 @@ fn an_unusable_recording_changes_nothing() {
     insta::assert_snapshot!(environment.run(&format!("{LEARN} empty.jsonl")), @"
     exit 3
     ----- stderr -----
-    error: empty.jsonl holds no flows of Hubble, Goldmane or ztunnel: it is empty
-    hint: give the output of hubble observe -o json, Goldmane's flows as JSON, or ztunnel's log
+    error: empty.jsonl holds no flows of Hubble, Goldmane, ztunnel or a known log: it is empty
+    hint: give the output of hubble observe -o json, Goldmane's flows as JSON, or a log that --provider lists
     ");
     insta::assert_snapshot!(environment.run(&format!("{LEARN} binary.jsonl")), @"
     exit 3
     ----- stderr -----
-    error: binary.jsonl holds no flows of Hubble, Goldmane or ztunnel: line 1 looks like binary data
-    hint: give the output of hubble observe -o json, Goldmane's flows as JSON, or ztunnel's log
+    error: binary.jsonl holds no flows of Hubble, Goldmane, ztunnel or a known log: line 1 looks like binary data
+    hint: give the output of hubble observe -o json, Goldmane's flows as JSON, or a log that --provider lists
     ");
     insta::assert_snapshot!(environment.run(&format!("{LEARN} garbage.jsonl")), @"
     exit 3
     ----- stderr -----
-    error: garbage.jsonl holds no flows of Hubble, Goldmane or ztunnel: line 1 looks like plain text: this is
-    hint: give the output of hubble observe -o json, Goldmane's flows as JSON, or ztunnel's log
+    error: garbage.jsonl holds no flows of Hubble, Goldmane, ztunnel or a known log: line 1 looks like plain text: this is
+    hint: give the output of hubble observe -o json, Goldmane's flows as JSON, or a log that --provider lists
     ");
     insta::assert_snapshot!(environment.run(&format!("{LEARN} half.jsonl")), @"
     exit 3
     ----- stderr -----
-    error: half.jsonl holds no flows of Hubble, Goldmane or ztunnel: line 1 looks like a JSON object: line 1: the JSON text is cut off after 200 bytes (`jq -c .` prints one text per line)
-    hint: give the output of hubble observe -o json, Goldmane's flows as JSON, or ztunnel's log
+    error: half.jsonl holds no flows of Hubble, Goldmane, ztunnel or a known log: line 1 looks like a JSON object: line 1: the JSON text is cut off after 200 bytes (`jq -c .` prints one text per line)
+    hint: give the output of hubble observe -o json, Goldmane's flows as JSON, or a log that --provider lists
     ");
     insta::assert_snapshot!(environment.run(&format!("{LEARN} half.jsonl.gz")), @"
     exit 3
     ----- stderr -----
-    error: half.jsonl.gz holds no flows of Hubble, Goldmane or ztunnel: it is empty: line 1: the compressed data is cut off here
-    hint: give the output of hubble observe -o json, Goldmane's flows as JSON, or ztunnel's log
+    error: half.jsonl.gz holds no flows of Hubble, Goldmane, ztunnel or a known log: it is empty: line 1: the compressed data is cut off here
+    hint: give the output of hubble observe -o json, Goldmane's flows as JSON, or a log that --provider lists
     ");
     insta::assert_snapshot!(environment.run(&format!("{LEARN} state.yaml")), @"
     exit 3
     ----- stderr -----
-    error: state.yaml holds no flows of Hubble, Goldmane or ztunnel: line 1 looks like a Kubernetes object (kind: List)
+    error: state.yaml holds no flows of Hubble, Goldmane, ztunnel or a known log: line 1 looks like a Kubernetes object (kind: List)
     hint: give this file with --cluster-state, and flows with --input-file: hubble observe -o json > flows.jsonl
     ");
     insta::assert_snapshot!(environment.run(&format!("{LEARN} flows.jsonl --provider calico")), @"

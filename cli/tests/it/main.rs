@@ -51,6 +51,7 @@ mod node_recording;
 mod output_formats;
 mod owners;
 mod peer_scope;
+mod platform_logs;
 mod preflight;
 mod preflight_property;
 mod progress;

@@ -33,9 +33,12 @@ pub enum DecodeError {
         /// What the text looks like.
         seen: String,
     },
-    /// A message of a stream is not what this source sends.
+    /// A line of a log or a message of a stream is not what this source sends.
     #[error("{0}")]
     Message(String),
+    /// A line of a log is about something else.
+    #[error("not a line about a connection")]
+    Foreign,
     /// The text is in no known format.
     #[error("not a record of a known source: it looks like {seen}")]
     UnknownFormat {

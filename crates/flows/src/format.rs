@@ -4,10 +4,15 @@ use std::fmt;
 
 use crate::{DecodeError, Record};
 
+pub mod aws;
 mod detect;
+pub mod envoy;
+pub mod gke;
 pub mod goldmane;
 pub mod hubble;
+mod log;
 pub mod netenf;
+pub mod plain;
 #[cfg(feature = "live")]
 mod protobuf;
 pub mod ztunnel;
@@ -21,10 +26,18 @@ pub(crate) use detect::Keys;
 /// 2. Declare the module above.
 /// 3. Add its `FORMAT` to this list.
 ///
-/// Observations name their source by `netenf_learn::Provider`, which the gRPC API also uses. A source
-/// that neither Cilium, Calico nor Istio provides needs a new variant there.
-pub static FORMATS: &[&Format] =
-    &[&hubble::FORMAT, &goldmane::FORMAT, &ztunnel::FORMAT, &netenf::FORMAT];
+/// Observations name their source by `netenf_learn::Provider`, which the gRPC API also uses. A log
+/// needs only a new `netenf_learn::LogKind`.
+pub static FORMATS: &[&Format] = &[
+    &hubble::FORMAT,
+    &goldmane::FORMAT,
+    &ztunnel::FORMAT,
+    &netenf::FORMAT,
+    &gke::FORMAT,
+    &aws::FORMAT,
+    &envoy::FORMAT,
+    &plain::FORMAT,
+];
 
 /// The format of one source: its names, how to recognize it, and its decoder.
 pub struct Format {
@@ -43,6 +56,9 @@ pub struct Format {
     /// Describes a line that this source wrote as text, with the option that enables JSON. `None`
     /// for any other line.
     text_output: fn(&str) -> Option<&'static str>,
+    /// Whether it is a log with other lines too. Its decoder recognizes it: all of those lines are
+    /// [`DecodeError::Foreign`].
+    pub is_log: bool,
     /// Creates a decoder with empty caches.
     new_decoder: fn() -> Box<dyn Decode>,
 }
@@ -61,9 +77,34 @@ pub trait Decode: fmt::Debug + Send {
 // === impl Format ===
 
 impl Format {
-    /// The format of a JSON text; `None` if no source writes such a text.
+    const fn log(
+        name: &'static str,
+        provider: &'static str,
+        provider_help: &'static str,
+        new_decoder: fn() -> Box<dyn Decode>,
+    ) -> Self {
+        Self {
+            name,
+            provider,
+            provider_aliases: &[],
+            provider_help,
+            is_message: |_| false,
+            is_flow: |_| false,
+            text_output: |_| None,
+            is_log: true,
+            new_decoder,
+        }
+    }
+
+    /// The format of a line; `None` if no source writes such a text.
     pub fn detect(line: &[u8]) -> Option<&'static Self> {
-        detect::detect(line)
+        Self::detect_log(line).or_else(|| detect::detect(line))
+    }
+
+    /// The log that has such a line.
+    pub(crate) fn detect_log(line: &[u8]) -> Option<&'static Self> {
+        let mut logs = FORMATS.iter().copied().filter(|format| format.is_log);
+        logs.find(|format| format.decoder().decode(line) != Err(DecodeError::Foreign))
     }
 
     /// Describes a line that a source wrote as text; `None` if no source did.

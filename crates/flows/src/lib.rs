@@ -1,5 +1,5 @@
-//! Flow sources: decoders for Hubble, Goldmane and ztunnel, and replay of recordings. The feature
-//! `live` adds their streams, and both ends of the protocol of netenf's node agents.
+//! Flow sources: decoders for Hubble, Goldmane, ztunnel and logs, and replay of recordings. The
+//! feature `live` adds their streams, and both ends of the protocol of netenf's node agents.
 //!
 //! ```text
 //! file or stdin -> gzip, zstd -> lines or documents -> log line of another tool -> decoder -> Record
@@ -35,7 +35,9 @@ pub use content::Content;
 #[cfg(feature = "live")]
 pub use delivery::{Delivery, Receipt};
 pub use error::DecodeError;
-pub use format::{Decode, FORMATS, Format, goldmane, hubble, netenf, ztunnel};
+pub use format::{
+    Decode, FORMATS, Format, aws, envoy, gke, goldmane, hubble, netenf, plain, ztunnel,
+};
 pub use record::Record;
 pub use replay::{
     Input, InputSummary, Item, Location, Options, Progress, Replay, ReplayError, Summary,

@@ -1,4 +1,4 @@
-//! The streams of running sources: clients of Hubble and Goldmane, and a receiver of ztunnel's logs.
+//! The streams of running sources: clients of Hubble and Goldmane, and a receiver of logs.
 //!
 //! ```text
 //! Hubble, Goldmane ◄── connection ◄── client (reconnects) ──┐

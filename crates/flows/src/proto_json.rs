@@ -167,7 +167,7 @@ fn whole_number(number: f64) -> Option<i128> {
 }
 
 /// Removes `.0` from the text of a number.
-fn without_zero_fraction(text: &str) -> &str {
+pub(crate) fn without_zero_fraction(text: &str) -> &str {
     match text.split_once('.') {
         Some((whole, zeros)) if !zeros.is_empty() && zeros.bytes().all(|byte| byte == b'0') => {
             whole

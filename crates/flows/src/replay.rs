@@ -18,7 +18,7 @@ pub use self::error::ReplayError;
 use self::input_reader::{InputPart, InputReader, TextRef};
 pub use self::summary::{InputSummary, Location, Progress, Summary};
 use crate::content::identify_format;
-use crate::{Content, Decode, DecodeError, Format, Record};
+use crate::{Content, Decode, DecodeError, Format, Record, wrapper};
 pub use netenf_input::Input;
 
 /// An input is abandoned after this many lines in no known format. Logs of several containers may
@@ -62,6 +62,8 @@ pub struct Replay {
     summary: Summary,
     /// The first line with invalid JSON or an invalid field.
     first_broken: Option<(Location, String)>,
+    /// How many of the ignored lines are in logs. Such lines do not show that it is the right file.
+    foreign: u64,
     bytes_read: Arc<AtomicU64>,
     total_bytes: Option<u64>,
     is_finished: bool,
@@ -79,6 +81,10 @@ struct CurrentInput {
     is_refused: bool,
     /// The number of lines decoded before it was opened.
     decoded_before: u64,
+    /// Whether a line had a record, which makes its format certain.
+    has_records: bool,
+    /// The number of bad lines that had no known format, or another one.
+    unrecognized: u64,
 }
 
 /// The result of reading one line.
@@ -123,6 +129,7 @@ impl Replay {
             options,
             summary: Summary::default(),
             first_broken: None,
+            foreign: 0,
             bytes_read: Arc::default(),
             total_bytes,
             is_finished: false,
@@ -160,6 +167,11 @@ impl Replay {
         &self.summary
     }
 
+    /// The number of lines that a known source wrote.
+    const fn decoded(&self) -> u64 {
+        self.summary.decoded() - self.foreign
+    }
+
     /// Opens the next input. False if there is none.
     fn open_next(&mut self) -> Result<bool, ReplayError> {
         let Some((name, input)) = self.pending.pop_front() else { return Ok(false) };
@@ -168,9 +180,14 @@ impl Replay {
             .map_err(|source| ReplayError::Open { input: Arc::clone(&name), source })?;
         let reader = InputReader::new(reader, self.options.max_line)
             .map_err(|source| ReplayError::Read { input: Arc::clone(&name), line: 0, source })?;
+        // A strict replay would fail at the foreign lines with which a log begins.
+        let sample = if self.options.is_strict { reader.sample() } else { &[] };
+        let format = self.options.format.or_else(|| {
+            wrapper::split(sample).find_map(Format::detect).filter(|format| format.is_log)
+        });
         self.summary.inputs.push(InputSummary {
             input: Arc::clone(&name),
-            format: self.options.format,
+            format,
             content: None,
             first_line: reader.first_line(),
             is_abandoned: false,
@@ -179,10 +196,12 @@ impl Replay {
             name,
             is_refused: !self.options.is_strict && Content::is_never_flows(reader.sample()),
             reader,
-            format: self.options.format,
+            format,
             unknown_lines: 0,
             unknown_bytes: 0,
-            decoded_before: self.summary.decoded(),
+            decoded_before: self.decoded(),
+            has_records: false,
+            unrecognized: 0,
         });
         Ok(true)
     }
@@ -190,7 +209,7 @@ impl Replay {
     /// Closes the current input and completes its summary.
     fn close(&mut self) {
         let Some(current) = self.current.take() else { return };
-        let is_undecodable = self.summary.decoded() == current.decoded_before;
+        let is_undecodable = self.decoded() == current.decoded_before;
         if let Some(input) = self.summary.inputs.last_mut() {
             input.content = is_undecodable.then(|| Content::detect(current.reader.sample()));
             input.is_abandoned = current.is_abandoned();
@@ -199,7 +218,7 @@ impl Replay {
 
     /// Ends the replay. It is an error, reported once, if no input has a record of a known source.
     fn finish(&mut self) -> Result<(), ReplayError> {
-        if self.is_finished || self.summary.decoded() > 0 {
+        if self.is_finished || self.decoded() > 0 {
             return Ok(());
         }
         self.is_finished = true;
@@ -244,6 +263,10 @@ impl Replay {
         if let Some(lines) = current.reader.unwrap(&text_ref) {
             return Ok(self.replace_line(lines));
         }
+        if !current.has_records && self.options.format.is_none() {
+            self.detect_log(&text_ref);
+        }
+        let Some(current) = &mut self.current else { return Ok(Step::End) };
         let text = current.reader.text(&text_ref);
         let format = match current.format.map_or_else(|| identify_format(text), Ok) {
             Ok(format) => format,
@@ -258,13 +281,34 @@ impl Replay {
         match decoder(&mut self.decoders, format).decode(text) {
             Ok(Some(record)) => {
                 self.summary.records += 1;
+                current.has_records = true;
                 Ok(Step::Record(record, text_ref))
             }
             Ok(None) => {
+                self.foreign += u64::from(format.is_log);
                 self.summary.ignored += 1;
                 Ok(Step::Skipped)
             }
             Err(error) => self.count_undecodable(&text_ref, &error),
+        }
+    }
+
+    /// Sets the format of the input if the text is a line of a log. The lines before it are foreign,
+    /// whatever they looked like: the messages of a sidecar have the form of ztunnel's.
+    #[cold]
+    fn detect_log(&mut self, text: &TextRef) {
+        let Some(current) = &mut self.current else { return };
+        let Some(format) = Format::detect_log(current.reader.text(text)) else { return };
+        current.format = Some(format);
+        if let Some(input) = self.summary.inputs.last_mut() {
+            input.format = Some(format);
+        }
+        let foreign = std::mem::take(&mut current.unrecognized);
+        self.foreign += foreign;
+        self.summary.ignored += foreign;
+        self.summary.bad -= foreign;
+        if self.summary.first_bad.as_ref().is_some_and(|(at, _)| at.input == current.name) {
+            self.summary.first_bad.clone_from(&self.first_broken);
         }
     }
 
@@ -308,7 +352,9 @@ impl Replay {
         error: &DecodeError,
     ) -> Result<Step, ReplayError> {
         let Some(current) = &mut self.current else { return Ok(Step::End) };
-        if let Some(lines) = current.reader.detect_wrapper(text) {
+        // Most lines of a log may be foreign, and the search is slow.
+        let may_be_wrapped = !(current.has_records && *error == DecodeError::Foreign);
+        if may_be_wrapped && let Some(lines) = current.reader.detect_wrapper(text) {
             return Ok(self.replace_line(lines));
         }
         if current
@@ -319,7 +365,13 @@ impl Replay {
             return Ok(Step::Skipped);
         }
         match error {
+            DecodeError::Foreign => {
+                self.foreign += 1;
+                self.summary.ignored += 1;
+                Ok(Step::Skipped)
+            }
             DecodeError::WrongFormat { .. } | DecodeError::UnknownFormat { .. } => {
+                current.unrecognized += 1;
                 self.count_bad(error.to_string())
             }
             DecodeError::Parse { .. }

@@ -1,4 +1,4 @@
-//! Parses RFC 3339 times.
+//! Parses RFC 3339 times, and the other spellings in logs.
 
 use netenf_learn::Timestamp;
 
@@ -13,6 +13,32 @@ pub(crate) fn parse_rfc3339(text: &str) -> Option<Timestamp> {
         let time: jiff::Timestamp = text.parse().ok()?;
         i64::try_from(time.as_nanosecond()).ok().map(Timestamp)
     })
+}
+
+/// Parses Unix time, or a time that begins with its year. Without a zone it is in UTC. Other orders
+/// of day and month are ambiguous.
+pub(crate) fn parse_any_time(text: &str) -> Option<Timestamp> {
+    parse_utc(text.as_bytes()).or_else(|| parse_unix(text)).or_else(|| {
+        let (date, time) = text.split_once([' ', 'T', 't'])?;
+        let (date, time) = (date.replace('/', "-"), time.trim_end_matches("UTC").replace(' ', ""));
+        let padding = if time.find(':') == Some(1) { "0" } else { "" };
+        let text = format!("{date}T{padding}{time}");
+        parse_rfc3339(&text).or_else(|| parse_rfc3339(&(text + "Z")))
+    })
+}
+
+/// Parses seconds, milliseconds, microseconds or nanoseconds since 1970, for times after 2001.
+fn parse_unix(text: &str) -> Option<Timestamp> {
+    let (whole, fraction) = text.split_once(['.', ',']).unwrap_or((text, ""));
+    let mut figures = whole.bytes().chain(fraction.bytes());
+    if ![10, 13, 16, 19].contains(&whole.len())
+        || !figures.clone().all(|byte| byte.is_ascii_digit())
+    {
+        return None;
+    }
+    let nanoseconds = (0..19)
+        .fold(0, |sum, _| sum * 10 + figures.next().map_or(0, |byte| u64::from(byte - b'0')));
+    nanoseconds.try_into().ok().map(Timestamp)
 }
 
 /// Parses `2026-11-30T01:54:03.690729757Z`, with up to nine digits after the point.

@@ -1,11 +1,11 @@
 //! Times and nodes without complete data: lost events, interruptions, and nodes that do not report.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
 use foldhash::fast::RandomState;
 
-use crate::observation::{Interruption, LostEvents, NodeState, NodeStatus};
+use crate::observation::{Interruption, LogKind, LostEvents, NodeState, NodeStatus};
 use crate::proposal::Gap;
 use crate::time::Timestamp;
 use crate::totals::Map;
@@ -22,6 +22,9 @@ const OTHER_ORIGINS: &str = "other reasons";
 /// The reason of the gap that an [`Interruption`] leaves.
 pub const INTERRUPTED: &str = "Interrupted: flows of this time may be missing";
 
+/// Begins the reason of a gap that a kind of source always has.
+pub const INCOMPLETE: &str = "Incomplete: ";
+
 /// How many outages of the whole source are listed separately.
 const MAX_OUTAGES: usize = 10;
 
@@ -36,6 +39,8 @@ pub(crate) struct NodeReports {
     interruptions: Map<Arc<str>, (Timestamp, Timestamp)>,
     /// The interruptions of the whole source. The time between them counts as observed.
     outages: Vec<(Timestamp, Timestamp)>,
+    /// The kinds of logs that reported flows.
+    pub(crate) logs: BTreeSet<LogKind>,
 }
 
 /// The entry was not stored because a limit is reached.
@@ -171,7 +176,15 @@ impl NodeReports {
                 since: Some(*since),
                 until: Some(*until),
             });
-        let mut gaps: Vec<Gap> = losses.chain(silent_nodes).chain(interruptions).collect();
+        let omissions = self.logs.iter().filter_map(|log| log.omissions()).map(|text| Gap {
+            node: None,
+            reason: format!("{INCOMPLETE}{text}"),
+            lost: None,
+            since: None,
+            until: None,
+        });
+        let mut gaps: Vec<Gap> =
+            losses.chain(silent_nodes).chain(interruptions).chain(omissions).collect();
         gaps.sort_by(|a, b| (&a.node, &a.reason).cmp(&(&b.node, &b.reason)));
         gaps
     }

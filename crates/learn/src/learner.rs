@@ -153,6 +153,9 @@ impl<D: ClusterLookup> Learner<D> {
     /// Adds one observation, and returns why nothing is learned from it if that is already certain.
     pub fn try_observe(&mut self, observation: &Observation) -> Result<(), SkipReason> {
         self.has_hubble_flows |= observation.provider == Provider::Hubble;
+        if let Provider::Log(kind) = observation.provider {
+            self.node_reports.logs.insert(kind);
+        }
         self.counters.received += 1;
         if let Some(time) = observation.time {
             self.first_observed = Some(self.first_observed.map_or(time, |first| first.min(time)));
@@ -240,6 +243,11 @@ impl<D: ClusterLookup> Learner<D> {
     /// Every workload that was observed, in no particular order.
     pub fn workloads(&self) -> impl Iterator<Item = &Workload> {
         self.identities.iter().filter_map(|record| record.identity.workload())
+    }
+
+    /// Whether a log reported an observation.
+    pub(crate) fn has_log_flows(&self) -> bool {
+        !self.node_reports.logs.is_empty()
     }
 
     pub(crate) fn count_context(&self) -> CountContext<'_> {

@@ -61,14 +61,15 @@ pub use config::{
     BackendKind, Capabilities, Compat, Config, ExternalPeers, Limits, PeerKind, PeerScope, Scope,
     Subjects,
 };
-pub use gap::{INTERRUPTED, join_outages, without_cluster};
+pub use gap::{INCOMPLETE, INTERRUPTED, join_outages, without_cluster};
 pub use identity::{DeletedWorkload, Identity, SelectorOrigin, Workload, WorkloadSelector};
 pub use learner::{Learner, Sizes, Snapshot};
 pub use mesh::{AMBIENT_TUNNEL_NOTE, AMBIENT_TUNNEL_PORT};
 pub use observation::{
     DenialKind, Direction, DnsAnswer, DropReason, Entities, Event, FlowEndpoint, Icmp,
-    Interruption, LostEvents, Network, NodeState, NodeStatus, Observation, PodName, PolicyRef,
-    Provider, ReportedIdentity, Reporter, ServiceRef, TcpFlags, Transport, Verdict, WorkloadName,
+    Interruption, LogKind, LostEvents, Network, NodeState, NodeStatus, Observation, PodName,
+    PolicyRef, Provider, ReportedIdentity, Reporter, ServiceRef, TcpFlags, Transport, Verdict,
+    WorkloadName,
 };
 pub use peer_type::PeerType;
 pub use proposal_builder::{

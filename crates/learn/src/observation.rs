@@ -12,9 +12,11 @@ pub use netenf_policy::Direction;
 use crate::time::Timestamp;
 
 mod flag;
+mod log_kind;
 mod node_status;
 
 pub use flag::{Entities, TcpFlags};
+pub use log_kind::LogKind;
 pub use node_status::{Interruption, LostEvents, NodeState, NodeStatus};
 
 /// The source of flows. It determines the backend of the policies that are learned.
@@ -28,6 +30,8 @@ pub enum Provider {
     Ztunnel,
     /// The netenf node agents: aggregated connections with the decision about them.
     Node,
+    /// A log of connections.
+    Log(LogKind),
 }
 
 /// One reported flow.
@@ -346,11 +350,13 @@ impl Observation {
         }
     }
 
-    /// Whether a node agent reports it without saying what its endpoints are.
+    /// Whether a node agent or a log reports it without saying what its endpoints are.
     pub fn has_only_addresses(&self) -> bool {
         let is_unnamed =
             |endpoint: &FlowEndpoint| *endpoint.identity == ReportedIdentity::default();
-        self.provider == Provider::Node && is_unnamed(&self.source) && is_unnamed(&self.destination)
+        matches!(self.provider, Provider::Node | Provider::Log(_))
+            && is_unnamed(&self.source)
+            && is_unnamed(&self.destination)
     }
 
     /// Whether it is from a list of open sockets. Each list repeats them, and flows may do so too.

@@ -37,6 +37,7 @@ pub static FORMAT: Format = Format {
     is_message: |_| false,
     is_flow: |keys| keys.has_any(&["Key", "key"]) || keys.has_all(&["source_name", "dest_name"]),
     text_output: |_| None,
+    is_log: false,
     new_decoder: || Box::<Decoder>::default(),
 };
 

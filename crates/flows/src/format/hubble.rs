@@ -36,6 +36,7 @@ pub static FORMAT: Format = Format {
         let is_text = is_compact || line.starts_with("TIMESTAMP");
         is_text.then_some("text output of hubble observe (add -o json)")
     },
+    is_log: false,
     new_decoder: || Box::<Decoder>::default(),
 };
 

@@ -24,6 +24,7 @@ pub static FORMAT: Format = Format {
     is_message: |keys| keys.has_any(&["observation", "lostObservations"]),
     is_flow: |_| false,
     text_output: |_| None,
+    is_log: false,
     new_decoder: || Box::new(Decoder),
 };
 

@@ -35,6 +35,7 @@ pub static FORMAT: Format = Format {
         let is_access = line.contains("\taccess\tconnection ");
         is_access.then_some("a line of ztunnel's text log that is cut off")
     },
+    is_log: false,
     new_decoder: || Box::<Decoder>::default(),
 };
 

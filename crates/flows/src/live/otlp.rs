@@ -1,4 +1,4 @@
-//! The receiver of ztunnel's log lines, which log shippers send as OTLP logs over gRPC.
+//! The receiver of log lines, which log shippers send as OTLP logs over gRPC.
 //!
 //! A request is answered when its flows are queued for the learner, so a slow learner slows the
 //! shippers down and loses nothing.
@@ -26,7 +26,7 @@ use tower::limit::GlobalConcurrencyLimitLayer;
 use super::intake::{SeenRecords, correct_time};
 use super::output::{Failure, FailureKind, Output, State};
 use crate::error::excerpt;
-use crate::{Decode, Record, grpc_server, ztunnel};
+use crate::{Decode, DecodeError, Format, Record, aws, gke, grpc_server, ztunnel};
 use log_line::LogLine;
 
 mod log_line;
@@ -46,30 +46,39 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// for so long ends.
 const ACCEPTED_RECENTLY: Duration = Duration::from_mins(1);
 
+/// The log that the shippers send.
+#[derive(Debug, Clone)]
+pub enum Log {
+    /// That of ztunnel, which runs in this namespace.
+    Ztunnel(String),
+    /// Another one.
+    Other(&'static Format),
+}
+
 struct Receiver {
     output: Output,
-    /// The namespace of ztunnel.
-    namespace: String,
+    log: Log,
     lines: Mutex<LineDecoder>,
     last_accepted: watch::Sender<Option<Instant>>,
 }
 
 struct LineDecoder {
+    format: &'static Format,
     decoder: Box<dyn Decode>,
     seen: SeenRecords,
 }
 
-/// Accepts the lines of the pods in `namespace`, until the receiver of `output` is closed.
+/// Accepts the lines of `log`, until the receiver of `output` is closed.
 ///
 /// # Errors
 /// If the server fails.
 pub async fn serve(
     listener: TcpListener,
     tls: Option<ServerTls>,
-    namespace: &str,
+    log: &Log,
     output: &Output,
 ) -> Result<(), tonic::transport::Error> {
-    let receiver = Arc::new(Receiver::new(namespace, output));
+    let receiver = Arc::new(Receiver::new(log, output));
     let service = LogsServiceServer::from_arc(Arc::clone(&receiver))
         .accept_compressed(CompressionEncoding::Gzip)
         .max_decoding_message_size(MAX_REQUEST);
@@ -81,6 +90,21 @@ pub async fn serve(
     tokio::select! {
         result = serving => result,
         never = expiry => match never {},
+    }
+}
+
+// === impl Log ===
+
+impl Log {
+    /// Refuses a line of a pod that cannot write this log: any pod can print false lines.
+    fn check_origin(&self, line: &LogLine<'_>) -> Result<(), String> {
+        match self {
+            Self::Ztunnel(namespace) => line.check_namespace(namespace),
+            Self::Other(format) if [&gke::FORMAT, &aws::FORMAT].contains(format) => {
+                line.check_from_node()
+            }
+            Self::Other(_) => Ok(()),
+        }
     }
 }
 
@@ -101,7 +125,7 @@ impl LogsService for Receiver {
             let permits =
                 permits.map_err(|_| Status::unavailable("this replica no longer leads"))?;
             for (line, permit) in lines.iter().zip(permits) {
-                let origin = line.check_namespace(&self.namespace);
+                let origin = self.log.check_origin(line);
                 let flow = origin.and_then(|()| decoder.decode(line, &self.output));
                 is_any_accepted |= flow.is_ok();
                 match flow {
@@ -129,12 +153,15 @@ impl LogsService for Receiver {
 }
 
 impl Receiver {
-    fn new(namespace: &str, output: &Output) -> Self {
-        let lines =
-            LineDecoder { decoder: ztunnel::FORMAT.decoder(), seen: SeenRecords::default() };
+    fn new(log: &Log, output: &Output) -> Self {
+        let format = match log {
+            Log::Ztunnel(_) => &ztunnel::FORMAT,
+            Log::Other(format) => *format,
+        };
+        let lines = LineDecoder { format, decoder: format.decoder(), seen: SeenRecords::default() };
         Self {
             output: output.clone(),
-            namespace: namespace.to_owned(),
+            log: log.clone(),
             lines: Mutex::new(lines),
             last_accepted: watch::Sender::new(None),
         }
@@ -187,10 +214,13 @@ impl LineDecoder {
         line: &LogLine<'_>,
         output: &Output,
     ) -> Result<Option<Observation>, String> {
-        let json = line.to_json();
-        let record = self
-            .decoder
-            .decode(&json)
+        let json = if self.format.is_log { line.to_text() } else { line.to_json() };
+        let record = self.decoder.decode(&json);
+        if self.format.is_log && matches!(record, Ok(None) | Err(DecodeError::Foreign)) {
+            output.counts.send_modify(|counts| counts.ignored += 1);
+            return Ok(None);
+        }
+        let record = record
             .map_err(|error| format!("{error}: {}", excerpt(&String::from_utf8_lossy(&json))))?;
         let Some(Record::Flow(mut flow)) = record else {
             return match ztunnel::message_about_connection(&json) {

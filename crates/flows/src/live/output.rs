@@ -62,6 +62,8 @@ pub struct Counts {
     pub skipped: u64,
     /// Records that were delivered before.
     pub repeated: u64,
+    /// Lines of a log that are not about a connection.
+    pub ignored: u64,
     /// Flows whose time was in the future.
     pub future_times: u64,
     /// Failed attempts to read the source.

@@ -8,8 +8,9 @@ use std::io;
 
 use super::lines::{Frame, LineReader};
 
-/// The beginnings of arrays of records: in Whisker, Elasticsearch, Loki and Goldmane's API.
-const RECORDS: [&[u8]; 4] = [b"\"items\":[", b"\"hits\":[", b"\"result\":[", b"\"flows\":["];
+/// The beginnings of arrays of records: in Whisker, Elasticsearch, Loki, Goldmane and `CloudWatch`.
+const RECORDS: [&[u8]; 5] =
+    [b"\"items\":[", b"\"hits\":[", b"\"result\":[", b"\"flows\":[", b"\"events\":["];
 
 /// Inside how many objects such an array can be.
 const MAX_OUTER_OBJECTS: usize = 3;

@@ -74,10 +74,7 @@ fn no_flows(
 
 /// The names of all sources, as a list. The agent only passes their flows on.
 fn all_formats() -> String {
-    let sources = FORMATS.iter().filter(|format| ***format != netenf::FORMAT);
+    let sources = FORMATS.iter().filter(|format| ***format != netenf::FORMAT && !format.is_log);
     let names: Vec<&str> = sources.map(|format| format.name).collect();
-    match &names[..] {
-        [others @ .., last] if !others.is_empty() => format!("{} or {last}", others.join(", ")),
-        names => names.concat(),
-    }
+    format!("{} or a known log", names.join(", "))
 }

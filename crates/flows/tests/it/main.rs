@@ -5,6 +5,7 @@
 mod agent_format;
 mod compressed;
 mod documents;
+mod logs;
 mod malicious;
 mod real_servers;
 mod recording;

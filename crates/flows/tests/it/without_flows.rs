@@ -32,7 +32,10 @@ fn the_error_describes_the_content(#[case] text: &str, #[case] expected: &str) {
         [error @ ReplayError::NoFlows { .. }] => error.to_string(),
         other => panic!("{other:?}"),
     };
-    assert_eq!(message, format!("rec holds no flows of Hubble, Goldmane or ztunnel: {expected}"));
+    assert_eq!(
+        message,
+        format!("rec holds no flows of Hubble, Goldmane, ztunnel or a known log: {expected}")
+    );
 }
 
 #[rstest]
@@ -99,7 +102,7 @@ fn the_error_counts_the_inputs() {
     let message = outcome.errors[0].to_string();
     assert_eq!(
         message,
-        "a and 2 more hold no flows of Hubble, Goldmane or ztunnel: line 1 of the first looks like YAML"
+        "a and 2 more hold no flows of Hubble, Goldmane, ztunnel or a known log: line 1 of the first looks like YAML"
     );
 }
 

@@ -5,13 +5,13 @@
 
 use netenf_policy::Protocol;
 
-use super::Learner;
 use super::endpoint::ResolvedEndpoints;
+use super::{Learner, to_nanos};
 use crate::classify::SkipReason;
 use crate::cluster_lookup::ClusterLookup;
 use crate::connection_table::{Denied, ReportKind};
 use crate::observation::{Direction, Entities, FlowEndpoint, Observation, Reporter};
-use crate::totals::{DenialKey, DenialTotals, ObservationTotals};
+use crate::totals::{DenialKey, DenialTotals, EdgeKey, EdgeTotals, ObservationTotals};
 
 /// How many distinct denials are stored.
 const MAX_DENIALS: usize = 10_000;
@@ -32,7 +32,11 @@ impl<D: ClusterLookup> Learner<D> {
         {
             return Err(SkipReason::TransientIdentity);
         }
-        let denial = self.denial_id(denial_key(observation, endpoints, protocol));
+        let mut key = denial_key(observation, endpoints, protocol);
+        if let Some((server, port)) = self.logged_backend(observation) {
+            key.edge = (endpoints.source, server, Some(port), protocol);
+        }
+        let denial = self.denial_id(key);
         let weight = u32::try_from(observation.connections).unwrap_or(u32::MAX).max(1);
         let connections = match protocol {
             Some(protocol) => {
@@ -48,6 +52,20 @@ impl<D: ClusterLookup> Learner<D> {
             totals.connections += u64::from(connections);
         }
         Err(SkipReason::Denied)
+    }
+
+    /// Whether a log has as many denials at the server as the edge has connections, from its start
+    /// on. The logs of two nodes may be too far apart in the input to join their lines one by one.
+    pub(crate) fn is_denied_at_server(&self, totals: &EdgeTotals) -> bool {
+        let EdgeKey { source, destination, port, protocol, .. } = totals.key;
+        let edge = (source, destination, Some(port), Some(protocol));
+        let start = totals.first.saturating_add(to_nanos(self.config.pairing_window));
+        [Some(Direction::Ingress), None].into_iter().any(|direction| {
+            let key = DenialKey { edge, direction, by: None, kind: None, other_protocol: None };
+            self.denial_ids.get(&key).map(|id| &self.denials[*id as usize]).is_some_and(|denial| {
+                denial.connections >= totals.connections && denial.observations.first <= start
+            })
+        })
     }
 
     /// The index of a denial; `None` over the limit.

@@ -113,7 +113,8 @@ impl<D: ClusterLookup> Learner<D> {
             let owner = |address| self.cluster.address_owner(address, observation.address_time());
             matches!(endpoint.address.and_then(owner), Some(AddressOwner::Pod(_)))
         };
-        observation.has_only_addresses()
+        observation.provider == Provider::Node
+            && observation.has_only_addresses()
             && !is_pod(&observation.source)
             && !is_pod(&observation.destination)
     }

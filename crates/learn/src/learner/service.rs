@@ -7,10 +7,10 @@ use std::sync::Arc;
 use super::Learner;
 use super::connection::OpenedConnection;
 use super::endpoint::ResolvedEndpoints;
-use crate::classify::SkipReason;
+use crate::classify::{SkipReason, policy_protocol};
 use crate::cluster_lookup::{ClusterLookup, ServiceTarget};
 use crate::identity::{Identity, Workload};
-use crate::observation::{Observation, ServiceRef};
+use crate::observation::{Observation, Provider, ServiceRef};
 use crate::resolve::{ResolvedIdentity, host_network_identity};
 
 /// The service of the API server.
@@ -59,6 +59,18 @@ impl<D: ClusterLookup> Learner<D> {
             self.open(opened, service.as_ref())?;
         }
         Ok(true)
+    }
+
+    /// The workload and its port, if a log has the address of a service with one workload.
+    pub(super) fn logged_backend(&mut self, observation: &Observation) -> Option<(u32, u16)> {
+        let Provider::Log(_) = observation.provider else { return None };
+        let (address, port) = observation.destination.address.zip(observation.destination_port)?;
+        let target =
+            self.cluster.service_at(address, port, policy_protocol(&observation.transport)?);
+        let [(workload, port)] = &target.filter(|target| !target.node_port)?.backends[..] else {
+            return None;
+        };
+        Some((self.record_backend(workload.clone(), observation).ok()?, *port))
     }
 
     fn service_target(&self, opened: OpenedConnection<'_>) -> Option<ServiceTarget> {

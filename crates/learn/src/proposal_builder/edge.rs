@@ -140,10 +140,20 @@ impl MergedEdges {
                     || (totals.may_lack_answer && is_undeclared(learner, &totals.key))
             })
         };
-        // ztunnel logs that a connection is opened before it decides about it.
-        let awaits_verdict = learner.config.backend.peers == PeerKind::Identity;
+        // ztunnel logs that a connection is opened before it decides about it. In other logs,
+        // the server's denial may follow the client's line.
+        let awaits_verdict =
+            learner.config.backend.peers == PeerKind::Identity || learner.has_log_flows();
         let lacks_answer = silent > 0 || (waiting > 0 && !awaits_verdict);
-        if answered > 0 || edge.inferred.is_some() || (lacks_answer && !would_report_answers()) {
+        let is_denied = learner.has_log_flows()
+            && answered == 0
+            && self.members(edge, learner).all(|totals| learner.is_denied_at_server(totals));
+        if is_denied {
+            EdgeState::Refused
+        } else if answered > 0
+            || edge.inferred.is_some()
+            || (lacks_answer && !would_report_answers())
+        {
             EdgeState::Working
         } else if silent > 0 || repeated > 0 || maybe_answered > 0 {
             EdgeState::Unanswered

@@ -340,6 +340,8 @@ pub enum Provider {
     Node = 4,
     /// A recording.
     Replay = 5,
+    /// A log of connections.
+    Logs = 6,
 }
 impl Provider {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -354,6 +356,7 @@ impl Provider {
             Self::Istio => "PROVIDER_ISTIO",
             Self::Node => "PROVIDER_NODE",
             Self::Replay => "PROVIDER_REPLAY",
+            Self::Logs => "PROVIDER_LOGS",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -365,6 +368,7 @@ impl Provider {
             "PROVIDER_ISTIO" => Some(Self::Istio),
             "PROVIDER_NODE" => Some(Self::Node),
             "PROVIDER_REPLAY" => Some(Self::Replay),
+            "PROVIDER_LOGS" => Some(Self::Logs),
             _ => None,
         }
     }

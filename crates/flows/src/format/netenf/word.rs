@@ -1,6 +1,8 @@
 //! The words for enums and flags. They are part of the format, and must not change.
 
-use netenf_learn::{DenialKind, Direction, Entities, Event, Provider, Reporter, TcpFlags, Verdict};
+use netenf_learn::{
+    DenialKind, Direction, Entities, Event, LogKind, Provider, Reporter, TcpFlags, Verdict,
+};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -41,6 +43,11 @@ impl Named for Provider {
         (Self::Goldmane, "Goldmane"),
         (Self::Ztunnel, "Ztunnel"),
         (Self::Node, "Node"),
+        (Self::Log(LogKind::Gke), "Gke"),
+        (Self::Log(LogKind::Aws), "Aws"),
+        (Self::Log(LogKind::Envoy), "Envoy"),
+        (Self::Log(LogKind::Plain), "Plain"),
+        (Self::Log(LogKind::Sampled), "Sampled"),
     ];
 }
 

@@ -1,4 +1,4 @@
-//! Finds ztunnel's line, and the pod that wrote it, in an OTLP log record.
+//! Finds the line, and the pod that wrote it, in an OTLP log record.
 //!
 //! Shippers send the line as the body, or parse it into a map or into attributes.
 
@@ -50,6 +50,28 @@ impl<'a> LogLine<'a> {
                  set --ztunnel-namespace",
                 excerpt(other)
             )),
+        }
+    }
+
+    /// Checks that the line is from a file of a node, or from a pod of the platform.
+    pub(super) fn check_from_node(&self) -> Result<(), String> {
+        let attributes = self.resource.iter().chain(&self.record.attributes);
+        match attributes.filter_map(namespace).find(|namespace| *namespace != "kube-system") {
+            None => Ok(()),
+            Some(other) => Err(format!(
+                "the record is from a pod in {}; let the shipper send only the log of the node",
+                excerpt(other)
+            )),
+        }
+    }
+
+    /// The body, or the attributes of a record without one.
+    pub(super) fn to_text(&self) -> Cow<'a, [u8]> {
+        match value(self.record.body.as_ref()) {
+            Some(Value::StringValue(text)) if !text.is_empty() => text.as_bytes().into(),
+            Some(Value::BytesValue(bytes)) => bytes.into(),
+            Some(Value::KvlistValue(map)) => to_text(object(&map.values)),
+            Some(_) | None => to_text(object(&self.record.attributes)),
         }
     }
 
@@ -107,19 +129,21 @@ fn value(any: Option<&AnyValue>) -> Option<&Value> {
     any?.value.as_ref()
 }
 
-/// Converts the types of values that ztunnel writes. The decoder of protobuf limits the depth.
 fn object(attributes: &[KeyValue]) -> serde_json::Map<String, Json> {
-    let fields = attributes.iter().filter_map(|attribute| {
-        let value = match value(attribute.value.as_ref())? {
-            Value::StringValue(text) => text.as_str().into(),
-            Value::IntValue(number) => (*number).into(),
-            Value::DoubleValue(number) => (*number).into(),
-            Value::KvlistValue(map) => object(&map.values).into(),
-            _ => return None,
-        };
-        Some((attribute.key.clone(), value))
-    });
-    fields.collect()
+    let field = |pair: &KeyValue| Some((pair.key.clone(), convert(pair.value.as_ref()?)?));
+    attributes.iter().filter_map(field).collect()
+}
+
+/// Converts the types of values that logs have. The decoder of protobuf limits the depth.
+fn convert(any: &AnyValue) -> Option<Json> {
+    Some(match any.value.as_ref()? {
+        Value::StringValue(text) => text.as_str().into(),
+        Value::IntValue(number) => (*number).into(),
+        Value::DoubleValue(number) => (*number).into(),
+        Value::KvlistValue(map) => object(&map.values).into(),
+        Value::ArrayValue(list) => list.values.iter().filter_map(convert).collect(),
+        _ => return None,
+    })
 }
 
 fn to_text(fields: serde_json::Map<String, Json>) -> Cow<'static, [u8]> {

@@ -1,4 +1,6 @@
-use opentelemetry_proto::tonic::common::v1::{AnyValue, KeyValue, KeyValueList, any_value};
+use opentelemetry_proto::tonic::common::v1::{
+    AnyValue, ArrayValue, KeyValue, KeyValueList, any_value,
+};
 use opentelemetry_proto::tonic::logs::v1::{LogRecord, ResourceLogs, ScopeLogs};
 use opentelemetry_proto::tonic::resource::v1::Resource;
 use rstest::rstest;
@@ -25,6 +27,10 @@ fn without(field: &str) -> Value {
     line
 }
 
+fn ztunnel_log() -> Log {
+    Log::Ztunnel("istio-system".to_owned())
+}
+
 fn origin() -> Value {
     json!({"k8s.namespace.name": "istio-system"})
 }
@@ -35,6 +41,9 @@ fn any(value: &Value) -> AnyValue {
         Value::Object(_) => {
             Some(any_value::Value::KvlistValue(KeyValueList { values: pairs(value) }))
         }
+        Value::Array(list) => Some(any_value::Value::ArrayValue(ArrayValue {
+            values: list.iter().map(any).collect(),
+        })),
         other => other.as_f64().map(any_value::Value::DoubleValue),
     };
     AnyValue { value }
@@ -75,7 +84,7 @@ async fn send(
 #[tokio::test]
 async fn every_form_of_a_line_gives_its_flow_once(#[case] attributes: Value, #[case] body: Value) {
     let (output, mut received) = Output::for_test();
-    let receiver = Receiver::new("istio-system", &output);
+    let receiver = Receiver::new(&ztunnel_log(), &output);
     for _ in 0..2 {
         assert_eq!(send(&receiver, [&origin(), &attributes, &body]).await.unwrap(), None);
     }
@@ -100,7 +109,7 @@ async fn only_lines_from_the_namespace_of_ztunnel_count(
     #[case] expected: usize,
 ) {
     let (output, received) = Output::for_test();
-    let receiver = Receiver::new("istio-system", &output);
+    let receiver = Receiver::new(&ztunnel_log(), &output);
     let rejection = send(&receiver, [&resource, &attributes, &line()]).await.unwrap();
     assert_eq!((received.len(), rejection.is_some()), (expected, expected == 0));
 }
@@ -116,7 +125,7 @@ async fn an_unknown_line_is_counted_with_a_sample(
     #[case] sample: &str,
 ) {
     let (output, _received) = Output::for_test();
-    send(&Receiver::new("istio-system", &output), [&origin(), &json!({}), &body]).await.unwrap();
+    send(&Receiver::new(&ztunnel_log(), &output), [&origin(), &json!({}), &body]).await.unwrap();
     let counts = output.counts.borrow();
     assert_eq!(counts.unreadable, count);
     assert!(counts.unreadable_sample.ends_with(sample), "{counts:?}");
@@ -125,7 +134,7 @@ async fn an_unknown_line_is_counted_with_a_sample(
 #[tokio::test]
 async fn a_wrong_shipper_is_a_failure_only_while_no_other_works() {
     let (output, _received) = Output::for_test();
-    let receiver = Receiver::new("istio-system", &output);
+    let receiver = Receiver::new(&ztunnel_log(), &output);
     for (resource, has_failed) in [(json!({}), true), (origin(), false), (json!({}), false)] {
         send(&receiver, [&resource, &json!({}), &line()]).await.unwrap();
         assert_eq!(output.state.borrow().problem().is_some(), has_failed);
@@ -135,7 +144,45 @@ async fn a_wrong_shipper_is_a_failure_only_while_no_other_works() {
 #[tokio::test]
 async fn a_replica_that_stopped_learning_lets_the_shipper_retry() {
     let (output, _) = Output::for_test();
-    let receiver = Receiver::new("istio-system", &output);
+    let receiver = Receiver::new(&ztunnel_log(), &output);
     let refusal = send(&receiver, [&origin(), &json!({}), &line()]).await.unwrap_err();
     assert_eq!(refusal.code(), tonic::Code::Unavailable);
+}
+
+fn last_line(file: &str) -> String {
+    let log = std::fs::read_to_string(netenf_testkit::testdata("platforms/logs").join(file));
+    log.unwrap().lines().last().unwrap().to_owned()
+}
+
+#[rstest]
+#[case(&gke::FORMAT, "gke.jsonl")]
+#[case(&aws::FORMAT, "aws.log")]
+#[case(&aws::FORMAT, "aws-old.log")]
+#[case(&crate::envoy::FORMAT, "envoy.log")]
+#[tokio::test]
+async fn a_log_gives_the_flows_of_its_file(
+    #[case] format: &'static Format,
+    #[case] file: &str,
+    #[values(false, true)] is_parsed: bool,
+) {
+    let (output, mut received) = Output::for_test();
+    let receiver = Receiver::new(&Log::Other(format), &output);
+    // A time in the future would be replaced.
+    let line = last_line(file).replace("2026-", "2024-");
+    let parsed = serde_json::from_str(&line).ok().filter(|_| is_parsed);
+    for body in [json!("starting"), parsed.unwrap_or(json!(line))] {
+        assert_eq!(send(&receiver, [&json!({}), &json!({}), &body]).await.unwrap(), None);
+    }
+    let Ok(Delivery::Record(record)) = received.try_recv() else { panic!("no record") };
+    assert_eq!(Ok(Some(record)), format.decoder().decode(line.as_bytes()));
+    assert_eq!(output.counts.borrow().ignored, 1);
+}
+
+#[tokio::test]
+async fn a_pod_cannot_write_the_log_of_a_node() {
+    let (output, received) = Output::for_test();
+    let receiver = Receiver::new(&Log::Other(&aws::FORMAT), &output);
+    let refusal = send(&receiver, [&origin(), &json!({}), &last_line("aws.log").into()]).await;
+    assert!(refusal.unwrap().unwrap().contains("from a pod in istio-system"));
+    assert!(received.is_empty());
 }

@@ -74,6 +74,15 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             Identity::External(address) if is_link_local(*address) || is_metadata(*address) => {
                 rules_for_link_local(*address, direction, port)
             }
+            Identity::External(address)
+                if self.learner.has_log_flows()
+                    && self.learner.cluster.is_in_pod_network(*address) =>
+            {
+                PeerRules::Uncovered(
+                    Reason::External,
+                    Some("no known pod had this address at that time"),
+                )
+            }
             Identity::External(address) => match self.learner.config.external {
                 ExternalPeers::Addresses => observed(RulePeer::Block(IpNet::from(*address))),
                 ExternalPeers::Names | ExternalPeers::Uncovered => self.rules_by_name(side),
