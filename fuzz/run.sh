@@ -10,7 +10,7 @@ shift
 # Our crates are compiled again with counters, and optimized, since speed finds more. Libraries are shared with
 # the other tests.
 export RUSTC_WORKSPACE_WRAPPER=$PWD/fuzz/rustc.sh CARGO_PROFILE_DEV_OPT_LEVEL=1
-names=(packets recording objects manifests folder selector)
+names=(packets recording logs objects manifests folder selector)
 cargo build --locked --quiet --workspace --features netenf-fuzz/fuzzers "${names[@]/#/--example=}"
 [[ $start != build ]] || exit 0
 target=${CARGO_TARGET_DIR:-target}
@@ -18,7 +18,8 @@ target=${CARGO_TARGET_DIR:-target}
 # Recordings, objects and folders of the tests are the first inputs.
 seeds() {
   case $1 in
-    recording) find crates/flows/tests/testdata docs/demo -name '*.jsonl' -size -64k ;;
+    recording) find crates/flows/tests/testdata docs/demo tests/testdata/platforms/logs -name '*.jsonl' -size -64k ;;
+    logs) find tests/testdata/platforms/logs -type f ;;
     objects) find crates/objects/tests/testdata docs/demo -name '*.yaml' ;;
     manifests) find docs/demo tests/cluster/derive -name '*.yaml' ;;
     folder) find tests/compat -name '*.yaml' ;;

@@ -22,6 +22,7 @@ use serde_json::Value;
 use self::Benchmark::{Function, ImageTest, Test};
 use crate::root;
 
+mod decoders;
 mod derive;
 mod engine;
 mod folder;
@@ -39,8 +40,9 @@ mod verdicts;
 type Section = (&'static str, Benchmark);
 
 /// The sections of a run that names none.
-const DEFAULT_SECTIONS: [Section; 15] = [
+const DEFAULT_SECTIONS: [Section; 16] = [
     ("recording", Function(recording::compare)),
+    ("decoders", Function(decoders::run)),
     ("memory", Function(recording::measure_memory)),
     ("folder", Function(folder::run)),
     ("objects", Function(objects::run)),
