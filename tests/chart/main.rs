@@ -11,6 +11,7 @@ mod fluent_bit;
 mod helm;
 mod lua;
 mod network;
+mod platforms;
 mod plugin;
 mod pod;
 mod provider_choice;

@@ -20,12 +20,28 @@ spec:
   serviceAccountName: {{ include "netenf.name" .component | quote }}
   # The variables for a Service named netenf-… could be mistaken for options of the agent.
   enableServiceLinks: false
-  securityContext: {{- .values.podSecurityContext | default dict | toYaml | nindent 4 }}
+  securityContext: {{- include "netenf.podSecurityContext" . | nindent 4 }}
   {{- range $key := list "imagePullSecrets" "nodeSelector" "affinity" "tolerations" "topologySpreadConstraints" "priorityClassName" }}
   {{- with get $.values $key }}
   {{- dict $key . | toYaml | nindent 2 }}
   {{- end }}
   {{- end }}
+{{- end }}
+
+{{/* Not empty on OpenShift. Takes $. */}}
+{{- define "netenf.hasSecurityConstraints" -}}
+{{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" }}true{{ end }}
+{{- end }}
+
+{{/* Takes the same as netenf.pod. OpenShift assigns users and groups, and refuses the chart's default. */}}
+{{- define "netenf.podSecurityContext" -}}
+{{- $context := .values.podSecurityContext | default dict }}
+{{- if include "netenf.hasSecurityConstraints" (first .component) }}
+  {{- range list "runAsUser" "runAsGroup" "fsGroup" }}
+    {{- if eq (get $context . | int) 65532 }}{{ $context = omit $context . }}{{ end }}
+  {{- end }}
+{{- end }}
+{{- toYaml $context }}
 {{- end }}
 
 {{/* The fields that all containers have. Takes (list $ VALUES). */}}
@@ -62,7 +78,7 @@ csi:
     csi.cert-manager.io/dns-names: {{ compact $hosts | uniq | join "," | quote }}
     csi.cert-manager.io/key-usages: {{ print "digital signature,key encipherment," .usage | quote }}
     csi.cert-manager.io/key-encoding: PKCS8
-    {{- with (.values.podSecurityContext).fsGroup }}
+    {{- with (include "netenf.podSecurityContext" . | fromYaml).fsGroup }}
     csi.cert-manager.io/fs-group: {{ int64 . | quote }}
     {{- end }}
 {{- end }}

@@ -5,9 +5,10 @@
 name: {{ .Values.controller.provider.name }}
 {{- else if not (lookup "v1" "Namespace" "" "kube-system") }}
 {{- fail "the provider auto needs access to the cluster: name a provider in controller.provider.name, or use --dry-run=server" }}
-{{- else if lookup "v1" "Service" "kube-system" "hubble-relay" -}}
+{{- else if $relay := include "netenf.relay" . | fromYaml -}}
 name: cilium
-reason: the cluster has the Service kube-system/hubble-relay
+reason: the cluster has the Service {{ $relay.namespace }}/hubble-relay
+relay: {{ toJson $relay }}
 {{- else if lookup "v1" "Service" "calico-system" "goldmane" -}}
 name: calico
 reason: the cluster has the Service calico-system/goldmane, and no Hubble Relay
@@ -17,5 +18,32 @@ reason: the cluster has the DaemonSet {{ $ztunnel }}/ztunnel, and neither Hubble
 {{- else -}}
 name: node
 reason: the cluster has no Hubble Relay, Goldmane or ztunnel
+{{- end }}
+{{- end }}
+
+{{/* The row of files/platforms.yaml for the cluster's Hubble Relay. Takes $; use it with fromYaml. */}}
+{{- define "netenf.relay" -}}
+{{- range (.Files.Get "files/platforms.yaml" | fromYaml).relays }}
+  {{- if and (lookup "v1" "Service" .namespace "hubble-relay") (or (not .daemonSet) (lookup "apps/v1" "DaemonSet" "kube-system" .daemonSet)) }}
+    {{- toYaml . }}{{ break }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Why node agents would see nothing, and the fix; empty if they see the traffic. Takes $. */}}
+{{- define "netenf.hiddenFromNodeAgents" -}}
+{{- $daemonSets := list }}
+{{- range (lookup "apps/v1" "DaemonSet" "" "").items }}{{ $daemonSets = append $daemonSets .metadata.name }}{{ end }}
+{{- range (.Files.Get "files/platforms.yaml" | fromYaml).hiddenFromNodeAgents }}
+  {{- $fits := true }}
+  {{- range .daemonSets }}{{ $fits = and $fits (has . $daemonSets) }}{{ end }}
+  {{- range $key, $value := .nodeLabels }}
+    {{- range (lookup "v1" "Node" "" "").items }}
+      {{- $fits = and $fits (eq (dig "metadata" "labels" $key "" .) $value) }}
+    {{- else }}
+      {{- $fits = false }}
+    {{- end }}
+  {{- end }}
+  {{- if $fits }}node agents do not see the traffic of {{ .name }}: {{ .fix }}{{ break }}{{ end }}
 {{- end }}
 {{- end }}

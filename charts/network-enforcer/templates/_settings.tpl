@@ -4,12 +4,13 @@
 {{- $secret := $provider.tls.existingSecret }}
 {{- $name := (include "netenf.provider" . | fromYaml).name }}
 {{- $isIstio := eq $name "istio" }}
+{{- $receivesLogs := or $isIstio (eq $name "logs") }}
 {{- $isCalico := eq $name "calico" }}
 {{- $isNode := eq $name "node" }}
 {{- $hasCollector := eq .Values.telemetry.collectorStrategy "default" }}
 {{- $mode := $provider.tls.mode }}
 {{- if eq $mode "auto" }}
-  {{- $mode = get (dict "istio" "issuer" "calico" "existingSecret" "cilium" "insecure" "node" "generated") $name }}
+  {{- $mode = get (dict "istio" "issuer" "calico" "existingSecret" "cilium" "insecure" "node" "generated" "logs" "generated") $name }}
   {{- /* Generated certificates stay when cert-manager is installed later: it may lack its CSI driver. */}}
   {{- if and $isIstio (or (include "netenf.lacksCertManager" .) (lookup "v1" "Secret" .Release.Namespace (include "netenf.name" (list . "istio-otlp")))) }}
     {{- $mode = "generated" }}
@@ -21,13 +22,14 @@
 {{- $isMountable := and (eq $namespace .Release.Namespace) (not $secret.caBundleConfigMap) (eq $secret.caBundleKey "ca.crt") -}}
 provider: {{ $name }}
 isIstio: {{ $isIstio }}
+receivesLogs: {{ $receivesLogs }}
 isNode: {{ $isNode }}
-{{- if or $isIstio $isNode }}
+{{- if or $receivesLogs $isNode }}
 # The port on which the controller receives flows, and the Service in front of it.
 receiver:
-  name: {{ $isIstio | ternary "otlp" "reports" }}
-  service: {{ $isIstio | ternary "istio-otlp" "node-reports" }}
-  port: {{ $provider.endpoint | default ($isIstio | ternary 4317 9444) | int }}
+  name: {{ $receivesLogs | ternary "otlp" "reports" }}
+  service: {{ $receivesLogs | ternary (print $name "-otlp") "node-reports" }}
+  port: {{ $provider.endpoint | default ($receivesLogs | ternary 4317 9444) | int }}
 {{- end }}
 {{- if and .Values.nodeAgent.sockets (not $isNode) }}
 # The same for the node agents that list sockets beside the provider.

@@ -1,7 +1,7 @@
 {{- $settings := include "netenf.settings" . | fromYaml }}
 {{- $pairs := list }}
 {{- if and (eq $settings.tlsMode "generated") $settings.receiver }}
-  {{- $client := $settings.isIstio | ternary "istio-fluent-bit" "node-agent" }}
+  {{- $client := get (dict "istio" "istio-fluent-bit" "logs" "log-shipper" "node" "node-agent") $settings.provider }}
   {{- $pairs = append $pairs (dict "server" $settings.receiver.service "client" $client "host" .Values.controller.provider.tls.serverName) }}
 {{- end }}
 {{- with $settings.sockets }}

@@ -21,11 +21,13 @@ spec:
   # No selector matches the node agents, which are in the network of their nodes.
   - ports: [{protocol: TCP, port: {{ .port }}}]
   {{- end }}
-  {{- if $settings.isIstio }}
+  {{- if $settings.receivesLogs }}
   - ports: [{protocol: TCP, port: {{ $settings.receiver.port }}}]
     from:
+    {{- if $settings.isIstio }}
     - podSelector:
         matchLabels: {{- include "netenf.selector" $fluentBit | nindent 10 }}
+    {{- end }}
     {{- with .Values.networkPolicy.logShippersFrom }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

@@ -11,6 +11,13 @@
   {{- fail "controller.image.repository has a tag: move it to controller.image.tag" }}
 {{- end }}
 
+{{- with and $settings.isNode (eq $provider.name "auto") (include "netenf.hiddenFromNodeAgents" .) }}
+  {{- fail (print "no source of flows was found, and " .) }}
+{{- end }}
+{{- if and (eq $settings.provider "logs") (not $provider.logFormat) }}
+  {{- fail "controller.provider.logFormat is empty: set it to gke, aws, envoy or plain" }}
+{{- end }}
+
 {{- with toString $provider.endpoint }}
   {{- $isInRange := le (regexFind "[0-9]+$" . | int) 65535 }}
   {{- if $settings.receiver }}
@@ -40,14 +47,14 @@
 {{- if and (eq $mode "issuer") (not $settings.receiver) (not $tls.issuerRef.name) }}
   {{- fail (printf "controller.provider.tls.issuerRef.name is empty: name the issuer of the certificates of %s" $settings.provider) }}
 {{- end }}
-{{- if and (eq $tls.clientAuth "none") (not $settings.isIstio) }}
-  {{- fail "controller.provider.tls.clientAuth is only for istio: remove it" }}
+{{- if and (eq $tls.clientAuth "none") (not $settings.receivesLogs) }}
+  {{- fail "controller.provider.tls.clientAuth is only for istio and logs: remove it" }}
 {{- end }}
 {{- if and (eq $mode "existingSecret") $settings.hasFluentBit (not .Values.fluentBit.certificateSecret) }}
   {{- fail "fluentBit.certificateSecret is empty: name the Secret with the certificates for Fluent Bit" }}
 {{- end }}
 {{- if and (eq $mode "generated") (not $settings.receiver) }}
-  {{- fail "the TLS mode generated is only for the providers istio and node: remove controller.provider.tls.mode" }}
+  {{- fail "the TLS mode generated is only for the providers istio, logs and node: remove controller.provider.tls.mode" }}
 {{- end }}
 {{- if and $settings.isNode (ne (eq $mode "existingSecret") (ne .Values.nodeAgent.certificateSecret "")) }}
   {{- fail "set both nodeAgent.certificateSecret and controller.provider.tls.existingSecret.name, or neither" }}
@@ -58,7 +65,7 @@
 {{- if and .Values.nodeAgent.enforce (not $settings.isNode) }}
   {{- fail "nodeAgent.enforce needs the node agents: set controller.provider.name to node, or nodeAgent.enforce to false" }}
 {{- end }}
-{{- if and $settings.isIstio (not $settings.hasFluentBit) .Values.networkPolicy.enabled (not .Values.networkPolicy.logShippersFrom) }}
+{{- if and $settings.receivesLogs (not $settings.hasFluentBit) .Values.networkPolicy.enabled (not .Values.networkPolicy.logShippersFrom) }}
   {{- fail "no pod may send logs to the agent: select your log shipper in networkPolicy.logShippersFrom" }}
 {{- end }}
 

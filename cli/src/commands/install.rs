@@ -57,7 +57,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "REPOSITORY[:TAG][@DIGEST]")]
     image: Option<String>,
     /// Source of the flows; a new installation takes the first that the cluster has
-    #[arg(long, value_name = "NAME", value_parser = ["auto", "cilium", "calico", "istio", "node"])]
+    #[arg(long, value_name = "NAME", value_parser = ["auto", "cilium", "calico", "istio", "node", "logs"])]
     provider: Option<String>,
     /// Let the node agents enforce policies and report domain names, for a cluster whose network
     /// plugin enforces nothing

@@ -38,6 +38,9 @@ provider-tls-mode: {{ $settings.tlsMode | replace "generated" "existingSecret" |
 {{- if $settings.isIstio }}
 ztunnel-namespace: {{ quote .Values.istio.ztunnelNamespace }}
 {{- end }}
+{{- if eq $settings.provider "logs" }}
+provider-log-format: {{ quote $provider.logFormat }}
+{{- end }}
 {{- with $settings.sockets }}
 sockets-bind-address: ":{{ .port }}"
 sockets-tls-cert-dir: /etc/network-enforcer/sockets

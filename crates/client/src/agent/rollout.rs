@@ -37,6 +37,14 @@ impl Connection {
         })
     }
 
+    /// Whether the DaemonSet exists.
+    pub fn has_daemon_set(&self, namespace: &str, name: &str) -> Result<bool, ClientError> {
+        self.block_on(async {
+            let daemon_sets = Api::<DaemonSet>::namespaced(self.client(), namespace);
+            Ok(self.request("get a DaemonSet", daemon_sets.get_opt(name)).await?.is_some())
+        })
+    }
+
     /// The workloads of a release whose rollout has not ended, as `KIND/NAME`.
     pub fn pending_rollouts(
         &self,
