@@ -60,7 +60,7 @@ fn parse_utc(text: &[u8]) -> Option<Timestamp> {
 
 /// The nanoseconds in `.690729757Z`.
 fn nanoseconds(rest: &[u8]) -> Option<i64> {
-    match rest.strip_suffix(b"Z")? {
+    match rest.strip_suffix(b"Z").or_else(|| rest.strip_suffix(b"+00:00"))? {
         [] => Some(0),
         [b'.', fraction @ ..] if matches!(fraction.len(), 1..=9) => {
             let missing = u32::try_from(9 - fraction.len()).ok()?;

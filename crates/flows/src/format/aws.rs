@@ -62,13 +62,14 @@ impl Decode for Decoder {
         let text = &*log::text(line);
         if !log::is_object(text) {
             // `aws logs tail` and exports begin with the time.
-            let (before, event) = text.split_once("Node: ").ok_or(DecodeError::Foreign)?;
-            return self.event(event, before.split([' ', '\t', ',']).find_map(parse_any_time));
+            let (before, event) = split_event(text).ok_or(DecodeError::Foreign)?;
+            let time = before.split_ascii_whitespace().find_map(parse_any_time);
+            return self.event(event, time.or_else(|| before.split(',').find_map(parse_any_time)));
         }
         let line: Line<'_> = log::parse(text, "\"Flow Info:")?;
         let time = if line.ts.0.is_empty() { &line.timestamp } else { &line.ts };
         let time = || log::optional_time("the time", &time.0);
-        if let Some((_, event)) = line.message.0.split_once("Node: ") {
+        if let Some((_, event)) = split_event(&line.message.0) {
             return self.event(event, time()?);
         }
         let message = line.msg.0.strip_prefix("Flow Info:").ok_or(DecodeError::Foreign)?;
@@ -125,6 +126,12 @@ impl Decoder {
         }
         Ok(Some(Record::Flow(flow)))
     }
+}
+
+/// The text before an event, and the event from the name of its node on.
+fn split_event(text: &str) -> Option<(&str, &str)> {
+    let mut starts = memchr::memchr_iter(b'N', text.as_bytes());
+    starts.find_map(|start| Some((&text[..start], text[start..].strip_prefix("Node: ")?)))
 }
 
 /// The values in `NAME: VALUE NAME VALUE;NAME: VALUE`. A missing one is empty.

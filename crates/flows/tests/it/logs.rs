@@ -152,3 +152,13 @@ fn a_broken_line_names_the_cause(
     let message = format!("{}: {reason}", location.line);
     assert!(message.starts_with(expected), "{message}");
 }
+
+#[rstest]
+fn an_exported_event_keeps_its_time(
+    #[values("2026-12-01 08:00:00.250,", "1796112000250,", "2026-12-01T08:00:00.250Z ")]
+    prefix: &str,
+) {
+    let log = sample("aws-tail.log");
+    let outcome = replay_text([prefix, &log[log.find("Node: ").unwrap()..]].concat());
+    assert_eq!(outcome.records, replay_text(sample("aws-events.json")).records);
+}
