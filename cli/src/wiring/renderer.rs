@@ -14,7 +14,12 @@ use crate::error::CommandError;
 use crate::output::{escaped, report};
 
 /// Kustomize quotes its input after these words.
-const QUOTING_PHRASES: [&str; 4] = ["literal source", "in object", "patch from", "[patch:"];
+const QUOTING_PHRASES: [&str; 6] =
+    ["invalid map key", "with config", "literal source", "in object", "patch from", "[patch:"];
+
+/// These names of folders say nothing about an application.
+const USUAL_FOLDERS: [&str; 6] =
+    ["deploy", "k8s", "kubernetes", "kustomize", "manifests", "overlays"];
 
 /// The most bytes of a renderer's error that a report has.
 const MAX_MESSAGE: usize = 400;
@@ -96,13 +101,12 @@ impl RenderArgs {
 
     /// The name of the release or kustomization, by the name of its renderer.
     pub(super) fn application_names(&self) -> BTreeMap<String, String> {
-        let of_folders = self.kustomize.iter().map(|folder| {
-            let parts: Vec<_> = folder
-                .iter()
-                .filter(|part| *part != "overlays")
-                .map(|part| part.to_string_lossy())
-                .collect();
-            parts[parts.len().saturating_sub(2)..].join("-")
+        let names: Vec<_> = self.kustomize.iter().map(|folder| application_name(folder)).collect();
+        let of_folders = names.iter().zip(&self.kustomize).map(|(name, folder)| {
+            if names.iter().chain(&self.release).filter(|other| *other == name).count() == 1 {
+                return name.clone();
+            }
+            format!("{}-{name}", netenf_learn::name::short_hash(&folder.to_string_lossy()))
         });
         self.renderers("")
             .iter()
@@ -164,10 +168,11 @@ impl Renderer<'_> {
                 .with_cause(error)
                 .with_hint("install it, or pass the rendered manifests to -f")
         })?;
-        for line in
-            String::from_utf8_lossy(&output.stderr).lines().filter(|line| !line.trim().is_empty())
+        for line in without_values(&String::from_utf8_lossy(&output.stderr))
+            .lines()
+            .filter(|line| !line.trim().is_empty())
         {
-            report(&escaped(&format!("{program}: {}", without_values(line))));
+            report(&escaped(&format!("{program}: {line}")));
         }
         if !output.status.success() {
             return Err(CommandError::failed(format!(
@@ -179,6 +184,25 @@ impl Renderer<'_> {
         }
         Ok(output.stdout)
     }
+}
+
+/// The last two names on the way to a kustomization that tell it from others.
+fn application_name(folder: &Path) -> String {
+    let path = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());
+    let mut names = Vec::new();
+    for folder in path.ancestors() {
+        names.extend(
+            folder
+                .file_name()
+                .map(|name| name.to_string_lossy())
+                .filter(|name| !USUAL_FOLDERS.contains(&&**name)),
+        );
+        if names.len() == 2 || folder.join(".git").exists() {
+            break;
+        }
+    }
+    names.reverse();
+    names.join("-")
 }
 
 /// A renderer's message up to where it quotes literals or an object, which may be a Secret.
@@ -283,10 +307,25 @@ mod tests {
     use super::*;
 
     #[test]
+    fn each_kustomization_has_a_name_of_its_own() {
+        let folders =
+            ["cart/k8s/overlays/prod", "pay/k8s/overlays/prod", "a/web/prod", "b/web/prod", "."];
+        let args =
+            RenderArgs { kustomize: folders.map(PathBuf::from).into(), ..RenderArgs::default() };
+        let names: std::collections::BTreeSet<_> = args.application_names().into_values().collect();
+        assert!(
+            names.len() == 5 && names.contains("cart-prod") && !names.contains("."),
+            "{names:?}"
+        );
+    }
+
+    #[test]
     fn the_values_in_a_renderers_message_are_left_out() {
         for line in [
             "error: loading KV pairs: literal sources [password=hunter2 oops]: invalid literal source oops",
             "error: missing metadata.name in object {{v1 Secret} map[password:hunter2]}",
+            "error: trouble configuring builtin PatchTransformer with config: `\n value: hunter2",
+            "error: yaml: invalid map key: map[hunter2:nil]",
         ] {
             let shown = without_values(line);
             assert!(shown.starts_with("error: ") && !shown.contains("hunter2"), "{shown}");

@@ -26,6 +26,7 @@ mod kustomization;
 mod loader;
 mod part;
 mod tree;
+mod variables;
 
 pub(super) use part::{Manifest, Part};
 pub(super) use tree::{CHART, KUSTOMIZATIONS};
@@ -65,6 +66,14 @@ impl RepositoryArgs {
         self.render || !self.exclude.is_empty() || self.environment.is_some()
     }
 
+    /// Whether no environment is asked for, or a folder that was read has it.
+    fn is_environment_known(&self) -> bool {
+        let opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
+        self.environment
+            .as_ref()
+            .is_none_or(|name| opened.values().any(|repository| repository.find(name).is_some()))
+    }
+
     /// The flags for a suggested command. Not every command reads a repository without one of them.
     pub(super) fn flags(&self) -> Vec<String> {
         let opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
@@ -87,8 +96,9 @@ impl RepositoryArgs {
         }
         let tree = tree::Tree::scan(folder, &self.exclude)?;
         let found = discovery::discover(&tree, self.render, namespace.unwrap_or("default"))?;
-        let discovery::Found { parts, is_plain, notes } = found;
+        let discovery::Found { parts, is_plain, mut notes } = found;
         let environments = environment::group(&parts);
+        notes.extend(without_workloads(&parts, &environments));
         let repository = Arc::new(Repository {
             folder: folder.to_owned(),
             parts,
@@ -117,12 +127,20 @@ impl RepositoryArgs {
 }
 
 impl Repository {
+    /// The environment of this name, or else the only one that has it as a part, as `eu+prod` has `prod`.
+    fn find(&self, name: &str) -> Option<&Vec<usize>> {
+        let mut similar =
+            self.environments.iter().filter(|(own, _)| own.split('+').any(|word| word == name));
+        self.environments
+            .get(name)
+            .or_else(|| similar.next().filter(|_| similar.next().is_none()).map(|(_, parts)| parts))
+    }
+
     /// What was skipped, and what `parts` take from elsewhere.
     pub(super) fn notes(&self, parts: &[&Part]) -> Vec<String> {
         let unseen: BTreeSet<_> = parts.iter().flat_map(|part| &part.unseen).collect();
-        let note = (!unseen.is_empty()).then(|| {
-            format!("not checked, since it is not in the repository: {}", list_some(unseen, 5))
-        });
+        let note = (!unseen.is_empty())
+            .then(|| format!("not rendered, so the result may differ: {}", list_some(unseen, 5)));
         self.notes.iter().cloned().chain(note).collect()
     }
 
@@ -141,17 +159,22 @@ impl Repository {
     /// The parts of the environment of `--environment`, or of the only one.
     pub(super) fn parts(&self, args: &RepositoryArgs) -> Result<Vec<&Part>, CommandError> {
         let folder = self.folder.display();
-        let message =
-            match args.environment.as_ref().map(|name| self.environments.get(name).ok_or(name)) {
-                Some(Ok(positions)) => {
-                    return Ok(positions.iter().map(|position| &self.parts[*position]).collect());
-                }
-                _ if self.environments.len() <= 1 => return Ok(self.parts.iter().collect()),
-                // In loose files, a later object replaces an earlier one.
-                None if self.is_plain => return Ok(self.parts.iter().collect()),
-                None => format!("{folder} has alternatives that are not deployed together"),
-                Some(Err(name)) => format!("{folder} has no environment {name}"),
-            };
+        let message = match args.environment.as_ref().map(|name| self.find(name).ok_or(name)) {
+            Some(Ok(positions)) => {
+                return Ok(positions.iter().map(|position| &self.parts[*position]).collect());
+            }
+            _ if self.environments.len() <= 1
+                && (self.find("default").is_some()
+                    || self.is_plain
+                    || args.is_environment_known()) =>
+            {
+                return Ok(self.parts.iter().collect());
+            }
+            // In loose files, a later object replaces an earlier one.
+            None if self.is_plain => return Ok(self.parts.iter().collect()),
+            None => format!("{folder} has alternatives that are not deployed together"),
+            Some(Err(name)) => format!("{folder} has no environment {name}"),
+        };
         Err(CommandError::usage(message).with_hint(format!(
             "choose with --environment: {}",
             list_some(self.environments.keys(), 20)
@@ -172,6 +195,21 @@ impl Manifest {
             None => read_files(&self.file, "--filename", read),
         }
     }
+}
+
+/// A note about the folders with policies that no environment has together with a workload.
+fn without_workloads(
+    parts: &[Part],
+    environments: &BTreeMap<String, Vec<usize>>,
+) -> Option<String> {
+    let has_pods = |position: &usize| parts[*position].claims.values().any(Option::is_none);
+    let judged: BTreeSet<_> =
+        environments.values().filter(|members| members.iter().any(has_pods)).flatten().collect();
+    let alone = parts.iter().enumerate().filter(|(position, part)| {
+        !judged.contains(position) && part.claims.keys().any(|claim| claim.contains("Policy/"))
+    });
+    let folders: BTreeSet<_> = alone.map(|(_, part)| part.folder.display().to_string()).collect();
+    (!judged.is_empty() && !folders.is_empty()).then(|| format!("not checked: the effect of the policies in {}, since nothing deploys them with a workload; to add them, give them to a further -f", list_some(folders, 5)))
 }
 
 pub(super) fn is_folder(path: &Path) -> bool {

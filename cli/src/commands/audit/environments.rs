@@ -33,7 +33,7 @@ pub(super) fn audit(global: &GlobalArgs, args: &Args) -> Result<(Overview, bool)
             }
         };
         if let Some(base) = &base {
-            overview.compare_with(audit_before(&environments(base)?, *name, |name| {
+            overview.compare_with(audit_before([&environments(base)?, &all], *name, |name| {
                 read(&base.in_environment(name))
             })?);
         }
@@ -51,19 +51,28 @@ pub(super) fn audit(global: &GlobalArgs, args: &Args) -> Result<(Overview, bool)
     }
 }
 
-/// The findings of the base in the environment of this name. One that is new or renamed is compared with all.
+/// The findings of the base in the environment of this name. A new name is compared with those that are gone.
 fn audit_before(
-    all: &[String],
+    [all, current]: [&[String]; 2],
     name: Option<&String>,
     read: impl Fn(Option<&String>) -> Result<Inventory, CommandError>,
 ) -> Result<Overview, CommandError> {
     let audit =
         |name| read(name).map(|base| base.evaluate(&base.policies(), netenf_overview::audit));
-    if all.is_empty() || name.is_some_and(|name| all.contains(name)) {
+    if all.is_empty()
+        || name.is_some_and(|name| {
+            all.contains(name)
+                || (!current.contains(name)
+                    && all.iter().any(|own| own.split('+').any(|word| word == name)))
+        })
+    {
         return audit(name);
     }
-    let results: Result<Vec<_>, CommandError> =
-        all.iter().map(|name| Ok((name.clone(), audit(Some(name))?))).collect();
+    let results: Result<Vec<_>, CommandError> = all
+        .iter()
+        .filter(|name| !current.contains(name))
+        .map(|name| Ok((name.clone(), audit(Some(name))?)))
+        .collect();
     Ok(Overview::of_environments(results?))
 }
 

@@ -7,7 +7,7 @@ use std::process::Command;
 use serde_json::Value;
 
 use super::part::Manifest;
-use super::tree::{CHART, Tree, items};
+use super::tree::{CHART, Tree, VALUES_FOLDERS, items};
 use crate::wiring::renderer::{run_quietly, write_file};
 
 /// The schema may refer to URLs, and the locks to what is left out.
@@ -68,17 +68,26 @@ pub(super) fn local_dependencies(tree: &Tree<'_>, folder: &Path) -> Vec<PathBuf>
         .collect()
 }
 
-/// The files such as `values-prod.yaml` in a chart, each with the name of its environment.
+/// The files such as `values-prod.yaml` and `values/prod.yaml` in a chart, each with the name of its environment.
 pub(super) fn variants(tree: &Tree<'_>, folder: &Path) -> Vec<(String, PathBuf)> {
-    let files = tree.entries(folder).unwrap_or_default().into_iter().filter(|path| path.is_file());
+    let inner = VALUES_FOLDERS.iter().flat_map(|name| tree.below(&folder.join(name), &|_| true));
+    let files = tree
+        .entries(folder)
+        .unwrap_or_default()
+        .into_iter()
+        .chain(inner)
+        .filter(|path| path.is_file());
     let named = files.filter_map(|file| {
         let stem = file.file_stem()?.to_str()?;
-        let name = stem
-            .strip_prefix("values")
-            .or(stem.strip_suffix("values"))?
-            .trim_matches(['-', '.', '_'])
-            .to_owned();
-        (!name.is_empty() && name != "schema").then_some((name, file))
+        let inner = file.parent().filter(|parent| *parent != folder);
+        let name =
+            stem.strip_prefix("values").or(stem.strip_suffix("values")).or(inner.map(|_| stem))?;
+        let name = match name.trim_matches(['-', '.', '_']) {
+            "" => inner?.file_name()?.to_str()?,
+            name => name,
+        }
+        .to_owned();
+        (name != "schema").then_some((name, file))
     });
     named.collect()
 }
@@ -147,7 +156,7 @@ impl Copier<'_> {
             match local_path(dependency) {
                 _ if is_present => {}
                 Some(path) => {
-                    self.copy(&source.join(path), &target.join(format!("charts/{number}")))?
+                    self.copy(&source.join(path), &target.join(format!("charts/{number}")))?;
                 }
                 None => {
                     self.unseen.insert(format!("the chart {name}"));

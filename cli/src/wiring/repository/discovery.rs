@@ -61,13 +61,16 @@ pub(super) fn discover(
             part.is_aside |= !is_deployed
                 && part.followed.is_empty()
                 && !part.route.iter().any(|name| name == "clusters");
-            // Folders of loose files are often named after their namespaces.
-            if is_plain {
-                (part.is_aside, part.variants) = Default::default();
-            }
             part
         }));
     }
+    // Folders of loose files are often named after their namespaces.
+    if is_plain && !environment::share_a_namespace(&parts) {
+        for part in &mut parts {
+            (part.is_aside, part.variants) = Default::default();
+        }
+    }
+    environment::join_synonyms(&mut parts);
     unlisted.retain(|file| !used.contains(*file));
     let skipped =
         [(others, "without Kubernetes objects"), (unlisted, "that no kustomization lists")];
@@ -133,9 +136,18 @@ fn kustomizations(tree: &Tree<'_>) -> (Vec<Candidate>, BTreeSet<PathBuf>) {
             .and_then(|file| tree.fields(&file).ok())
             .is_some_and(|fields| fields["kind"] == "Component")
     };
+    // Staging may be written as a change of production.
+    let is_inherited = |folder: &Path| {
+        let names = tree.names(folder);
+        let own = environment::known_variants(&names);
+        let mut users = builds.iter().filter(|(_, build)| build.used.contains(folder));
+        names.last().is_some_and(|name| own.contains(name))
+            && users.all(|(user, _)| user.parent() == folder.parent())
+    };
     // Those in a loop have to report it.
     let outermost = builds.iter().filter(|(folder, build)| {
-        (!used.contains(*folder) || build.used.contains(*folder)) && !is_component(folder)
+        (!used.contains(*folder) || build.used.contains(*folder) || is_inherited(folder))
+            && !is_component(folder)
     });
     let candidates = outermost.map(|(folder, build)| Candidate {
         folder: (*folder).clone(),
@@ -165,7 +177,7 @@ fn folders<'a>(
     })
 }
 
-/// A release for each file such as `values-prod.yaml`, and one with the default values unless there are several.
+/// A release for each file such as `values-prod.yaml`, and one with the default values unless several may replace it.
 fn charts(tree: &Tree<'_>) -> Vec<Candidate> {
     let included: BTreeSet<_> =
         tree.charts.iter().flat_map(|folder| chart::local_dependencies(tree, folder)).collect();
@@ -176,7 +188,11 @@ fn charts(tree: &Tree<'_>) -> Vec<Candidate> {
             .into_iter()
             .map(|(name, file)| (Some(name), vec![file]))
             .collect();
-        if variants.len() < 2 {
+        if variants.len() < 2
+            || variants
+                .iter()
+                .all(|(name, _)| name.as_deref().is_some_and(environment::is_for_testing))
+        {
             variants.push((variants.first().map(|_| "default".to_owned()), Vec::new()));
         }
         let name = fields["name"].as_str().unwrap_or("release").to_lowercase().replace('_', "-");

@@ -14,19 +14,15 @@ const PARENTS: [&str; 6] = ["clusters", "env", "environments", "envs", "overlays
 /// Except for these.
 const SHARED: [&str; 3] = ["base", "common", "shared"];
 
-const NAMES: [&str; 12] = [
-    "dev",
-    "development",
-    "preprod",
-    "prd",
-    "prod",
-    "production",
-    "qa",
-    "stage",
-    "staging",
-    "stg",
-    "test",
-    "uat",
+/// The usual names of environments, with their synonyms. Production is first.
+const NAMES: [&[&str]; 7] = [
+    &["production", "prod", "prd"],
+    &["development", "dev"],
+    &["staging", "stage", "stg"],
+    &["preprod"],
+    &["qa"],
+    &["test"],
+    &["uat"],
 ];
 
 /// Ends every route, so that two differ even if one continues the other.
@@ -39,9 +35,43 @@ pub(super) fn known_variants(route: &[String]) -> BTreeSet<String> {
         .filter(|pair| PARENTS.contains(&&*pair[0]) && !SHARED.contains(&&*pair[1]));
     below_parent
         .map(|pair| &pair[1])
-        .chain(route.iter().filter(|name| NAMES.contains(&name.as_str())))
+        .chain(route.iter().filter(|name| NAMES.iter().any(|names| names.contains(&name.as_str()))))
         .cloned()
         .collect()
+}
+
+pub(super) fn is_for_testing(name: &str) -> bool {
+    ["ci", "example", "local"].contains(&name)
+        || NAMES[1..].iter().any(|names| names.contains(&name))
+}
+
+/// Gives variants such as `prod` and `production` one name.
+pub(super) fn join_synonyms(parts: &mut [Part]) {
+    for names in NAMES {
+        let Some(chosen) =
+            names.iter().find(|name| parts.iter().any(|part| part.variants.contains(**name)))
+        else {
+            continue;
+        };
+        for part in parts.iter_mut() {
+            if names.iter().filter(|name| part.variants.remove(**name)).count() > 0 {
+                part.variants.insert((*chosen).to_owned());
+            }
+        }
+    }
+}
+
+/// Whether a namespace has objects of two known variants, or of an example and the rest.
+pub(super) fn share_a_namespace(parts: &[Part]) -> bool {
+    let mut users = BTreeMap::<_, (BTreeSet<_>, BTreeSet<_>)>::new();
+    for part in parts {
+        for claim in part.claims.keys() {
+            let (variants, sides) = users.entry(claim.split(['/', ' ']).next()).or_default();
+            variants.extend(Some(&part.variants).filter(|own| !own.is_empty()));
+            sides.insert(part.is_aside);
+        }
+    }
+    users.values().any(|(variants, sides)| variants.len() > 1 || sides.len() > 1)
 }
 
 /// The positions of the parts of each environment. Each part is in at least one.
@@ -78,12 +108,16 @@ fn split<'a>(parts: &[(usize, &'a Part)]) -> Vec<(BTreeSet<&'a str>, Vec<usize>)
         parts.iter().map(|(position, part)| (variants(part), *position, *part)).collect();
     all.sort_by_key(|(variants, ..)| std::cmp::Reverse(variants.len()));
     let (mut environments, mut placed) = (Vec::new(), BTreeSet::new());
-    for (wanted, position, _) in &all {
+    for (wanted, position, first) in &all {
         if placed.contains(position) {
             continue;
         }
         let mut fitting: Vec<_> =
             all.iter().filter(|(variants, ..)| variants.is_subset(wanted)).collect();
+        // The objects that deploy to another cluster show what is missing there.
+        fitting.retain(|(.., part)| {
+            first.cluster.is_none() || part.cluster == first.cluster || !part.followed.is_empty()
+        });
         fitting.sort_by_key(|(_, other, _)| (other != position, placed.contains(other)));
         let (mut claims, mut members) = (BTreeMap::new(), Vec::new());
         for (_, position, part) in fitting {

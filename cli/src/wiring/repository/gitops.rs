@@ -32,8 +32,8 @@ pub(super) struct Target {
     pub(super) namespace: Option<String>,
     /// The cluster, unless it is that of the object.
     pub(super) cluster: Option<String>,
-    /// The values of variables such as `${NAME}`.
-    pub(super) variables: Value,
+    /// The `postBuild` of Flux.
+    pub(super) post_build: Value,
     /// Whether a part of its values is not read.
     pub(super) lacks_values: bool,
 }
@@ -81,7 +81,7 @@ fn of_kustomization(tree: &Tree<'_>, spec: &Value, named: Target) -> Target {
         method: overlay(spec, &spec["targetNamespace"]),
         namespace: text(&spec["targetNamespace"]),
         cluster: text(&spec["kubeConfig"]["secretRef"]["name"]),
-        variables: spec["postBuild"]["substitute"].clone(),
+        post_build: spec["postBuild"].clone(),
         ..named
     }
 }
@@ -121,6 +121,13 @@ fn of_application(tree: &Tree<'_>, application: &Value) -> Vec<Target> {
     let targets = sources
         .filter(|source| source["ref"].is_null() || source["path"].is_string())
         .map(|source| {
+            let places = [
+                &source["helm"]["valueFiles"],
+                &source["helm"]["releaseName"],
+                &source["kustomize"],
+            ];
+            let is_complete =
+                is_complete && !places.iter().any(|field| field.to_string().contains("{{"));
             let path = source["path"]
                 .as_str()
                 .filter(|_| is_complete && source["chart"].is_null() && source["plugin"].is_null());
@@ -160,8 +167,11 @@ fn release(tree: &Tree<'_>, folder: &std::path::Path, helm: &Value, application:
         ))
     };
     Release {
-        name: text(&helm["releaseName"])
-            .unwrap_or_else(|| application.replace(['{', '}', '.', ' '], "")),
+        name: text(&helm["releaseName"]).unwrap_or_else(|| {
+            application
+                .replace(|letter: char| !letter.is_ascii_alphanumeric() && letter != '-', "")
+                .to_lowercase()
+        }),
         files: files
             .filter(|file| helm["ignoreMissingValueFiles"] != true || folder.join(file).exists())
             .collect(),

@@ -170,14 +170,15 @@ impl Build {
     fn copy_field(&mut self, place: Place<'_>, name: &str, mut value: Value) -> Option<Value> {
         match name {
             "bases" | "components" | "resources" => {
-                value = self.copy_list(place, &value, Self::copy_resource)
+                value = self.copy_list(place, &value, Self::copy_resource);
             }
-            "configurations" | "crds" | "patchesstrategicmerge" => {
-                value = self.copy_list(place, &value, Self::copy_file)
+            "patchesstrategicmerge" => value = self.copy_list(place, &value, Self::copy_patch),
+            "configurations" | "crds" => {
+                value = self.copy_list(place, &value, Self::copy_file);
             }
             "transformers" => value = self.copy_list(place, &value, Self::copy_transformer),
             "configmapgenerator" | "openapi" | "patches" | "patchesjson6902" | "replacements" => {
-                self.copy_paths(place, &mut value)
+                self.copy_paths(place, &mut value);
             }
             "secretgenerator" => {
                 // These files are often kept out of Git.
@@ -251,11 +252,16 @@ impl Build {
         Ok(Some(self.add_file(place, path)))
     }
 
-    /// Takes a path, `KEY=PATH`, or a patch that stands in place of one.
-    fn copy_file(&mut self, place: Place<'_>, name: &str) -> Result<Option<String>, String> {
+    /// Takes a path, or a patch that stands in place of one. No URL begins with a line break.
+    fn copy_patch(&mut self, place: Place<'_>, name: &str) -> Result<Option<String>, String> {
         if name.contains('\n') || name.starts_with('{') {
             return Ok(Some(format!("\n{name}")));
         }
+        self.copy_file(place, name)
+    }
+
+    /// Takes a path or `KEY=PATH`.
+    fn copy_file(&mut self, place: Place<'_>, name: &str) -> Result<Option<String>, String> {
         if name.contains("://") {
             return Err("a patch or a value is in a remote file".to_owned());
         }
@@ -298,11 +304,12 @@ impl Build {
             value.as_object_mut().into_iter().flatten().filter(|(_, value)| !value.is_null())
         {
             match &*folded(name) {
-                "envs" | "files" | "paths" => {
-                    *value = self.copy_list(place, value, Self::copy_file)
+                "paths" => *value = self.copy_list(place, value, Self::copy_patch),
+                "envs" | "files" => {
+                    *value = self.copy_list(place, value, Self::copy_file);
                 }
                 "env" | "path" | "targetfilepath" => {
-                    *value = self.copy_list(place, &json!([value]), Self::copy_file)[0].clone()
+                    *value = self.copy_list(place, &json!([value]), Self::copy_file)[0].clone();
                 }
                 "replacements" => self.copy_paths(place, value),
                 _ => {}

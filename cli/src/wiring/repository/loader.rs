@@ -12,6 +12,7 @@ use super::gitops::{self, Method, Target};
 use super::kustomization::Build;
 use super::part::{Manifest, Part};
 use super::tree::{CHART, Tree, documents, kustomization_file};
+use super::variables::{Settings, Variables};
 use crate::error::CommandError;
 use crate::wiring::renderer::{Template, needs_rendering};
 
@@ -40,6 +41,7 @@ impl Loader<'_> {
     pub(super) fn load(&self, target: Target, first: Part) -> Result<Family, CommandError> {
         let (mut family, mut seen) = (Family::default(), BTreeSet::new());
         let mut waiting = VecDeque::from([(target, first, Vec::new())]);
+        let mut settings = Settings::new();
         while let Some((target, mut part, mut outer)) = waiting.pop_front() {
             let Some(folder) =
                 target.folder.as_ref().filter(|folder| !self.tree.is_excluded(folder))
@@ -53,7 +55,7 @@ impl Loader<'_> {
             if !outer.is_empty() {
                 family.reached.extend(used.into_iter().chain([folder.clone()]));
             }
-            let next = self.inspect(&mut part, &target, outer.is_empty());
+            let next = self.inspect(&mut part, &target, &mut settings, outer.is_empty());
             outer.push(folder.clone());
             for next in
                 next.into_iter().filter(|next| seen.insert(format!("{next:?} {:?}", part.variants)))
@@ -62,9 +64,10 @@ impl Loader<'_> {
                 let route =
                     part.route.iter().cloned().chain(folders).chain([next.name.clone()]).collect();
                 let variants = part.variants.iter().chain(&next.cluster).cloned().collect();
+                let cluster = next.cluster.clone().or(part.cluster.clone());
                 waiting.push_back((
                     next,
-                    Part { route, variants, is_aside: part.is_aside, ..Part::default() },
+                    Part { route, variants, cluster, is_aside: part.is_aside, ..Part::default() },
                     outer.clone(),
                 ));
             }
@@ -179,13 +182,20 @@ impl Loader<'_> {
     }
 
     /// Replaces variables, notes what the objects claim, and returns what they deploy from the repository.
-    fn inspect(&self, part: &mut Part, target: &Target, is_first: bool) -> Vec<Target> {
+    fn inspect(
+        &self,
+        part: &mut Part,
+        target: &Target,
+        settings: &mut Settings,
+        is_first: bool,
+    ) -> Vec<Target> {
+        let variables = Variables::of(&target.post_build, settings);
         let default = target.namespace.as_deref().unwrap_or(self.namespace);
         let lacks_pods = !part.unseen.is_empty() || part.failure.is_some();
         let (mut manifests, mut next) = (std::mem::take(&mut part.manifests), Vec::new());
         let mut namespaces = BTreeSet::from([default.to_owned()]);
         for manifest in &mut manifests {
-            let Some(text) = self.substitute(manifest, &target.variables) else { continue };
+            let Some(text) = self.substitute(manifest, variables.as_ref()) else { continue };
             let is_needed = self.has_choice
                 || lacks_pods
                 || gitops::GROUPS.iter().any(|group| text.contains(group));
@@ -195,6 +205,19 @@ impl Loader<'_> {
                 // Overlays of one base may differ only in a prefix of the names.
                 if is_first && has_pods(&object) {
                     part.claims.insert(format!("{namespace} {}", manifest.file.display()), None);
+                }
+                if let Some(name) =
+                    object["metadata"]["name"].as_str().filter(|_| object["kind"] == "ConfigMap")
+                {
+                    // It is unknown which of two is meant.
+                    settings
+                        .entry(name.to_owned())
+                        .and_modify(|known| {
+                            if *known != object["data"] {
+                                *known = Value::Null;
+                            }
+                        })
+                        .or_insert_with(|| object["data"].clone());
                 }
                 note(part, &object, namespace, &targets);
                 namespaces.insert(namespace.to_owned());
@@ -209,24 +232,12 @@ impl Loader<'_> {
     }
 
     /// Returns the text. One that cannot be read is left to the reader of the objects.
-    fn substitute(&self, manifest: &mut Manifest, variables: &Value) -> Option<String> {
+    fn substitute(&self, manifest: &mut Manifest, variables: Option<&Variables>) -> Option<String> {
         let text = manifest.rendered.clone().or_else(|| self.tree.text(&manifest.file).ok())?;
-        if variables.is_null() || !text.contains("${") {
-            return Some(text);
+        match variables.filter(|_| text.contains("${")) {
+            Some(variables) => Some(manifest.rendered.insert(variables.replace_in(&text)).clone()),
+            None => Some(text),
         }
-        let parts = text.split_inclusive('}').map(|part| {
-            let reference = part
-                .rsplit_once("${")
-                .filter(|(before, rest)| !before.ends_with('$') && rest.ends_with('}'));
-            let filled = reference.and_then(|(before, rest)| {
-                Some(format!(
-                    "{before}{}",
-                    variables[rest.split([':', '=', '}']).next()?].as_str()?
-                ))
-            });
-            filled.unwrap_or_else(|| part.to_owned())
-        });
-        Some(manifest.rendered.insert(parts.collect()).clone())
     }
 }
 

@@ -25,6 +25,8 @@ pub(crate) struct Part {
     pub(super) route: Vec<String>,
     /// Those of them that are known to name an environment.
     pub(super) variants: BTreeSet<String>,
+    /// Its cluster, if Flux or Argo CD deploy it from another one.
+    pub(super) cluster: Option<String>,
     /// Whether nothing deploys it together with the rest.
     pub(super) is_aside: bool,
     /// What a cluster has only once, each with a hash if equal copies are usual.
@@ -40,6 +42,11 @@ pub(crate) struct Manifest {
 }
 
 impl Part {
+    /// Whether all that this object of Flux or Argo CD deploys is in other parts.
+    pub(crate) fn has_rendered(&self, kind: &str, name: &str) -> bool {
+        self.followed.contains(&format!("{kind}/{name}")) && self.unseen.is_empty()
+    }
+
     /// Whether it is one of its objects of Flux and Argo CD.
     pub(crate) fn accounts_for(&self, object: &Object) -> bool {
         let Object::Other(document) = object else { return false };

@@ -20,6 +20,11 @@ pub(crate) const KUSTOMIZATIONS: [&str; 3] =
 /// The file that makes a folder a chart.
 pub(crate) const CHART: &str = "Chart.yaml";
 
+const CHART_FOLDERS: [&str; 6] = ["charts", "ci", "crds", "files", "templates", "tests"];
+
+/// The folders of a chart that have a file of values for each environment.
+pub(super) const VALUES_FOLDERS: [&str; 4] = ["env", "environments", "envs", "values"];
+
 /// The most bytes of a file that is rendered. Loose files have no limit.
 const MAX_TEXT: u64 = 64 << 20;
 
@@ -72,11 +77,17 @@ impl<'a> Tree<'a> {
         if kustomization_file(folder).is_some() {
             self.kustomizations.insert(folder.to_owned());
         }
+        let mut entries = self.entries(folder)?;
         if folder.join(CHART).is_file() {
             self.charts.insert(folder.to_owned());
-            return Ok(());
+            // A chart at the root shares its folder with the rest of the repository.
+            entries.retain(|path| {
+                folder == self.root
+                    && path.is_dir()
+                    && !CHART_FOLDERS.iter().chain(&VALUES_FOLDERS).any(|name| path.ends_with(name))
+            });
         }
-        for path in self.entries(folder)? {
+        for path in entries {
             if !path.is_dir() {
                 self.files.insert(path);
             } else if !path.is_symlink() || self.is_new_place(&path.canonicalize()?, seen) {
@@ -173,6 +184,10 @@ impl<'a> Tree<'a> {
         match path.canonicalize() {
             Ok(real) if real.starts_with(&self.top) => Ok(real),
             Ok(_) => Err(format!("{} is outside the repository", self.shown(&path).display())),
+            // A URL may have a token.
+            Err(_) if path.to_string_lossy().contains("://") => {
+                Err(format!("{} names a remote file", self.shown(folder).display()))
+            }
             Err(_) => Err(format!("there is no {}", self.shown(&path).display())),
         }
     }

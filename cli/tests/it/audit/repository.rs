@@ -148,6 +148,29 @@ fn reported_cases_have_the_right_result(
     "",
     "0, eu:default 1/1, us:default 0/1"
 )]
+#[case::loose_environments("prod/web.yaml WEB\n staging/deny.yaml DENY", "", "0, prod:default 0/1")]
+#[case::loose_example("web.yaml WEB\n examples/deny.yaml DENY", "", "0, default:default 0/1")]
+#[case::synonyms(
+    "a/prod/kustomization.yaml resources: [web.yaml]\n a/prod/web.yaml WEB\n p/production/deny.yaml DENY",
+    "",
+    "0, default 1/1"
+)]
+#[case::not_the_only_one(
+    "dev/kustomization.yaml resources: [web.yaml]\n dev/web.yaml WEB",
+    "--environment prod",
+    "2"
+)]
+#[case::inherited(
+    "prod/kustomization.yaml resources: [web.yaml]\n prod/web.yaml WEB
+     staging/kustomization.yaml resources: [../prod, deny.yaml]\n staging/deny.yaml DENY",
+    "",
+    "0, prod:default 0/1, staging:default 1/1"
+)]
+#[case::other_cluster(
+    "a.yaml {FLUX, metadata: {name: a}, spec: {path: apps, kubeConfig: {secretRef: {name: far}}}}
+     b.yaml {FLUX, metadata: {name: b}, spec: {path: hub}}\n apps/web.yaml WEB\n hub/deny.yaml DENY",
+    "", "0, far:default 0/1"
+)]
 fn only_what_is_deployed_together_is_judged_together(
     #[case] files: &str,
     #[case] flags: &str,
@@ -184,4 +207,31 @@ fn other_commands_need_one_environment() {
             .code
     };
     assert_eq!(["", "--environment=dev", "--environment=prod"].map(check), [2, 0, 1]);
+}
+
+#[rstest]
+#[case::renamed(
+    "old/eu/web.yaml WEB\n old/eu/open.yaml OPEN\n old/us/web.yaml WEB
+     new/eu/web.yaml WEB\n new/eu/open.yaml OPEN\n new/usa/web.yaml WEB\n new/usa/open.yaml OPEN",
+    "audit -f repo/new --base repo/old",
+    "1 new finding"
+)]
+#[case::deleted(
+    "old/web.yaml WEB\n old/deny.yaml DENY\n new/web.yaml WEB",
+    "audit -f repo/new --base repo/old",
+    "open ingress go from 0 to 1"
+)]
+#[case::not_deployed(
+    "a.yaml {ARGO, metadata: {name: a}, spec: {source: {path: a}}}\n a/web.yaml WEB\n p/deny.yaml DENY",
+    "audit -f repo",
+    "the effect of the policies in repo/p"
+)]
+#[case::derived(
+    "a.yaml {FLUX, metadata: {name: a}, spec: {path: a}}\n a/web.yaml WEB",
+    "derive -f repo --render --enforcer calico",
+    "name: default-deny"
+)]
+fn the_output_has_what_matters(#[case] files: &str, #[case] command: &str, #[case] text: &str) {
+    let output = repository(files).run_ok(command);
+    assert!(output.contains(text), "{output}");
 }

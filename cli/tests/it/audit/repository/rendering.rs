@@ -69,6 +69,16 @@ fn reported_cases_are_rendered(#[case] name: &str, #[case] expected: &str) {
     "chart/values-eu.yaml deny: true\n chart/values-us.yaml deny: false",
     "0, eu:default 1/1, us:default 0/1"
 )]
+#[case::defaults(
+    CHART,
+    "chart/values/dev.yaml deny: true\n chart/values-ci.yaml deny: true",
+    "0, ci:default 1/1, default:default 0/1, dev:default 1/1"
+)]
+#[case::chart_at_the_root(
+    "Chart.yaml {apiVersion: v2, name: shop, version: 1.0.0}\n",
+    "templates/web.yaml WEB\n deploy/deny.yaml DENY",
+    "0, default 1/1"
+)]
 #[case::release(
     CHART,
     "r.yaml {RELEASE, metadata: {name: r, namespace: shop}, spec: {chart: {spec: {chart: ./chart}}, values: {deny: true}}}",
@@ -117,12 +127,17 @@ fn nothing_is_downloaded(
         "configMapGenerator: [{name: a, files: [URL]}]"
     )]
     field: &str,
+    #[values("", "{key=")] prefix: &str,
 ) {
     let server = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = server.local_addr().unwrap();
     let first_client = std::thread::spawn(move || server.accept().unwrap().1);
-    let field = field.replace("URL", &format!("'http://{address}/a.yaml'"));
-    render(&repository(&format!("kustomization.yaml {{namespace: shop, {field}}}")), &["-f=repo"]);
+    let field = field.replace("URL", &format!("'{prefix}http://me:hunter2@{address}/a.yaml'"));
+    let run = render(
+        &repository(&format!("kustomization.yaml {{namespace: shop, {field}}}")),
+        &["-f=repo"],
+    );
+    assert!(!run.to_string().contains("hunter2"), "{run}");
     let own = std::net::TcpStream::connect(address).unwrap();
     assert_eq!(first_client.join().unwrap(), own.local_addr().unwrap());
 }
