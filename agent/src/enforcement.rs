@@ -66,6 +66,10 @@ impl Enforcement {
             .collect()
     }
 
+    pub(crate) fn platform(&self) -> Option<String> {
+        self.index.read().unwrap_or_else(PoisonError::into_inner).describe_platform()
+    }
+
     /// See [`reconcile::reconcile_application`].
     pub(crate) fn update_application(&self, key: &ObjectKey, ending: &[String]) -> Option<Step> {
         let index = self.index.read().unwrap_or_else(PoisonError::into_inner);

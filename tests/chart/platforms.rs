@@ -1,4 +1,4 @@
-//! Managed platforms: their Relays, OpenShift's constraints, and the provider `logs`.
+//! Managed platforms: their Relays and security constraints, and the provider `logs`.
 
 use serde_json::{Value, json};
 

@@ -92,6 +92,9 @@ fn an_application_works_on_the_first_day_and_ends_with_narrow_policies() {
     let before = generation();
     run(&apply, &[]);
     assert_eq!(generation(), before);
+    shop.kubectl(r#"patch netpol/application-bounded-ingress -p {"spec":{"podSelector":{"matchLabels":{"old":"yes"}}}}"#);
+    run(&apply, &[]);
+    assert!(is_narrow() && !spec("netpol/application-bounded-ingress").contains("old"));
 
     shop.set_mode("deployment-db-ingress", "monitor");
     shop.kubectl("delete wnp/deployment-guest-egress");

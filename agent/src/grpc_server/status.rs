@@ -21,6 +21,7 @@ pub(super) fn response(service: &Service) -> v1::StatusResponse {
             Enforcer::Present { name } => name.to_owned(),
             Enforcer::Absent { .. } | Enforcer::Unknown => String::new(),
         },
+        platform: service.enforcement.platform().unwrap_or_default(),
         edges: status.edges.try_into().unwrap_or(u64::MAX),
         policy_versions: (service.enforcement.policy_versions().into_iter())
             .map(|(node, version)| (node.to_string(), version))

@@ -98,7 +98,9 @@ impl Reconciler {
 
     fn plan_application(&self, key: &ObjectKey) -> Option<Step> {
         let cache = self.cache.lock();
-        cache.is_for_application(key).then_some(())?;
+        if !cache.is_for_application(key) {
+            return None;
+        }
         let rest = cache.policies.range(ObjectKey::new(&key.namespace, "")..);
         let own = rest.take_while(|(other, _)| other.namespace == key.namespace);
         // A foreign NetworkPolicy of that name, such as an exported one, stays in force.

@@ -39,7 +39,7 @@ kind: ClusterRole
 {{ include "netenf.clusterMetadata" (list . "cluster-reader") }}
 rules:
 - {apiGroups: [''], resources: [namespaces, nodes, pods, serviceaccounts, services], verbs: [list]}
-- {apiGroups: [''], resources: [configmaps], resourceNames: [cilium-config, istio], verbs: [list]}
+- {apiGroups: [''], resources: [configmaps], resourceNames: [amazon-vpc-cni, cilium-config, istio], verbs: [list]}
 - {apiGroups: [apps], resources: [daemonsets, deployments, replicasets, statefulsets], verbs: [list]}
 - {apiGroups: [batch], resources: [cronjobs, jobs], verbs: [list]}
 - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list]}

@@ -23,6 +23,7 @@ use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, pluralize, print, report};
 use crate::wiring::StateArgs;
 use crate::wiring::cluster_state::read_index;
+use crate::wiring::derivation::store::application_files;
 use crate::wiring::manifest::to_manifest;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
@@ -148,7 +149,11 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     if args.form == Form::Native && args.into.is_none() {
         let policies = selected.iter().filter_map(|stored| args.policy(&stored.object));
-        report_applications(&index, policies.filter(|policy| policy.spec.mode == Mode::Protect));
+        report_applications(
+            global,
+            &index,
+            policies.filter(|policy| policy.spec.mode == Mode::Protect),
+        )?;
     }
     if !skipped.is_empty() {
         report(&format!(
@@ -269,7 +274,12 @@ fn add_extended_rules(
 }
 
 /// Says how to take the workloads of `exported` out of the policies of their applications.
-fn report_applications(index: &Index, exported: impl Iterator<Item = WorkloadNetworkPolicy>) {
+fn report_applications(
+    global: &GlobalArgs,
+    index: &Index,
+    exported: impl Iterator<Item = WorkloadNetworkPolicy>,
+) -> Result<(), CommandError> {
+    let mut others = std::collections::BTreeSet::new();
     let mut by_namespace = BTreeMap::<String, Vec<_>>::new();
     for object in exported.map(Resource::from) {
         let namespace = object.key().namespace;
@@ -278,6 +288,13 @@ fn report_applications(index: &Index, exported: impl Iterator<Item = WorkloadNet
                 .entry(namespace)
                 .or_default()
                 .extend(object.translate().map(|(model, _)| Arc::new(model)));
+        } else if let Some(folder) = global.folder()
+            && others.insert(namespace.clone())
+            && !application_files(folder, &namespace)?.is_empty()
+        {
+            report(&escaped(&format!(
+                "warning: the policies of the applications in {namespace} keep these workloads open; without the agent, run derive --scope application with the export as --cluster-state, and apply both"
+            )));
         }
     }
     for (namespace, models) in &by_namespace {
@@ -294,6 +311,7 @@ fn report_applications(index: &Index, exported: impl Iterator<Item = WorkloadNet
             }
         }
     }
+    Ok(())
 }
 
 /// Prints the policy that sends lookups through Cilium's DNS proxy.

@@ -10,6 +10,7 @@ use netenf_derive::declared::Declarations;
 use netenf_input::Input;
 use netenf_objects::enforcer::Enforcer;
 use netenf_objects::object::{Detail, Entry, read_objects, read_with_declared};
+use netenf_objects::platform::AUTO_MODE_SETTINGS;
 use netenf_objects::translation::UnsupportedPolicy;
 use netenf_objects::translation::{CILIUM_SETTINGS, PolicyDocument, PolicyKind, Scope};
 use netenf_objects::{Diagnostic, Index, Object};
@@ -137,6 +138,12 @@ impl ClusterObjects {
             && !cluster.list_config_maps_named(None, CILIUM_SETTINGS, |list| self.add_list(list))?
         {
             forbidden.push("configmaps named cilium-config");
+        }
+        if self.index.needs_auto_mode_settings() {
+            // Without it, the enforcer is reported as unknown.
+            cluster.list_config_maps_named(Some("kube-system"), AUTO_MODE_SETTINGS, |list| {
+                self.add_list(list);
+            })?;
         }
         let namespaces: Vec<String> =
             self.index.istiod_namespaces().into_iter().map(str::to_owned).collect();
@@ -323,7 +330,7 @@ impl ClusterObjects {
         let add = &mut |entry| self.add(entry, namespace);
         let result = match &mut declarations {
             Some(declarations) => read_with_declared(location, text, add, &mut |object| {
-                declarations.add_in(object, namespace)
+                declarations.add_in(object, namespace);
             }),
             None => read_objects(location, text, Detail::Used, add),
         };

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::ValueEnum;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use k8s_openapi::api::networking::v1::NetworkPolicy;
 use netenf_api::metadata::APPLICATION_LABEL;
 use netenf_client::Connection;
 use netenf_derive::{
@@ -12,7 +12,7 @@ use netenf_derive::{
     Plugin, Policy, Symbol,
 };
 use netenf_objects::Object;
-use netenf_objects::index::keep_exclusions;
+use netenf_objects::index::without_promoted;
 use netenf_objects::object::{Detail, parse_object};
 use netenf_objects::translation::CILIUM_SETTINGS;
 use serde::Deserialize as _;
@@ -298,15 +298,21 @@ impl Inputs {
     ) -> Vec<Value> {
         let mut objects = netenf_derive::backend::native_policies(derivation, policies, language);
         for object in objects.iter_mut().filter(|_| !derivation.applications.is_empty()) {
-            let selector =
-                |policy: &Value| LabelSelector::deserialize(&policy["spec"]["podSelector"]).ok();
-            let [namespace, name] = ["namespace", "name"]
-                .map(|field| object["metadata"][field].as_str().unwrap_or_default());
-            let stored =
-                self.policies(namespace, name)[0].and_then(|stored| selector(&stored.value));
-            if let Some((stored, mut new)) = stored.zip(selector(object)) {
-                keep_exclusions(stored, &mut new);
-                object["spec"]["podSelector"] = json!(new);
+            let namespace = object["metadata"]["namespace"].as_str().unwrap_or_default();
+            let known = self.cluster.objects.iter().chain(&self.manifests.objects);
+            let others = known
+                .filter(|other| other.kind() == "NetworkPolicy" && *other.namespace == *namespace)
+                .filter_map(|other| NetworkPolicy::deserialize(&other.value).ok());
+            let workloads = derivation
+                .workloads
+                .values()
+                .filter(|workload| *workload.id.namespace == *namespace)
+                .map(|workload| &workload.labels);
+            if let Some(selector) = NetworkPolicy::deserialize(&*object)
+                .ok()
+                .and_then(|own| without_promoted(own, others, workloads))
+            {
+                object["spec"]["podSelector"] = json!(selector);
             }
         }
         objects

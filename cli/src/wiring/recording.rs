@@ -159,7 +159,12 @@ impl Recording {
         };
         feed(
             &mut self.input.replay()?,
-            |provider| backend(self.backend, provider),
+            |provider| {
+                match backend(self.backend, provider) {
+Backend::Istio if provider != Provider::Ztunnel && index.istiod_namespaces().is_empty() => Err(CommandError::usage("--backend istio needs mesh identities, and these flows have none").with_hint("add --cluster-state with the pods and istiod, to take them from service accounts")),
+backend @ (Backend::Istio | Backend::Kubernetes) => Ok(backend),
+}
+            },
             configure,
             index,
         )
@@ -185,21 +190,13 @@ impl Recording {
 }
 
 /// The backend of `--backend`, else that of the recording's provider.
-fn backend(given: Option<BackendName>, provider: Provider) -> Result<Backend, CommandError> {
+fn backend(given: Option<BackendName>, provider: Provider) -> Backend {
     match (given, provider) {
-        (
-            Some(BackendName::Istio),
-            Provider::Hubble | Provider::Goldmane | Provider::Node | Provider::Log(_),
-        ) => Err(CommandError::usage(
-            "--backend istio needs ztunnel flows, because only they have mesh identities",
-        )
-        .with_hint("run without --backend, or give a ztunnel log")),
-        (Some(BackendName::Istio) | None, Provider::Ztunnel) => Ok(Backend::Istio),
-        (
-            Some(BackendName::Kubernetes) | None,
-            Provider::Hubble | Provider::Goldmane | Provider::Node | Provider::Log(_),
-        )
-        | (Some(BackendName::Kubernetes), Provider::Ztunnel) => Ok(Backend::Kubernetes),
+        (Some(BackendName::Istio), _) | (None, Provider::Ztunnel) => Backend::Istio,
+        (Some(BackendName::Kubernetes), _)
+        | (None, Provider::Hubble | Provider::Goldmane | Provider::Node | Provider::Log(_)) => {
+            Backend::Kubernetes
+        }
     }
 }
 

@@ -169,4 +169,24 @@ fn a_promoted_workload_leaves_the_open_inside() {
     assert_eq!(verdicts(), [false, true, true]);
     let export = environment.run("export --dir policies -f app.yaml -f derived.yaml");
     assert!(export.stderr.contains(r#"["promoted-by-netenf","books"]"#), "{export}");
+    let export = environment.run("export --dir policies");
+    assert!(export.stderr.contains("keep these workloads open"), "{export}");
+    environment.write("export.yaml", export.stdout);
+    derive(&environment, &format!("{APPLICATION} --cluster-state export.yaml"));
+    assert!(!works(&environment, "deploy/jobs deploy/books:5432 -f export.yaml"));
+    assert!(!works(&environment, "deploy/books 192.0.2.1:443 -f export.yaml"));
+}
+
+#[test]
+fn a_folder_keeps_the_policies_of_other_applications() {
+    let environment = Environment::new();
+    for release in ["shop", "wiki"] {
+        environment.write("app.yaml", pod(release, "default", &format!("release: {release}")));
+        let output =
+            environment.run_ok(&format!("derive -f app.yaml {APPLICATION} --dir policies"));
+        assert!(
+            output.contains("networkpolicy.yaml created") && !output.contains("removed"),
+            "{output}"
+        );
+    }
 }

@@ -453,13 +453,13 @@ fn a_promoted_workload_gets_violations_instead_of_rules() {
 }
 
 #[test]
-fn refuses_istio_policies_from_other_flows() {
+fn refuses_istio_policies_without_a_mesh() {
     let environment = Environment::new();
     insta::assert_snapshot!(environment.run(&format!("{DEMO} --backend istio")), @"
     exit 2
     ----- stderr -----
-    error: --backend istio needs ztunnel flows, because only they have mesh identities
-    hint: run without --backend, or give a ztunnel log
+    error: --backend istio needs mesh identities, and these flows have none
+    hint: add --cluster-state with the pods and istiod, to take them from service accounts
     ");
 }
 

@@ -52,6 +52,7 @@ mod output_formats;
 mod owners;
 mod peer_scope;
 mod platform_logs;
+mod platforms;
 mod preflight;
 mod preflight_property;
 mod progress;

@@ -107,8 +107,8 @@ fn names_the_nodes_that_a_public_address_may_be() {
     "shop/pod/web",
     "1.1.1.1:443",
     "firewall.yaml",
-    "allowed",
-    "EgressFirewall shop/default: ignored"
+    "denied",
+    "EgressFirewall shop/default rule 0"
 )]
 #[case::internet(
     "shop/pod/web",

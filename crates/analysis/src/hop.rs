@@ -102,7 +102,10 @@ impl fmt::Display for Detour {
                 Tunnel::Ambient.port()
             ),
             Self::ServicePort(port) => {
-                write!(formatter, "the network plugin checks egress on the Service's port {port}")
+                write!(
+                    formatter,
+                    "the network plugin checks egress on the Service's port {port}, address and selector"
+                )
             }
             Self::Hairpin => formatter.write_str("the pod calls itself through a Service"),
         }
@@ -151,7 +154,9 @@ pub fn tunnelled_clients(index: &Index, client: &Peer) -> Vec<Vec<Endpoint>> {
         let endpoints = index.endpoints_of(workload)?;
         let pods = endpoints
             .iter()
-            .filter(|pod| matches!(Proxy::of(pod), Proxy::Ztunnel | Proxy::Waypoint))
+            .filter(|pod| {
+                matches!(Proxy::of(pod), Proxy::Ztunnel | Proxy::Waypoint | Proxy::Sidecar { .. })
+            })
             .filter_map(Endpoint::as_pod);
         let pods: Vec<_> = pods
             .map(|pod| {

@@ -142,7 +142,9 @@ pub fn run_checks(input: &PreflightInput<'_>, requirements: &Requirements) -> Ve
 
 /// What enforces the object for all of its pods, in a cluster with this `enforcer`.
 pub fn enforcer_of(index: &Index, object: &Resource, enforcer: Enforcer) -> Enforcer {
-    let may_miss_pods = object.backend() == Backend::Istio || !index.unenforced_nodes().is_empty();
+    let may_miss_pods = object.backend() == Backend::Istio
+        || !index.unenforced_nodes().is_empty()
+        || index.network_plugin().is_some_and(|plugin| plugin.max_ports.is_some());
     may_miss_pods
         .then(|| object.translate())
         .flatten()
@@ -192,6 +194,9 @@ fn enforcer(input: &PreflightInput<'_>) -> Check {
             let fix = match input.object.backend() {
                 Backend::Kubernetes if !input.index.unenforced_nodes().is_empty() => {
                     "run the plugin on all nodes or move the pods"
+                }
+                Backend::Kubernetes if matches!(input.enforcer, Enforcer::Present { .. }) => {
+                    "change the rules in kubectl netenf review"
                 }
                 Backend::Kubernetes => {
                     "run kubectl netenf install --enforce or install a network plugin that enforces policies"

@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use netenf_objects::Plugin;
 use netenf_policy::{Labels, Operator, Requirement, Selector};
 
 use crate::inventory::Inventory;
@@ -35,6 +36,8 @@ pub struct Application {
     pub members: BTreeSet<WorkloadId>,
     /// Together they select its pods.
     pub(crate) selectors: Vec<Selector>,
+    /// The further peers without which the enforcer would keep the addresses of its Services closed.
+    pub(crate) services: BTreeSet<Selector>,
 }
 
 impl Application {
@@ -53,7 +56,7 @@ impl Application {
 /// The applications of the managed namespaces. Those in `growing` get pods that no manifest describes.
 pub(crate) fn find(
     inventory: &Inventory<'_>,
-    options: &Options,
+    (options, enforcer): (&Options, Plugin),
     growing: &BTreeSet<Arc<str>>,
 ) -> Vec<Application> {
     let mut applications = Vec::new();
@@ -74,6 +77,7 @@ pub(crate) fn find(
             name,
             members: members.iter().map(|workload| workload.id.clone()).collect(),
             selectors,
+            services: BTreeSet::new(),
         };
         let has_unassigned_pods = groups.contains_key("")
             || all.iter().any(|workload| workload.selector.is_empty())
@@ -87,6 +91,18 @@ pub(crate) fn find(
                     .map(|(name, members)| application(name, &members, selectors(&members, &all))),
             );
         }
+    }
+    for Application { namespace, members, selectors, services, .. } in
+        applications.iter_mut().filter(|_| enforcer.compat.service_ports)
+    {
+        let all = inventory.services.get(namespace).into_iter().flat_map(BTreeMap::values);
+        let own = all.filter(|service| {
+            !service.is_headless && service.backends.iter().any(|id| members.contains(id))
+        });
+        let closed = own.filter(|service| {
+            !selectors.iter().any(|selector| selector.matches(&service.selector))
+        });
+        services.extend(closed.map(|service| Selector::of_labels(service.selector.clone())));
     }
     applications
 }

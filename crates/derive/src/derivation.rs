@@ -33,6 +33,10 @@ pub struct Derivation<'a> {
     pub internet: BTreeSet<WorkloadId>,
     /// The gaps that the open inside of an application covers. Only proposals list them.
     pub(crate) inner_gaps: Vec<Edge>,
+    /// What clients need to reach the addresses of Services with this enforcer.
+    pub(crate) service_edges: Vec<Edge>,
+    /// The namespace by which an ingress rule selects the nodes.
+    pub(crate) host_namespace: Option<Arc<str>>,
     /// The connections, sorted.
     pub edges: Vec<Edge>,
     /// The connections of workloads whose other end is [unknown](EdgeEnd::Unknown), sorted. Each has

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use netenf_api::GROUP;
 use netenf_learn::name::{is_namespace_name, is_object_name};
 use netenf_objects::object::parse_object;
+use netenf_objects::platform::AUTO_MODE_SETTINGS;
 use netenf_objects::{Index, NAMESPACE_NAME};
 use netenf_policy::Labels;
 
@@ -164,7 +165,7 @@ impl<'a> Inventory<'a> {
 
     /// Returns what is wrong with the object.
     fn add_to_index(&mut self, document: &Document) -> Option<String> {
-        if !INDEXED_KINDS.contains(&document.kind()) {
+        if !INDEXED_KINDS.contains(&document.kind()) && document.name() != AUTO_MODE_SETTINGS {
             return None;
         }
         let mut object = match parse_object(document.kind(), document.value.clone()) {

@@ -108,6 +108,15 @@ impl<'a> Derivation<'a> {
                 }
             }
         }
+        for edge in self.service_edges.iter().filter(|edge| {
+            self.is_accepted(edge) && (is_narrow || !self.needs_no_boundary_rule(edge))
+        }) {
+            for client in self.workloads_at(edge, &edge.source) {
+                if let Some(policy) = policies.get_mut(&(&client.id, Direction::Egress)) {
+                    self.add(policy, edge, &edge.destination, form);
+                }
+            }
+        }
         // Pods that are known only through a Service are left alone until something connects to them.
         let is_needed = |policy: &Policy<'_>| {
             policy.workload.origin != Origin::Service
@@ -128,6 +137,10 @@ impl<'a> Derivation<'a> {
                 self.extended_target(policy, peer, form).filter(|_| self.is_accepted(edge));
             let targets = if let Some(target) = extended {
                 Ok(vec![Target::Extended(target)])
+            } else if let Some(target) =
+                self.host_target(policy, peer).filter(|_| self.is_accepted(edge))
+            {
+                Ok(vec![target])
             } else if self.is_accepted(edge) {
                 let is_client = policy.direction == Direction::Ingress;
                 self.targets(peer, form).map(|targets| {
@@ -169,6 +182,16 @@ impl<'a> Derivation<'a> {
                 }
             }
         }
+    }
+
+    /// The namespace that stands for a client on the host's network, if the platform has one.
+    fn host_target(&self, policy: &Policy<'_>, peer: &EdgeEnd) -> Option<Target> {
+        let namespace =
+            self.host_namespace.clone().filter(|_| policy.direction == Direction::Ingress)?;
+        let clients = self.workloads_of(peer);
+        let is_on_host = *peer == NODES
+            || (!clients.is_empty() && clients.iter().all(|client| client.is_host_network));
+        is_on_host.then(|| Target::Pods(namespace, Selector::default()))
     }
 
     /// The peer of an extended rule, if the policy can hold one, the enforcer enforces it, and no

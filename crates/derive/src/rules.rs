@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use netenf_learn::ClusterLookup as _;
+
 use crate::compiler::{Compiler, Edges};
 use crate::derivation::Derivation;
 use crate::document::{Document, Documents};
@@ -24,6 +26,7 @@ mod replicas;
 mod role_binding;
 mod route;
 mod scrape;
+mod service_address;
 mod shipped_policy;
 mod sidecar;
 mod unknown_clients;
@@ -78,13 +81,14 @@ pub fn derive<'a>(
         let of_operators =
             unrendered::unknown_resources(&inventory).map(|document| document.namespace.clone());
         let growing = compiler.namespaces_with_created_pods().chain(of_operators).collect();
-        compiler.applications = application::find(&inventory, options, &growing);
+        compiler.applications = application::find(&inventory, (options, enforcer), &growing);
     }
     coverage::report(&mut compiler, enforcer);
     let unrendered = unrendered::report(&mut compiler);
     let (gaps, inner_gaps) = compiler.take_gaps();
     coverage::lower_findings_of_tests(&mut compiler);
 
+    let service_edges = to_list(service_address::edges(&compiler));
     let Compiler { edges, bindings, mut findings, ignored, applications, .. } = compiler;
     let skipped = skipped_kinds(&inventory);
     findings.extend(inventory.findings.into_iter().chain(manifests.findings.iter().cloned()));
@@ -102,6 +106,8 @@ pub fn derive<'a>(
         findings: findings.into_iter().collect(),
         skipped,
         applications,
+        service_edges,
+        host_namespace: inventory.index.platform().host_namespace,
         inner_gaps: to_list(inner_gaps),
         internet: BTreeSet::new(),
     }

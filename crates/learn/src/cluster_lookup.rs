@@ -71,6 +71,31 @@ pub trait ClusterLookup {
         false
     }
 
+    /// What rules need on the cluster's platform.
+    fn platform(&self) -> PlatformNetwork {
+        PlatformNetwork::default()
+    }
+
+    /// Whether the workload is known to ask the DNS server that the kubelet gives to pods.
+    fn has_default_resolver(&self, _workload: &Workload) -> bool {
+        false
+    }
+
+    /// The selectors of the Services with an address that lead to this port of the workload.
+    fn service_selectors(&self, _workload: &Workload, _port: (Protocol, u16)) -> Vec<Labels> {
+        Vec::new()
+    }
+
+    /// Istio's control plane, if the workload's pods have its sidecar.
+    fn istiod_of(&self, _workload: &Workload) -> Option<Workload> {
+        None
+    }
+
+    /// The principal of the workload's service account, if its pods are in Istio's mesh.
+    fn mesh_identity(&self, _workload: &Workload) -> Option<Arc<str>> {
+        None
+    }
+
     /// The namespace of Linkerd's control plane, if the workload's pods have its proxy.
     fn linkerd_namespace(&self, _workload: &Workload) -> Option<Arc<str>> {
         None
@@ -233,6 +258,19 @@ pub struct DnsTarget {
     pub caches: Vec<IpAddr>,
 }
 
+/// What rules need on a managed platform.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct PlatformNetwork {
+    /// The addresses of the API server's Service, if egress is checked before their translation.
+    pub api_service: Vec<IpAddr>,
+    /// The pods in `kube-system` to which the network plugin redirects DNS queries.
+    pub dns_cache_pods: Option<Selector>,
+    /// The addresses at which nodes answer DNS queries themselves.
+    pub resolvers: Vec<IpAddr>,
+    /// The namespace by which an ingress rule selects the nodes.
+    pub host_namespace: Option<Arc<str>>,
+}
+
 /// The endpoints of the API server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ApiServerTarget {
@@ -276,6 +314,11 @@ forward_queries! {
     left_out_labels(workload: &Workload) -> Keys;
     exposing_service(workload: &Workload, port: u16, protocol: Protocol) -> Option<String>;
     is_in_pod_network(address: IpAddr) -> bool;
+    platform() -> PlatformNetwork;
+    has_default_resolver(workload: &Workload) -> bool;
+    service_selectors(workload: &Workload, port: (Protocol, u16)) -> Vec<Labels>;
+    istiod_of(workload: &Workload) -> Option<Workload>;
+    mesh_identity(workload: &Workload) -> Option<Arc<str>>;
     linkerd_namespace(workload: &Workload) -> Option<Arc<str>>;
     address_owner(address: IpAddr, time: Option<Timestamp>) -> Option<AddressOwner>;
     is_address_reused(address: IpAddr) -> bool;

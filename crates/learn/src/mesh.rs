@@ -22,7 +22,7 @@ pub const AMBIENT_TUNNEL_NOTE: &str = "Istio ambient: the connection arrives thr
 pub const SERVER_OUTSIDE_NOTE: &str = "no mesh identity: this server is outside the mesh";
 
 /// The label that Linkerd adds to pods with its proxy: the namespace of the control plane.
-const LINKERD_LABEL: &str = "linkerd.io/control-plane-ns";
+pub const LINKERD_LABEL: &str = "linkerd.io/control-plane-ns";
 
 /// The label of the pods of Linkerd's control plane.
 const LINKERD_COMPONENT_LABEL: &str = "linkerd.io/control-plane-component";

@@ -49,6 +49,7 @@ mod languages;
 mod namespace_contents;
 mod native_policy;
 mod node;
+mod platform;
 mod pod;
 mod pod_age;
 mod pod_traits;
@@ -61,7 +62,7 @@ mod small_set;
 mod socket;
 mod workload;
 
-pub use application::keep_exclusions;
+pub use application::without_promoted;
 pub use apply::ObjectNames;
 pub use change_log::Revision;
 use deleted_pod::DeletedPods;
@@ -119,6 +120,9 @@ pub struct Index {
     changed_policies: change_log::ChangeLog,
     /// Network plugins by the object that shows them.
     detected_plugins: BTreeMap<(Kind, ObjectKey), DetectedPlugin>,
+    signs: platform::Signs,
+    /// The `nodeSelector` of each `DaemonSet`.
+    node_selectors: BTreeMap<ObjectKey, Labels>,
     /// The number of nodes of each `DaemonSet`.
     node_counts: BTreeMap<ObjectKey, usize>,
     /// The addresses on which each `DaemonSet` answers DNS queries.

@@ -17,6 +17,7 @@ pub mod istio;
 mod label;
 mod mesh_settings;
 pub mod object;
+pub mod platform;
 mod plugin;
 pub mod time;
 pub mod translation;

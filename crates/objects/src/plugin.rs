@@ -26,6 +26,8 @@ pub struct Plugin {
     pub restricts_hairpin: Option<bool>,
     /// What its own source of flows reports of idle connections; `None` if it has no source.
     pub open_connections: Option<OpenConnections>,
+    /// The most ports of one protocol that it takes for a peer.
+    pub max_ports: Option<usize>,
     /// How it deviates from Kubernetes' rules.
     pub compat: Compat,
     /// The tiers in which its operator keeps policies, whose names begin with them.
@@ -59,10 +61,14 @@ pub(crate) enum TunnelSource {
     Annotated,
     /// The first of the node's pod range, if the annotation has one of these values.
     StartOfPodRange(&'static [&'static str]),
+    /// The addresses under `default` in the annotation's JSON, plus this number.
+    OfDefaultNetwork(u8),
 }
 
 /// The annotations of nodes that show the tunnel of an overlay.
-pub(crate) const TUNNELS: [(&str, TunnelSource); 5] = [
+pub(crate) const TUNNELS: [(&str, TunnelSource); 7] = [
+    ("k8s.ovn.org/node-subnets", TunnelSource::OfDefaultNetwork(2)),
+    ("k8s.ovn.org/node-gateway-router-lrp-ifaddrs", TunnelSource::OfDefaultNetwork(0)),
     (
         "flannel.alpha.coreos.com/backend-type",
         TunnelSource::StartOfPodRange(&["ipip", "udp", "vxlan", "wireguard"]),
@@ -106,6 +112,7 @@ impl Plugin {
 
     /// The Amazon VPC CNI.
     pub const AWS_VPC_CNI: Self = Self {
+        max_ports: Some(24),
         compat: Compat { service_ports: true, ..NO_DEVIATION },
         ..Self::standard("aws-vpc-cni", "Amazon VPC CNI", &["aws-node"])
     };
@@ -203,6 +210,7 @@ impl Plugin {
             restricts_hairpin: None,
             open_connections: None,
             compat: NO_DEVIATION,
+            max_ports: None,
             managed_tiers: &[],
             daemon_sets,
         }

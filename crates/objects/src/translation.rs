@@ -28,6 +28,7 @@ mod lookup;
 mod mesh;
 mod network_policy;
 mod output;
+mod platform;
 mod policy_types;
 mod selector;
 mod unsupported;

@@ -57,6 +57,7 @@ fn analyze(
     let statuses = posture::statuses(&cluster, &traffic);
     let (findings, notes) = findings::find(&cluster, &traffic);
     let mut overview = Overview {
+        platform: cluster.index.describe_platform(),
         window: traffic.window,
         unread: input.unread.clone(),
         notes,

@@ -38,7 +38,7 @@ pub(crate) fn find_dns<'c>(cluster: &'c Cluster<'_>) -> Dns<'c> {
 
 /// The addresses of a DNS cache on the nodes, if they are known.
 pub(crate) fn caches(cluster: &Cluster<'_>) -> Vec<IpAddr> {
-    match cluster.index.node_resolvers() {
+    match &cluster.index.node_resolvers()[..] {
         [] => cluster.index.dns().map(|dns| dns.caches).unwrap_or_default(),
         reported => reported.to_vec(),
     }

@@ -16,6 +16,9 @@ pub use group::{Group, Listing};
 /// How exposed a cluster is, what is wrong with its policies, and who talks to whom.
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
 pub struct Overview {
+    /// The platform and the enforcer that the objects show.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub platform: Option<String>,
     /// The time in which traffic was recorded; `None` without any.
     pub window: Option<Window>,
     /// What could not be read or evaluated, so that the rest may be wrong.

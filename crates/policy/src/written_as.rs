@@ -26,7 +26,7 @@ impl PolicyObject {
             "NetworkPolicy" => WrittenAs::NetworkPolicy,
             "CiliumNetworkPolicy" | "CiliumClusterwideNetworkPolicy" => WrittenAs::Cilium,
             "AuthorizationPolicy" => WrittenAs::AuthorizationPolicy,
-            "ConfigMap" | "PeerAuthentication" => WrittenAs::Setting,
+            "ConfigMap" | "PeerAuthentication" | "Setting" => WrittenAs::Setting,
             "WorkloadNetworkPolicy" | "WorkloadNetworkPolicyProposal" => WrittenAs::Netenf,
             _ => WrittenAs::Other,
         }

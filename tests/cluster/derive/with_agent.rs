@@ -92,7 +92,9 @@ fn saved_proposals_join_what_the_agent_learns() {
     let evidence = || {
         let rules = shop.kubectl.get(PROPOSAL).unwrap()["status"]["rules"].take();
         let pods =
-            rules.as_array().unwrap().iter().filter(|rule| rule["peer"]["kind"] == "Deployment");
+            rules.as_array().unwrap().iter().filter(|rule| {
+                rule["peer"]["kind"] == "Deployment" && rule["peer"]["name"] != "web"
+            });
         pods.map(|it| format!("{} {} {}", it["port"], it["provenance"], it["declaredBy"]))
             .collect::<Vec<_>>()
     };

@@ -31,6 +31,13 @@ pub(super) struct Executor<'a> {
     pub(super) awaits_workloads: bool,
 }
 
+/// Whether the only conflict is about the selector of an application's policy, which the agent changes too.
+fn is_selector_of_agent(object: &Planned, error: &str) -> bool {
+    object.value["metadata"]["labels"][netenf_api::metadata::APPLICATION_LABEL].is_string()
+        && error.contains("with 1 conflict:")
+        && error.contains(".spec.podSelector")
+}
+
 // === impl Executor ===
 
 impl Executor<'_> {
@@ -104,7 +111,14 @@ impl Executor<'_> {
     ) -> Result<Option<Applied>, CommandError> {
         let (started, mut is_reported) = (Instant::now(), false);
         loop {
-            let error = match applier.apply(&object.value, &object.namespace) {
+            let mut result = applier.apply(&object.value, &object.namespace);
+            if result.as_ref().is_err_and(|error| is_selector_of_agent(object, &error.to_string()))
+            {
+                let options = ApplyOptions { conflicts: super::Conflicts::Force, ..self.options };
+                result = Applier::new(self.cluster.clone(), options)
+                    .apply(&object.value, &object.namespace);
+            }
+            let error = match result {
                 Ok(applied) => {
                     let suffix = if self.options.is_dry_run { " (server dry run)" } else { "" };
                     print(&escaped(&format!("{} applied{suffix}\n", describe(&applied.object))))?;

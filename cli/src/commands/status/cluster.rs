@@ -122,6 +122,10 @@ impl Status<'_> {
         self.agent.answer.as_ref().ok().map(|it| it.enforcer.as_str()).filter(|it| !it.is_empty())
     }
 
+    fn platform(&self) -> Option<&str> {
+        self.agent.answer.as_ref().ok().map(|it| it.platform.as_str()).filter(|it| !it.is_empty())
+    }
+
     fn json(&self) -> Value {
         let mut value = json!(self.agent.flows);
         let leader = self.agent.leader.as_ref().ok();
@@ -131,6 +135,7 @@ impl Status<'_> {
             "version": self.agent.version(),
             "enforcer": self.enforcer(),
         });
+        value["platform"] = json!(self.platform());
         value["context"] = json!(self.cluster.context());
         value["user"] = json!(self.cluster.user());
         value["rights"] = self.rights.iter().copied().collect();
@@ -152,6 +157,9 @@ impl Status<'_> {
             format!("agent       {}", self.agent_text()),
             format!("enforcer    {}", self.enforcer().unwrap_or("<unknown>")),
         ];
+        if let Some(platform) = self.platform() {
+            lines.insert(0, format!("platform    {platform}"));
+        }
         if let Some(denials) = self.unexpected_denials() {
             lines.insert(0, format!("DEGRADED    {denials}"));
         }

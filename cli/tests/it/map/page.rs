@@ -146,7 +146,7 @@ fn is_legible_with_thirty_workloads(browser: &mut Browser) {
     let objects = (0..30).map(|number| {
         let (metadata, labels) = (json!({"name": name(number)}), json!({"app": name(number)}));
         let servers = [0, 2 * number, 2 * number + 1].into_iter().filter(|server| number > 0 && *server < 30);
-        let container = json!({"name": "main", "args": Vec::from_iter(servers.map(|server| format!("http://{}:8080", name(server))))});
+        let container = json!({"name": "main", "args": servers.map(|server| format!("http://{}:8080", name(server))).collect::<Vec<_>>()});
         let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [container]}});
         [
             json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": {"selector": {"matchLabels": labels}, "template": template}}),
@@ -154,7 +154,7 @@ fn is_legible_with_thirty_workloads(browser: &mut Browser) {
         ]
     });
     let environment = Environment::new();
-    environment.write("app.json", Value::from_iter(objects.flatten()).to_string());
+    environment.write("app.json", objects.flatten().collect::<Value>().to_string());
     open(browser, &environment, "map -f app.json");
     let sizes = "[...document.querySelectorAll('.node .name')].map(name => parseFloat(getComputedStyle(name).fontSize) * name.getCTM().a)";
     let smallest = browser.evaluate(&format!("Math.min(...{sizes})"));

@@ -113,8 +113,15 @@ impl<'a> Dns<'a> {
             || index
                 .workload_labels(&NAMESPACE.into())
                 .any(|(workload, _)| workload.name.replace('-', "").contains("localdns"));
-        if let reported @ [_, ..] = index.node_resolvers() {
-            servers = reported.iter().map(|address| (Endpoint::Address(*address), PORT)).collect();
+        let platform = index.platform();
+        if let Some(cache) = platform.dns_cache_pods {
+            servers = vec![(assumed_pod(index, &NAMESPACE.into(), cache.labels, PORT), PORT)];
+        } else if !platform.resolvers.is_empty() {
+            servers = platform
+                .resolvers
+                .iter()
+                .map(|address| (Endpoint::Address(*address), PORT))
+                .collect();
         } else if !caches.is_empty() {
             // A cache takes the address of the Service so that pods can go on asking that.
             let (taken, own): (Vec<_>, Vec<_>) =
@@ -138,7 +145,7 @@ impl<'a> Dns<'a> {
             index,
             reach,
             servers,
-            is_known,
+            is_known: is_known || !platform.resolvers.is_empty(),
             has_cache,
         }
     }

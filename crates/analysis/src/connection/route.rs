@@ -39,13 +39,14 @@ impl<'a> Route<'a> {
         let server_groups = by_proxy(call.servers);
         for clients in &by_proxy(call.clients) {
             for servers in &server_groups {
-                let direct = router.direct(clients, servers);
+                let mut direct = router.direct(clients, servers);
                 if let Some(waypoint) = router.waypoint(clients, servers) {
                     route.paths.push(router.through(&waypoint, direct, servers.0));
                     route.waypoint = Some(waypoint);
                 } else {
                     let hairpin = router.hairpin(&direct);
-                    route.paths.push([direct].into_iter().chain(hairpin).collect());
+                    let service = router.split_at_service(&mut direct, clients.0);
+                    route.paths.push(service.into_iter().chain([direct]).chain(hairpin).collect());
                 }
             }
         }
@@ -89,6 +90,28 @@ impl<'a> Router<'a> {
             }
         }
         hop
+    }
+
+    /// Moves the egress of `direct` to a hop of its own, if the plugin checks it before the Service is
+    /// translated.
+    fn split_at_service(&self, direct: &mut Hop<'a>, client: Proxy) -> Option<Hop<'a>> {
+        let Via::Service { name, port } = self.call.via else { return None };
+        let is_proxied = self.call.transport.0 == Protocol::Tcp && client != Proxy::None;
+        let pod = direct
+            .servers
+            .first()?
+            .as_pod()
+            .filter(|_| self.plugin.compat.service_ports && !is_proxied)?;
+        let service = Endpoint::Pod(self.index.as_service(pod, name)?);
+        let detour = Some(Detour::ServicePort(*port));
+        let ports = Ports {
+            egress: direct.ports.egress.take(),
+            ingress: None,
+            mesh: None,
+            detour,
+            ..direct.ports
+        };
+        Some(Hop::new(direct.clients.clone(), vec![service], ports))
     }
 
     /// Dual-stack servers as a Service with one address family reaches them.

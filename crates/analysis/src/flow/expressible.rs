@@ -49,7 +49,7 @@ fn side(index: &Index, config: &Config, flow: &EvaluatedFlow, direction: Directi
         return FlowOutcome::Skipped(SkipReason::OutOfScope);
     }
     if config.backend.peers == PeerKind::Identity {
-        return of_mesh(peer, direction);
+        return of_mesh(index, peer, direction);
     }
     if !config.subjects.cover(kind) {
         return FlowOutcome::Uncovered(Reason::UnknownOwner);
@@ -59,8 +59,13 @@ fn side(index: &Index, config: &Config, flow: &EvaluatedFlow, direction: Directi
 }
 
 /// Istio policies only apply to ingress, and name peers by their mesh identities.
-fn of_mesh(peer: &Peer, direction: Direction) -> FlowOutcome {
-    match (direction, &peer.identity) {
+fn of_mesh(index: &Index, peer: &Peer, direction: Direction) -> FlowOutcome {
+    match (
+        direction,
+        peer.identity
+            .clone()
+            .or_else(|| netenf_learn::ClusterLookup::mesh_identity(index, &peer.workload()?)),
+    ) {
         (Direction::Egress, _) if peer.namespace.is_some() => {
             FlowOutcome::Skipped(SkipReason::OtherSide)
         }

@@ -188,7 +188,13 @@ pub(super) fn through_services(
         }
     };
     let mut found = Vec::new();
-    for service in rule.services.iter().filter_map(|service| service.strip_prefix("svc/")) {
+    let assumed = assumed_services(index, object, rule, transport).unwrap_or_default();
+    for service in rule
+        .services
+        .iter()
+        .filter_map(|service| service.strip_prefix("svc/"))
+        .chain(assumed.iter().map(String::as_str))
+    {
         let (name, port) = service.split_once(':').unwrap_or((service, ""));
         let servers = servers(index, (namespace, name), port.parse().ok(), transport);
         found.extend(by_workload(servers).map(|(server, port)| ExpectedConnection {
@@ -200,6 +206,26 @@ pub(super) fn through_services(
         }));
     }
     Some(found)
+}
+
+/// A rule for a violation does not record its Service, which matters if egress is checked before translation.
+fn assumed_services(
+    index: &Index,
+    object: &Resource,
+    rule: &RuleEvidence,
+    transport: (Protocol, u16),
+) -> Option<Vec<String>> {
+    let is_unrecorded =
+        rule.services.is_empty() && rule.provenance == netenf_api::Provenance::Manual;
+    if !is_unrecorded
+        || object.direction()? != Direction::Egress
+        || !index.network_plugin()?.compat.service_ports
+    {
+        return None;
+    }
+    let server = Party::of_peer(index, &rule.peer)?;
+    let services = index.services_to(server.endpoints.first()?.as_pod()?, transport);
+    Some(services.into_iter().map(|(name, port)| format!("{name}:{port}")).collect())
 }
 
 /// The endpoints behind a port of a Service. If the source did not report that port, it is the one

@@ -96,9 +96,14 @@ impl<'a> Outlook<'a> {
         }
         let outside: Vec<Endpoint> =
             sides.iter().flat_map(|side| side.reach.external_endpoints(index)).collect();
+        let checks_services =
+            index.network_plugin().is_some_and(|plugin| plugin.compat.service_ports);
         let mut known = HashSet::new();
         for mut connection in expected_connections(stored, index, traffic, &outside) {
-            if known.insert(connection.key()) {
+            // Then a recording does not show what policies see.
+            let is_untranslated =
+                checks_services && matches!(connection.cause, Cause::Service { .. });
+            if known.insert((connection.key(), is_untranslated)) {
                 let clients = &mut connection.client.endpoints;
                 *clients = context.with_identities(std::mem::take(clients));
                 outlook.evaluate(&connection, &sides);

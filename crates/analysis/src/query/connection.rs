@@ -125,6 +125,12 @@ impl Query {
         if let Some((_, port)) = servers.first() {
             let target = (self.protocol, *port);
             let endpoints = answer.endpoints.clone();
+            answer
+                .remarks
+                .extend(network_note::no_enforcer(context.index).filter(|_| answer.denied > 0));
+            answer.remarks.extend(
+                [&endpoints.1, &endpoints.0].into_iter().find_map(network_note::unenforced_node),
+            );
             answer.notes.extend(network_note::notes(context.index, reach, endpoints, target));
         }
         let is_hidden = is_external && self.external_clients == ExternalClients::Hidden;

@@ -1,8 +1,9 @@
 //! Notes about an answer for which the text of the policies is not enough: what the network plugin
 //! or a Service in front of the pod does to the connection.
 
+use netenf_api::Backend;
 use netenf_learn::ClusterLookup as _;
-use netenf_objects::Index;
+use netenf_objects::{Enforcer, Index};
 use netenf_policy::{Connection, Direction, Endpoint, Labels, Protocol};
 
 use crate::endpoint::EndpointPattern;
@@ -19,6 +20,18 @@ pub(super) fn notes(
     let notes =
         [unmatched_address(index, reach, &connection), hidden_client(index, reach, &connection)];
     notes.into_iter().flatten().collect()
+}
+
+/// Says that a denial by a network policy has no effect in this cluster.
+pub(super) fn no_enforcer(index: &Index) -> Option<String> {
+    let Enforcer::Absent { why } = index.enforcer(None, Backend::Kubernetes) else { return None };
+    Some(format!("nothing enforces network policies in this cluster: {why}"))
+}
+
+/// Says that no network policy applies to a pod, because of its node.
+pub(super) fn unenforced_node(endpoint: &Endpoint) -> Option<String> {
+    endpoint.as_pod().filter(|pod| pod.traits.lacks_enforcer)?;
+    Some(format!("nothing enforces network policies on node {}", endpoint.node()?))
 }
 
 /// Explains why the endpoints of a workload are nodes.

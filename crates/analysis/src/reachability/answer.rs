@@ -72,14 +72,20 @@ impl Reachability {
         let stages = self.stages(shown, &ports);
         let [egress, ingress] = Direction::BOTH.map(|direction| {
             let of_direction = stages.iter().filter(|stage| stage.direction == direction);
-            of_direction.map(Stage::explain).reduce(ExplainedDecision::and)
+            of_direction.map(Stage::explain).reduce(ExplainedDecision::and).unwrap_or(
+                ExplainedDecision {
+                    is_allowed: true,
+                    reason: DecisionReason::Default,
+                    nearest_rule: None,
+                },
+            )
         });
         let passed = stages.iter().filter(|_| denied.is_empty());
         Some(Answer {
             doubt: self.doubt(shown, &ports),
             depends_on_address: false,
             narrowing: passed.flat_map(Stage::narrowing_rules).collect(),
-            explanation: Explanation { egress: egress?, ingress: ingress? },
+            explanation: Explanation { egress, ingress },
             endpoints: (shown.source.clone(), shown.destination.clone()),
             ports,
             pairs: pairs.len(),
@@ -206,7 +212,12 @@ impl Answer {
     }
 
     /// The answer for this hop and the next. If both allow, it has the first rule of each direction.
-    pub(crate) fn then(mut self, next: Self) -> Self {
+    pub(crate) fn then(mut self, mut next: Self) -> Self {
+        // These are the two ends of one connection.
+        if self.ports.layers(Direction::Ingress).next().is_none() {
+            self.explanation.ingress.clone_from(&next.explanation.ingress);
+            next.explanation.egress = self.explanation.egress.clone().and(next.explanation.egress);
+        }
         if self.denied > 0 || next.denied > 0 {
             return self.stricter(next);
         }

@@ -19,6 +19,7 @@ use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_objects::Object;
 use netenf_objects::enforcer::{detection_fields, is_ztunnel_folder};
 use netenf_objects::istio;
+use netenf_objects::platform::enforcing_mode;
 use serde_json::json;
 
 use crate::writer::FIELD_MANAGER;
@@ -92,6 +93,7 @@ pub(super) fn daemon_set(object: DaemonSet) -> Object {
     });
     if let Some(spec) = &mut set.spec {
         let volumes = spec.template.spec.as_ref().and_then(|pod| pod.volumes.clone());
+        let node_selector = spec.template.spec.as_ref().and_then(|pod| pod.node_selector.clone());
         let detection: Vec<_> = spec
             .template
             .spec
@@ -106,6 +108,7 @@ pub(super) fn daemon_set(object: DaemonSet) -> Object {
             container.args = args;
         }
         if let Some(pod) = &mut spec.template.spec {
+            pod.node_selector = node_selector;
             pod.volumes = volumes.map(|all| all.into_iter().filter(is_ztunnel_folder).collect());
         }
     }
@@ -203,6 +206,8 @@ fn pod_spec(spec: PodSpec) -> PodSpec {
     PodSpec {
         node_name: spec.node_name,
         host_network: spec.host_network,
+        dns_policy: spec.dns_policy.filter(|policy| policy != "ClusterFirst"),
+        dns_config: spec.dns_config,
         service_account_name: spec.service_account_name,
         containers: spec.containers.into_iter().map(container).collect(),
         init_containers: spec.init_containers.map(|all| all.into_iter().map(container).collect()),
@@ -214,6 +219,7 @@ fn pod_spec(spec: PodSpec) -> PodSpec {
 /// is a sidecar, whose ports count.
 fn container(container: Container) -> Container {
     let (image, env) = istio::detection_fields(&container);
+    let env = env.or_else(|| Some(vec![enforcing_mode(&container)?.clone()]));
     Container {
         image,
         env,

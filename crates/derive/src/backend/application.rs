@@ -49,8 +49,12 @@ pub(super) fn objects(
 /// These are NetworkPolicies for every enforcer, since promoted workloads leave only those.
 fn inside(application: &Application, direction: Direction, dns: Option<&Policy<'_>>) -> Vec<Value> {
     let Application { namespace, selectors, .. } = application;
-    let peers: Vec<_> =
-        selectors.iter().map(|pods| Target::Pods(namespace.clone(), pods.clone())).collect();
+    let services = application.services.iter().filter(|_| direction == Direction::Egress);
+    let peers: Vec<_> = selectors
+        .iter()
+        .chain(services)
+        .map(|pods| Target::Pods(namespace.clone(), pods.clone()))
+        .collect();
     let dns =
         dns.filter(|policy| policy.direction == direction).into_iter().flat_map(Policy::rules);
     let rules: Vec<_> = peers.iter().map(on_all_ports).chain(dns).collect();

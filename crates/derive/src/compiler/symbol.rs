@@ -1,6 +1,7 @@
 //! Finds the pods and addresses that symbols stand for.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 use netenf_learn::ClusterLookup as _;
 
@@ -22,6 +23,12 @@ pub(super) fn bind(inventory: &Inventory<'_>, options: &Options) -> BTreeMap<Sym
     let nodes =
         inventory.index.node_addresses(None).into_iter().map(|it| EdgeEnd::Block(it.into()));
     let scrapers = inventory.workloads.values().filter(|workload| is_scraper(workload));
+    let api_service = inventory
+        .index
+        .platform()
+        .api_service
+        .into_iter()
+        .map(|it| Binding { peer: EdgeEnd::Block(it.into()), port: Some(Port::tcp(443)) });
     let api_server = inventory.index.api_server().into_iter().flat_map(|server| {
         let port = Some(Port::tcp(server.port));
         server
@@ -31,7 +38,7 @@ pub(super) fn bind(inventory: &Inventory<'_>, options: &Options) -> BTreeMap<Sym
     });
     let mut bindings = BTreeMap::from([
         (Symbol::Dns, dns(inventory)),
-        (Symbol::ApiServer, api_server.collect()),
+        (Symbol::ApiServer, api_server.chain(api_service).collect()),
         (Symbol::Nodes, nodes.map(without_port).collect()),
         (
             Symbol::Monitoring,
@@ -50,7 +57,11 @@ pub(super) fn bind(inventory: &Inventory<'_>, options: &Options) -> BTreeMap<Sym
 }
 
 fn dns(inventory: &Inventory<'_>) -> Vec<Binding> {
-    let Some(dns) = inventory.index.dns() else { return Vec::new() };
+    let platform = inventory.index.platform();
+    let at = |address: IpAddr| Binding { peer: EdgeEnd::Block(address.into()), port: None };
+    let Some(dns) = inventory.index.dns() else {
+        return platform.resolvers.into_iter().map(at).collect();
+    };
     let pods = EdgeEnd::Pods(dns.namespace, dns.selector.labels);
     let mut bindings = vec![Binding { peer: pods, port: Some(Port::tcp(dns.port)) }];
     let mut caches = dns.caches;
@@ -63,9 +74,11 @@ fn dns(inventory: &Inventory<'_>) -> Vec<Binding> {
     {
         caches = dns.addresses.into_iter().chain([NODE_LOCAL_DNS.into()]).collect();
     }
-    bindings.extend(
-        caches.into_iter().map(|cache| Binding { peer: EdgeEnd::Block(cache.into()), port: None }),
-    );
+    bindings.extend(caches.into_iter().map(at));
+    bindings.extend(platform.dns_cache_pods.map(|cache| Binding {
+        peer: EdgeEnd::Pods("kube-system".into(), cache.labels),
+        port: None,
+    }));
     bindings
 }
 

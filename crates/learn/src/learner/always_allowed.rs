@@ -11,10 +11,20 @@ use super::Learner;
 use super::endpoint::ResolvedEndpoints;
 use crate::classify::SkipReason;
 use crate::cluster_lookup::ClusterLookup;
+use crate::config::PeerKind;
 use crate::identity::Identity;
 use crate::observation::{Entities, FlowEndpoint, Observation, Provider, Transport};
 use crate::resolve::is_ambient_probe;
 use crate::totals::ObservationTotals;
+
+/// The ports for a sidecar's own health and metrics, which Istio does not capture.
+const SIDECAR_PORTS: [u16; 3] = [15020, 15021, 15090];
+
+fn bypasses_sidecar(observation: &Observation) -> bool {
+    observation.provider != Provider::Ztunnel
+        && (!matches!(observation.transport, Transport::Tcp(_))
+            || observation.destination_port.is_some_and(|port| SIDECAR_PORTS.contains(&port)))
+}
 
 impl<D: ClusterLookup> Learner<D> {
     /// Returns an error for traffic that no policy can deny.
@@ -31,6 +41,9 @@ impl<D: ClusterLookup> Learner<D> {
         }
         if self.identities[endpoints.destination as usize].identity.namespace().is_none() {
             return Ok(());
+        }
+        if self.config.backend.peers == PeerKind::Identity && bypasses_sidecar(observation) {
+            return Err(SkipReason::NotSubject);
         }
         let is_allowed = !self.config.compat.node_probes
             && self.is_from_own_node(observation, endpoints)

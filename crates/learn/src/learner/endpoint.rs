@@ -195,9 +195,14 @@ impl<D: ClusterLookup> Learner<D> {
 
     /// The caller's mesh identity, which Istio's policies name instead of its workload.
     fn mesh_account(&self, observation: &Observation, endpoint: &FlowEndpoint) -> Option<Identity> {
-        let is_mesh = self.config.backend.peers == PeerKind::Identity
-            && observation.provider == Provider::Ztunnel;
-        endpoint.identity.mesh_identity.clone().filter(|_| is_mesh).map(Identity::Account)
+        if self.config.backend.peers != PeerKind::Identity {
+            return None;
+        }
+        if observation.provider == Provider::Ztunnel {
+            return endpoint.identity.mesh_identity.clone().map(Identity::Account);
+        }
+        let caller = resolve(&self.cluster, endpoint, observation.address_time()).ok()?;
+        self.cluster.mesh_identity(caller.identity.workload()?).map(Identity::Account)
     }
 
     /// Adds what an observation reports about an identity, and returns the identity's index.

@@ -21,10 +21,10 @@ mod ambient;
 mod dns_rule;
 mod draft_content;
 mod extended_rule;
-mod linkerd;
 mod observed_edge;
 mod outcome;
 mod peer_rule;
+mod sidecar;
 
 pub(super) use outcome::{Assignments, Subject};
 
@@ -101,7 +101,7 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
             api_server: learner.cluster.api_server(),
             unsupported: merge_unsupported(learner, &groups),
             probes: draft_content::group_probes(learner, &groups),
-            linkerd: linkerd::find_control_planes(learner, &groups),
+            linkerd: sidecar::find_control_planes(learner, &groups),
             groups,
             merged,
         }

@@ -1,9 +1,9 @@
 //! Finds the cluster's DNS: in the cluster's objects, or else in flows.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 
-use netenf_policy::{Labels, Protocol};
+use netenf_policy::{ExtendedTarget, Labels, Protocol, Selector};
 
 use crate::cluster_dns::{self, NAMESPACE, PORT, UNPRIVILEGED_PORT, UsualLabel};
 use crate::cluster_lookup::{ClusterLookup, DnsTarget};
@@ -14,6 +14,9 @@ use crate::proposal_builder::identity_group::IdentityGroups;
 use crate::resolve::is_link_local;
 use crate::totals::IdentityRecord;
 
+/// The resolver of pods on GKE with Cloud DNS.
+const GKE_CLOUD_DNS: IpAddr = IpAddr::V4(Ipv4Addr::new(169, 254, 169, 254));
+
 /// Everything that answers the queries of the cluster's pods.
 pub(super) struct ClusterDns {
     /// The DNS pods and their port.
@@ -21,6 +24,10 @@ pub(super) struct ClusterDns {
     /// Addresses on which a DNS cache on each node answers, as `NodeLocal DNSCache` does: a link-local
     /// one, and that of the DNS Service.
     pub(super) node_addresses: BTreeSet<IpAddr>,
+    /// The pods of a cache on each node.
+    pub(super) cache_pods: Option<Selector>,
+    /// Whether pods ask a service of their own node, which only an extended rule can name.
+    pub(super) is_on_host: bool,
 }
 
 /// The ports of each queried endpoint.
@@ -57,7 +64,23 @@ impl ClusterDns {
         let pods = in_objects
             .or_else(|| find_in_flows(learner, groups, &queried))
             .or_else(|| is_behind_cache.then(usual));
-        Self { pods, node_addresses }
+        let platform = learner.cluster.platform();
+        node_addresses.extend(platform.resolvers);
+        let mut is_on_host = false;
+        for server in default_resolvers(learner, merged) {
+            match server {
+                Identity::External(address) if *address == GKE_CLOUD_DNS => {
+                    node_addresses.insert(*address);
+                }
+                Identity::External(address) => is_on_host |= is_host_resolver(&address.to_string()),
+                Identity::Node { name, .. } => is_on_host |= is_host_resolver(name),
+                _ => {}
+            }
+        }
+        is_on_host &= learner
+            .extended_support()
+            .is_some_and(|support| support.enforces(&ExtendedTarget::OwnNode));
+        Self { pods, node_addresses, cache_pods: platform.dns_cache_pods, is_on_host }
     }
 
     /// Whether the identity `id` belongs to the DNS pods.
@@ -76,6 +99,27 @@ impl ClusterDns {
                 || groups.selector(id).is_ok_and(|found| is_selected(&found.selector.labels))
                 || groups.labels(learner, id).as_ref().is_some_and(is_selected))
     }
+}
+
+/// Whether it is an address of the `LocalDNS` of AKS.
+pub(super) fn is_host_resolver(address: &str) -> bool {
+    ["169.254.10.10", "169.254.10.11"].contains(&address)
+}
+
+/// What pods without their own DNS settings have asked. The other pods will ask it too.
+fn default_resolvers<'a, D: ClusterLookup>(
+    learner: &'a Learner<D>,
+    merged: &'a MergedEdges,
+) -> impl Iterator<Item = &'a Identity> {
+    let identity = |id: u32| &learner.identities[id as usize].identity;
+    let queries = merged.edges.iter().map(|(key, _)| key).filter(move |key| {
+        key.port == PORT
+            && identity(key.destination).namespace().is_none()
+            && identity(key.source).workload().is_some_and(|client| {
+                *client.namespace != *NAMESPACE && learner.cluster.has_default_resolver(client)
+            })
+    });
+    queries.map(move |key| identity(key.destination))
 }
 
 /// The addresses on which nodes answered DNS queries. `service` has the addresses of the DNS

@@ -142,8 +142,14 @@ impl MergedEdges {
         };
         // ztunnel logs that a connection is opened before it decides about it. In other logs,
         // the server's denial may follow the client's line.
-        let awaits_verdict =
-            learner.config.backend.peers == PeerKind::Identity || learner.has_log_flows();
+        let is_from_ztunnel = || {
+            self.members(edge, learner).any(|totals| {
+                learner.identities[totals.key.destination as usize].is_reported_by_ztunnel
+            })
+        };
+        let awaits_verdict = (learner.config.backend.peers == PeerKind::Identity
+            && is_from_ztunnel())
+            || learner.has_log_flows();
         let lacks_answer = silent > 0 || (waiting > 0 && !awaits_verdict);
         let is_denied = learner.has_log_flows()
             && answered == 0

@@ -8,9 +8,11 @@ use std::sync::Arc;
 
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
+use netenf_api::metadata::APPLICATION_LABEL;
 use netenf_policy::{Direction, Labels, Layer, Policy, PolicyObject, Selector};
 
 use super::Index;
+use super::native_policy::is_marked_as_ours;
 use super::policy::IndexedPolicy;
 use crate::translation;
 
@@ -56,7 +58,10 @@ impl Index {
         let before = take_exclusions(selector);
         let workloads = self.workload_labels(object.namespace.as_ref()?).map(|(_, labels)| labels);
         let after = exclusions(&translation::selector(selector).0, &promoted, workloads);
-        (before != after).then(|| add_exclusions(selector, after))?;
+        if before == after {
+            return None;
+        }
+        add_exclusions(selector, after);
         Some(updated)
     }
 
@@ -82,9 +87,34 @@ impl Index {
     }
 }
 
-/// Excludes from `new` the promoted workloads that `stored` excludes.
-pub fn keep_exclusions(mut stored: LabelSelector, new: &mut LabelSelector) {
-    add_exclusions(new, take_exclusions(&mut stored));
+/// The selector of an application's policy without the workloads that have a promoted policy among `others`.
+pub fn without_promoted<'a>(
+    application: NetworkPolicy,
+    others: impl Iterator<Item = NetworkPolicy>,
+    workloads: impl Iterator<Item = &'a Labels>,
+) -> Option<LabelSelector> {
+    let own = application.spec?;
+    let promoted = others.filter(|policy| {
+        is_marked_as_ours(&policy.metadata)
+            && policy
+                .metadata
+                .labels
+                .as_ref()
+                .is_none_or(|labels| !labels.contains_key(APPLICATION_LABEL))
+    });
+    let promoted = promoted.filter_map(|policy| policy.spec).filter(|spec| {
+        own.policy_types
+            .iter()
+            .flatten()
+            .all(|side| spec.policy_types.as_ref().is_some_and(|sides| sides.contains(side)))
+    });
+    let promoted: Vec<_> =
+        promoted.filter_map(|spec| Some(translation::selector(&spec.pod_selector?).0)).collect();
+    let mut selector = own.pod_selector?;
+    let found =
+        exclusions(&translation::selector(&selector).0, &Vec::from_iter(&promoted), workloads);
+    add_exclusions(&mut selector, found);
+    Some(selector)
 }
 
 fn take_exclusions(selector: &mut LabelSelector) -> Vec<LabelSelectorRequirement> {

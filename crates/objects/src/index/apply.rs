@@ -49,9 +49,13 @@ impl Index {
         let (kind, key) = (object.kind(), object_key(&object));
         self.istio.apply(key.clone(), &object);
         self.apply_for_languages(&object);
+        self.set_signs(&kind, &key, super::platform::signs(&object));
         if let Object::DaemonSet(set) = &object {
             self.node_counts
                 .insert(key.clone(), crate::enforcer::node_count(set).unwrap_or(usize::MAX));
+            let pod = set.spec.as_ref().and_then(|spec| spec.template.spec.as_ref());
+            self.node_selectors
+                .insert(key.clone(), labels(pod.and_then(|pod| pod.node_selector.as_ref())));
             self.dns_caches.insert(key.clone(), crate::dns_cache::addresses(set));
         }
         match object {
@@ -140,6 +144,7 @@ impl Index {
             }
         }
         self.istio.remove(kind, key);
+        self.set_signs(kind, key, Vec::new());
         self.remove_for_languages(kind, key);
         match kind {
             Kind::Pod => self.delete_pod(key, at),
@@ -163,6 +168,7 @@ impl Index {
         if *kind == Kind::DaemonSet {
             self.node_counts.remove(key);
             self.dns_caches.remove(key);
+            self.node_selectors.remove(key);
         }
         self.check_translation(kind, key);
     }

@@ -8,8 +8,10 @@ use netenf_learn::cluster_dns::{self, NAMESPACE, PORT};
 use netenf_learn::cluster_lookup::DnsTarget;
 use netenf_policy::{Protocol, Selector};
 
+use super::node::address_after;
 use super::service::resolve_target_port;
 use super::{Index, ObjectKey, Service, ServicePort, WorkloadEntry};
+use crate::platform::Sign;
 
 /// Why a Service is the cluster's DNS, the most certain reason first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,9 +34,14 @@ impl Index {
         self.node_resolvers = addresses;
     }
 
-    /// What [`Self::set_node_resolvers`] has set. A pod may run on any node, so it needs all of them.
-    pub fn node_resolvers(&self) -> &[IpAddr] {
-        if self.is_for_cilium() { &[] } else { &self.node_resolvers }
+    /// What [`Self::set_node_resolvers`] has set, or else what the platform is known for. A pod may run
+    /// on any node, so it needs all of them.
+    pub fn node_resolvers(&self) -> Vec<IpAddr> {
+        match &self.node_resolvers[..] {
+            _ if self.is_for_cilium() => Vec::new(),
+            [] if self.has_sign(&Sign::AutoMode) => self.usual_dns_addresses().collect(),
+            reported => reported.to_vec(),
+        }
     }
 
     /// The cluster's DNS pods: those behind the Service with the most certain evidence, or else
@@ -76,16 +83,17 @@ impl Index {
         }
     }
 
-    /// Whether the Service has the tenth address of the Services' range. The API server's Service
-    /// has the first one.
     fn has_cluster_dns_address(&self, service: &Service) -> bool {
+        self.usual_dns_addresses().any(|tenth| service.addresses.contains(&tenth))
+    }
+
+    /// The tenth address of each range of Services. The API server's Service has the first one.
+    fn usual_dns_addresses(&self) -> impl Iterator<Item = IpAddr> {
         let api_server = self.services.get(&("default".into(), "kubernetes".into()));
-        let tenth = |first: &IpAddr| match first {
-            IpAddr::V4(v4) => IpAddr::V4(v4.to_bits().saturating_add(9).into()),
-            IpAddr::V6(v6) => IpAddr::V6(v6.to_bits().saturating_add(9).into()),
-        };
-        let firsts = api_server.into_iter().flat_map(|api_server| &api_server.addresses);
-        firsts.map(tenth).any(|tenth| service.addresses.contains(&tenth))
+        api_server
+            .into_iter()
+            .flat_map(|api_server| &api_server.addresses)
+            .map(|first| address_after(*first, 9))
     }
 
     /// The pods behind a Service; `None` if they cannot be selected.
@@ -163,8 +171,8 @@ impl Index {
             self.dns_caches.iter().filter(|(key, _)| self.node_counts.get(*key) != Some(&0));
         let addresses: BTreeSet<_> = running
             .flat_map(|(_, addresses)| addresses)
-            .chain(&self.node_resolvers)
             .copied()
+            .chain(self.node_resolvers())
             .collect();
         addresses.into_iter().collect()
     }

@@ -4,12 +4,15 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use crate::platform::{HOST_NAMESPACE, Sign};
+use netenf_learn::cluster_lookup::PlatformNetwork;
 use netenf_learn::cluster_lookup::{
     AddressMatching, AddressOwner, ApiServerTarget, DnsTarget, PodEntry, ServiceTarget,
 };
 use netenf_learn::label::{Keys, LabelRules, PodOrigin};
 use netenf_learn::mesh::linkerd_namespace;
 use netenf_learn::{ClusterLookup, DeletedWorkload, PodName, Timestamp, Workload};
+use netenf_policy::MeshMode;
 use netenf_policy::{ExtendedSupport, Labels, Protocol, Selector};
 
 use super::{Index, MAX_OWNER_DEPTH, NodeAddress, ObjectKey, Origin, Pod, has_more_than_policies};
@@ -100,6 +103,55 @@ impl ClusterLookup for Index {
                 && neighbors.any(|other| self.by_address.contains_key(&other.into()))
         };
         self.is_in_pod_range(address) || is_beside_pods()
+    }
+
+    fn platform(&self) -> PlatformNetwork {
+        let cache =
+            self.workloads.get(&Workload::new("kube-system", "DaemonSet", "node-local-dns"));
+        let cache = cache.filter(|_| self.has_sign(&Sign::DnsCachePods) && self.is_for_cilium());
+        let api_service = self
+            .services
+            .get(&("default".into(), "kubernetes".into()))
+            .filter(|_| self.plugin_to_adapt_to().is_some());
+        PlatformNetwork {
+            api_service: api_service
+                .into_iter()
+                .flat_map(|service| service.addresses.iter().copied())
+                .collect(),
+            dns_cache_pods: cache.map(|entry| entry.selector.clone()),
+            resolvers: self.node_resolvers(),
+            host_namespace: self.has_sign(&Sign::OpenShift).then(|| HOST_NAMESPACE.into()),
+        }
+    }
+
+    fn has_default_resolver(&self, workload: &Workload) -> bool {
+        self.workloads
+            .get(workload)
+            .is_some_and(|entry| !entry.has_own_resolver && !entry.host_network)
+    }
+
+    fn service_selectors(&self, workload: &Workload, port: (Protocol, u16)) -> Vec<Labels> {
+        let Some(pod) = self.first_pod(workload) else { return Vec::new() };
+        self.services_to(&pod, port)
+            .into_iter()
+            .filter_map(|(name, _)| Some(self.as_service(&pod, name)?.labels))
+            .collect()
+    }
+
+    fn istiod_of(&self, workload: &Workload) -> Option<Workload> {
+        let namespace =
+            Arc::from(self.istiod_namespaces().first().copied().unwrap_or("istio-system"));
+        let (istiod, _) = self
+            .workload_labels(&namespace)
+            .find(|(_, labels)| labels.value("app") == Some("istiod"))?;
+        (self.mesh_mode(&self.first_pod(workload)?)? == MeshMode::Sidecar).then(|| istiod.clone())
+    }
+
+    fn mesh_identity(&self, workload: &Workload) -> Option<Arc<str>> {
+        let account = self.workloads.get(workload)?.account.as_ref()?;
+        let domain = self.trust_domain().unwrap_or("cluster.local");
+        (self.mesh_mode(&self.first_pod(workload)?)? != MeshMode::Outside)
+            .then(|| format!("{domain}/ns/{}/sa/{account}", workload.namespace).into())
     }
 
     fn linkerd_namespace(&self, workload: &Workload) -> Option<Arc<str>> {

@@ -54,6 +54,20 @@ impl Index {
         })
     }
 
+    /// One running pod of a workload, or else the one that it would start.
+    pub(super) fn first_pod(&self, workload: &Workload) -> Option<PodEndpoint> {
+        let mut keys = Vec::new();
+        self.add_pods_of(workload, 0, &mut keys);
+        match keys
+            .iter()
+            .filter_map(|key| Some((key, self.pods.get(key)?)))
+            .find(|(_, pod)| pod.end.is_none())
+        {
+            Some((key, pod)) => Some(self.pod_model(key, pod)),
+            None => self.endpoints_of(workload)?.first()?.as_pod().cloned(),
+        }
+    }
+
     /// The endpoints of the workloads of a namespace whose pods have these labels.
     pub fn endpoints_with_labels(&self, namespace: &Arc<str>, labels: Labels) -> Vec<Endpoint> {
         let workloads = self.selected_by(namespace, &Selector::of_labels(labels));
@@ -103,6 +117,11 @@ impl Index {
         }
         match self.node_at(address) {
             Some((NodeAddress::Own, node)) => self.node_endpoint(Some(node), &[address]),
+            Some((NodeAddress::Router, node))
+                if self.has_sign(&crate::platform::Sign::OpenShift) =>
+            {
+                self.node_endpoint(Some(node), &[address])
+            }
             Some((NodeAddress::Router | NodeAddress::Likely, _)) | None => {
                 Endpoint::Address(address)
             }

@@ -5,14 +5,23 @@ use std::sync::Arc;
 
 use netenf_api::Backend;
 use netenf_learn::ClusterLookup as _;
-use netenf_policy::{Condition, Layer, MeshMode, Policy, Truth};
+use netenf_policy::{Condition, Layer, MeshMode, Policy, Port, Protocol, Truth};
 
 use super::Index;
 use crate::enforcer::{DetectedPlugin, Enforcer};
+use crate::platform::Sign;
 
 impl Index {
     /// What enforces `policy` for all of its pods, in a cluster with this `enforcer`.
     pub fn enforcer_of(&self, policy: &Policy, enforcer: Enforcer) -> Enforcer {
+        if self
+            .network_plugin()
+            .is_some_and(|plugin| plugin.max_ports.is_some_and(|limit| most_ports(policy) > limit))
+        {
+            return Enforcer::Absent {
+                why: "a peer has more ports than the network plugin takes, so join them to ranges",
+            };
+        }
         let why = match policy.tier.layer {
             Layer::Mesh => "it selects pods outside the mesh",
             Layer::Network => "it selects pods on nodes without the network plugin",
@@ -21,7 +30,7 @@ impl Index {
     }
 
     /// The nodes on which the network plugin does not run. During a rollout, or if some of its pods
-    /// are not among the objects, none is known.
+    /// are not among the objects, only the kinds and labels of nodes show that.
     pub fn unenforced_nodes(&self) -> &BTreeSet<Arc<str>> {
         self.languages.unenforced_nodes.get_or_init(|| {
             let plugins = self
@@ -31,16 +40,21 @@ impl Index {
             let wanted = plugins
                 .map(|((_, key), _)| self.node_counts.get(key).copied().unwrap_or(usize::MAX))
                 .max();
-            let Some(wanted) = wanted.filter(|wanted| *wanted < self.nodes.len()) else {
-                return BTreeSet::new();
-            };
-            let covered: BTreeSet<_> =
-                self.plugin_pods().filter_map(|pod| pod.node.as_ref()).collect();
-            self.nodes
-                .keys()
-                .filter(|node| covered.len() >= wanted && !covered.contains(node))
-                .cloned()
-                .collect()
+            let wanted = wanted.filter(|wanted| *wanted < self.nodes.len());
+            let covered: BTreeSet<_> = wanted
+                .iter()
+                .flat_map(|_| self.plugin_pods())
+                .filter_map(|pod| pod.node.as_ref())
+                .collect();
+            // The plugin's own pods are not on the nodes of these.
+            let has_other_plugin =
+                self.has_sign(&Sign::WindowsPlugin) || self.has_sign(&Sign::AutoMode);
+            let has_all_pods =
+                !has_other_plugin && wanted.is_some_and(|wanted| covered.len() >= wanted);
+            let without = self.nodes.iter().filter(|(name, node)| {
+                (has_all_pods && !covered.contains(name)) || self.excludes_plugins(&node.model)
+            });
+            without.map(|(name, _)| name.clone()).collect()
         })
     }
 
@@ -72,4 +86,24 @@ impl Index {
             endpoints.filter(|endpoint| endpoint.as_pod().is_some_and(|pod| pod.name.is_some()));
         running.any(|pod| coverage.evaluate(&pod) == Truth::No).then_some(coverage)
     }
+}
+
+/// The most ports and ranges of one protocol in a rule of a network policy.
+fn most_ports(policy: &Policy) -> usize {
+    let rules = policy
+        .ingress
+        .iter()
+        .chain(&policy.egress)
+        .flatten()
+        .filter(|_| policy.tier.layer == Layer::Network);
+    let counts = rules.flat_map(|rule| {
+        Protocol::ALL.map(|protocol| {
+            rule.ports
+                .iter()
+                .flatten()
+                .filter(|port| matches!(port, Port::Protocol(own) if own.protocol == protocol))
+                .count()
+        })
+    });
+    counts.max().unwrap_or_default()
 }

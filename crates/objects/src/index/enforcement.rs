@@ -12,6 +12,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 use super::{Index, NodeAddress};
 use crate::enforcer::{self, DetectedPlugin, Enforcer};
 use crate::object::Kind;
+use crate::platform::Sign;
 use crate::plugin::Plugin;
 
 /// The network plugins of a cluster, and what they match by address.
@@ -39,7 +40,16 @@ impl Index {
     /// What enforces the policies of `backend`: the provider of flows, or else a plugin found among
     /// the objects.
     pub fn enforcer(&self, provider: Option<Provider>, backend: Backend) -> Enforcer {
-        enforcer::detect_enforcer(self.detected_plugins.values().copied(), provider, backend)
+        let provider = provider
+            .filter(|provider| *provider != Provider::Hubble || !self.has_sign(&Sign::Retina));
+        // Sidecars need no `DaemonSet`.
+        let sidecars = (backend == Backend::Istio && !self.istiod_namespaces().is_empty())
+            .then_some(DetectedPlugin::Mesh("Istio"));
+        enforcer::detect_enforcer(
+            self.detected_plugins.values().copied().chain(sidecars),
+            provider,
+            backend,
+        )
     }
 
     /// Takes what the user says about the cluster, whatever the objects so far show.
@@ -97,8 +107,10 @@ impl Index {
             names.any(|name| self.has_workload(&Workload::new("kube-system", "DaemonSet", *name)))
         };
         let is_named = self.network_plugins().eq([Plugin::AWS_VPC_CNI]);
-        ((is_named || runs(Plugin::AWS_VPC_CNI)) && !runs(Plugin::CILIUM) && !runs(Plugin::CALICO))
-            .then_some(Plugin::AWS_VPC_CNI)
+        ((is_named || self.has_sign(&Sign::AutoMode) || runs(Plugin::AWS_VPC_CNI))
+            && !runs(Plugin::CILIUM)
+            && !runs(Plugin::CALICO))
+        .then_some(Plugin::AWS_VPC_CNI)
     }
 
     /// What the objects show about the enforcement of policies; `None` without a network plugin or

@@ -19,7 +19,7 @@ impl Index {
     /// A policy as the network plugin evaluates it, with the places of the API server in the rules
     /// for it. `None` if the plugin ignores its kind.
     pub(super) fn adapt(&self, policy: &Arc<Policy>) -> Option<Arc<Policy>> {
-        let mut policy = self.where_enforced(self.translation().adapt(policy)?);
+        let mut policy = self.where_enforced(self.as_evaluated(policy)?);
         let api_server = ExtendedTarget::ApiServer.peer();
         if policy.all_peers().any(|peer| *peer == api_server) {
             let Policy { ingress, egress, .. } = Arc::make_mut(&mut policy);

@@ -19,6 +19,7 @@ use super::{Index, NodeAddress, ObjectKey, Service, Target, is_written_by_us};
 use crate::enforcer::DetectedPlugin;
 use crate::mesh_settings::MeshSettings;
 use crate::object::{Kind, Object, PolicyDocument, PolicyKind};
+use crate::platform::Sign;
 use crate::plugin::Plugin;
 use crate::translation::{
     CILIUM_SETTINGS, CiliumSettings, Family, Lookup, RunningPlugin, ServiceView, Topic,
@@ -100,7 +101,7 @@ impl Index {
     /// One of Kubernetes' policies, or of ours, as the network plugin evaluates it; `None` if the
     /// plugin ignores it.
     pub fn as_evaluated(&self, policy: &Arc<Policy>) -> Option<Arc<Policy>> {
-        self.translation().adapt(policy)
+        Some(self.with_selected_nodes(self.translation().adapt(policy)?))
     }
 
     /// Whether a policy matches the labels of service accounts.
@@ -141,6 +142,9 @@ impl Index {
                 (cilium_settings, self.languages.cilium_version),
                 self,
             );
+            let is_amazon = self.network_plugin() == Some(Plugin::AWS_VPC_CNI);
+            let signs = self.signs.keys().filter(|sign| is_amazon || **sign != Sign::StrictMode);
+            translation.add_platform(documents.values(), &signs.collect::<Vec<_>>());
             let cluster_wide = self.policies().filter(|policy| policy.object.namespace.is_none());
             let ignored: Vec<_> =
                 cluster_wide.filter(|policy| translation.adapt(policy).is_none()).collect();

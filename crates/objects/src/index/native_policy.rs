@@ -35,11 +35,10 @@ impl Index {
         &self,
         ours: impl IntoIterator<Item = &'a Arc<Policy>> + Clone,
     ) -> Vec<Arc<Policy>> {
-        let names = native_names(ours.clone());
+        let (names, beside) = (native_names(ours.clone()), ours.clone());
         let others = self.policies.values().filter(|policy| !is_replaced(policy, &names));
-        let others = others.filter_map(|policy| self.adapt_beside(policy, ours.clone()));
-        let ours =
-            ours.clone().into_iter().filter_map(|policy| self.adapt(&self.with_mesh_scope(policy)));
+        let others = others.filter_map(|policy| self.adapt_beside(policy, beside.clone()));
+        let ours = ours.into_iter().filter_map(|policy| self.adapt(&self.with_mesh_scope(policy)));
         let of_plugins = self.translation().output.policies.iter().filter(|policy| {
             let key = policy.object.key();
             let is_companion = *policy.object.kind == *COMPANION_KIND

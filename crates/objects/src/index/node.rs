@@ -139,6 +139,17 @@ impl IndexedNode {
                 (TunnelSource::StartOfPodRange(values), _) if values.contains(&value.as_str()) => {
                     tunnel_sources.extend(pod_ranges.iter().map(IpNet::network));
                 }
+                (TunnelSource::OfDefaultNetwork(offset), _) => {
+                    let networks =
+                        value.parse::<serde_json::Value>().unwrap_or_default()["default"]
+                            .to_string();
+                    for network in networks.split('"').filter_map(|text| text.parse::<IpNet>().ok())
+                    {
+                        let address = address_after(network.addr(), offset);
+                        claims.push((address, NodeAddress::Router));
+                        tunnel_sources.push(address);
+                    }
+                }
                 (TunnelSource::Annotated | TunnelSource::StartOfPodRange(_), _) => {}
             }
         }
@@ -149,5 +160,12 @@ impl IndexedNode {
             pod_ranges,
             tunnel_sources,
         }
+    }
+}
+
+pub(super) fn address_after(first: IpAddr, offset: u8) -> IpAddr {
+    match first {
+        IpAddr::V4(v4) => IpAddr::V4(v4.to_bits().saturating_add(offset.into()).into()),
+        IpAddr::V6(v6) => IpAddr::V6(v6.to_bits().saturating_add(offset.into()).into()),
     }
 }

@@ -81,6 +81,17 @@ impl Index {
         leading.map(|(name, port)| (name, port.port)).collect()
     }
 
+    /// A pod as a plugin sees it before its Service is translated: with the Service's selector as its
+    /// labels, and the Service's addresses. `None` for a headless Service.
+    pub fn as_service(&self, pod: &PodEndpoint, name: &str) -> Option<PodEndpoint> {
+        let (_, service) = self.services_selecting(pod).find(|(own, _)| *own == name)?;
+        Some(PodEndpoint {
+            labels: service.selector.clone(),
+            addresses: service.addresses.iter().copied().collect(),
+            ..pod.clone()
+        })
+    }
+
     /// The Services with an address that select a pod.
     fn services_selecting(&self, pod: &PodEndpoint) -> impl Iterator<Item = (&str, &Service)> {
         let services = self.services.range((pod.namespace.clone(), Arc::from(""))..);

@@ -7,7 +7,7 @@ use std::fmt;
 use netenf_policy::{Labels, Policy, PolicyObject};
 use serde_json::Value;
 
-use super::cluster_policy;
+use super::{cluster_policy, platform};
 use crate::diagnostic::Diagnostic;
 
 /// Translates a document to the model.
@@ -108,6 +108,28 @@ const KINDS: &[Row] = &[
         Scope::Cluster,
         Role::Referenced,
     ),
+    Row::platform(
+        "FQDNNetworkPolicy",
+        "fqdnnetworkpolicies.networking.gke.io",
+        &["v1alpha1"],
+        Role::OfPlatform(platform::fqdn_policy),
+    ),
+    Row::platform(
+        "ApplicationNetworkPolicy",
+        "applicationnetworkpolicies.networking.k8s.aws",
+        &["v1alpha1"],
+        Role::OfPlatform(platform::application_policy),
+    ),
+    Row::platform(
+        "EgressFirewall",
+        "egressfirewalls.k8s.ovn.org",
+        &["v1"],
+        Role::OfPlatform(platform::egress_firewall),
+    ),
+    Row {
+        scope: Scope::Cluster,
+        ..Row::platform("NodeClass", "nodeclasses.eks.amazonaws.com", &["v1"], Role::Referenced)
+    },
 ];
 
 struct Row {
@@ -128,6 +150,7 @@ pub(crate) enum Family {
     Cilium,
     Calico,
     Istio,
+    Platform,
 }
 
 /// What the objects of a kind are for.
@@ -137,6 +160,8 @@ enum Role {
     Independent(Translate),
     /// Policies that are translated together with the other objects of their family.
     Policy,
+    /// Policies of a platform, which only its network plugin enforces.
+    OfPlatform(platform::Translate),
     /// Objects that policies refer to.
     Referenced,
 }
@@ -212,6 +237,20 @@ impl Row {
         }
     }
 
+    const fn platform(
+        name: &'static str,
+        resource: &'static str,
+        versions: &'static [&'static str],
+        role: Role,
+    ) -> Self {
+        Self {
+            versions,
+            role,
+            family: Family::Platform,
+            ..Self::cilium(name, resource, Scope::Namespace)
+        }
+    }
+
     const fn istio(name: &'static str, resource: &'static str) -> Self {
         Self {
             versions: &["v1", "v1beta1"],
@@ -262,6 +301,10 @@ impl PolicyKind {
         let all =
             row.versions.iter().map(|version| (row.resource, *version)).chain(row.alternative);
         all.map(|(resource, version)| format!("{}/{version}", group_of(resource)))
+    }
+
+    pub(super) fn platform_translation(self) -> Option<platform::Translate> {
+        if let Role::OfPlatform(translate) = self.row().role { Some(translate) } else { None }
     }
 
     pub(crate) fn family(self) -> Family {
@@ -387,7 +430,7 @@ impl PolicyDocument {
     pub fn translate(&self) -> Option<(Policy, Vec<Diagnostic>)> {
         match self.kind.row().role {
             Role::Independent(translate) => Some(translate(self.object(), &self.document)),
-            Role::Policy | Role::Referenced => None,
+            Role::Policy | Role::OfPlatform(_) | Role::Referenced => None,
         }
     }
 }

@@ -9,10 +9,13 @@ use std::sync::Arc;
 
 use netenf_policy::{Condition, Layer, Policy, PolicyObject};
 
+use super::field::Field;
 use super::kind::Family;
 use super::lookup::{Answers, Lookup, RecordingLookup, RunningPlugin};
 use super::output::Output;
+use super::platform;
 use super::{PolicyDocument, UnsupportedPolicy, calico, cilium, mesh};
+use crate::platform::Sign;
 
 /// The data of the `ConfigMaps` with Cilium's settings, by namespace.
 pub(crate) type CiliumSettings = BTreeMap<Arc<str>, BTreeMap<String, String>>;
@@ -95,6 +98,32 @@ impl Translation {
         }
         mesh::translate(&of(Family::Istio), &lookup, &mut translation.output);
         Self { answers: lookup.into_answers(), ..translation }
+    }
+
+    /// Adds the policies and defaults of a managed platform.
+    pub(crate) fn add_platform<'a>(
+        &mut self,
+        documents: impl Iterator<Item = &'a PolicyDocument>,
+        signs: &[&Sign],
+    ) {
+        let mut node_classes = Vec::new();
+        for document in documents.filter(|document| document.kind.family() == Family::Platform) {
+            let Some(translate) = document.kind.platform_translation() else {
+                node_classes.push(&document.document);
+                continue;
+            };
+            let policies =
+                translate(&document.object(), &Field::of(&document.document, "spec"), signs).map(
+                    |(policy, diagnostics)| {
+                        self.output.diagnostics.extend(diagnostics);
+                        Vec::from_iter(self.adapt(&policy.into()).map(Arc::unwrap_or_clone))
+                    },
+                );
+            self.output.add(document, |_| policies);
+        }
+        self.output
+            .policies
+            .extend(platform::defaults(signs, &node_classes).into_iter().map(Arc::new));
     }
 
     fn add_cilium(

@@ -158,7 +158,7 @@ fn describe(cluster: &Cluster<'_>, pods: &PodSet) -> String {
 }
 
 fn judge(cluster: &Cluster<'_>, pods: &PodSet) -> Outcome {
-    if !cluster.select(pods).is_empty() {
+    if !cluster.select(pods).is_empty() || cluster.index.selects_nodes(pods) {
         return Outcome::Selects;
     }
     let namespace = pods.only_namespace();

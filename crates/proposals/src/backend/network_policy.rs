@@ -8,8 +8,10 @@ use k8s_openapi::api::networking::v1::{
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use netenf_api::{Direction, PeerRef, Protocol, Provenance, RuleEvidence};
+use netenf_learn::PeerType;
 use netenf_learn::proposal::{Proposal, RulePeer};
 use netenf_objects::NAMESPACE_NAME;
+use netenf_objects::platform::HOST_NAMESPACE;
 use netenf_policy::Selector;
 use serde_json::{Map, Value, json};
 
@@ -100,6 +102,14 @@ pub(crate) fn pod_peer(namespace: &str, pods: LabelSelector) -> NetworkPolicyPee
         pod_selector: Some(pods),
         ip_block: None,
     }
+}
+
+/// The namespace by which a rule allows an uncovered node. Only on platforms that have one does a node get a selector.
+pub(crate) fn host_namespace(
+    peer: &netenf_api::PeerRef,
+    selector: Option<&LabelSelector>,
+) -> Option<&'static str> {
+    (PeerType::from(&peer.kind) == PeerType::Node && selector.is_some()).then_some(HOST_NAMESPACE)
 }
 
 /// The pods of all namespaces.

@@ -15,7 +15,7 @@ use super::peer::{address_blocks, has_pods, is_private_network, private_blocks};
 use super::refusal::RefusalReason;
 use super::resource::Resource;
 use crate::backend::extended;
-use crate::backend::network_policy::pod_peer;
+use crate::backend::network_policy::{host_namespace, pod_peer};
 
 /// How a peer is to be allowed.
 #[derive(Debug, Clone, PartialEq)]
@@ -168,6 +168,12 @@ fn any(except: &[IpNet], candidate: &Candidate) -> Result<Vec<NewPeer>, RefusalR
 }
 
 fn pods(selector: Option<&LabelSelector>, candidate: &Candidate) -> Result<NewPeer, RefusalReason> {
+    if let Some(namespace) = host_namespace(&candidate.peer, candidate.selector.as_ref()) {
+        return Ok(NewPeer {
+            rule_peer: pod_peer(namespace, LabelSelector::default()),
+            ..NewPeer::identity(&candidate.peer)
+        });
+    }
     let selector = selector.filter(|selector| !body::is_empty(selector));
     let (Some(selector), Some(namespace)) = (selector, &candidate.peer.namespace) else {
         return Err(RefusalReason::NoSelector { id: candidate.id.clone() });
@@ -206,7 +212,9 @@ impl AllowScope {
         match candidate::find(object, id) {
             Ok(entry) if entry.is_suggestion() => Self::Range,
             Ok(entry)
-                if has_pods(&entry.peer) || object.capabilities().peers == PeerKind::Identity =>
+                if has_pods(&entry.peer)
+                    || host_namespace(&entry.peer, entry.selector.as_ref()).is_some()
+                    || object.capabilities().peers == PeerKind::Identity =>
             {
                 Self::Peer { selector: None }
             }

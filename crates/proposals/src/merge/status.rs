@@ -18,6 +18,7 @@ use super::declared::{UNKNOWN_CLIENTS, is_declared};
 use super::rule::{RuleDecision, contains_port};
 use super::rule_match::RuleMatch;
 use crate::backend::extended;
+use crate::backend::network_policy::host_namespace;
 use crate::convert::port_protocol;
 use crate::lifecycle::peer::{is_added_for_network, is_same_or_wider, is_same_peer};
 use crate::policy_body::{self, PolicyBody};
@@ -269,6 +270,13 @@ fn is_allowed(body: &PolicyBody, item: &UncoveredPeer) -> bool {
         if body.can_express(&account) {
             return body.allows(&account, (protocol, port));
         }
+    }
+    let of_nodes = host_namespace(&item.peer, item.selector.as_ref()).map(|name| RulePeer::Pods {
+        namespace: name.into(),
+        selector: netenf_policy::Selector::default(),
+    });
+    if of_nodes.is_some_and(|peer| body.allows(&peer, (protocol, port))) {
+        return true;
     }
     let targets = extended::for_peer(&item.peer, item.selector.as_ref());
     let is_named = !targets.is_empty()

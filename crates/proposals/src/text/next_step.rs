@@ -7,6 +7,7 @@ use netenf_learn::PeerKind;
 use netenf_learn::PeerType;
 
 use crate::backend::extended;
+use crate::backend::network_policy::host_namespace;
 use crate::convert::port_protocol;
 use crate::lifecycle::Resource;
 use crate::lifecycle::peer::{address_blocks, has_pods};
@@ -85,6 +86,12 @@ impl NextStep {
         if item.extended_peer.is_some() || extended::of_rule(peer, item.selector.as_ref()).is_some()
         {
             return allow(&format!("{condition}, allow it by an extended rule"), "");
+        }
+        if let Some(namespace) = host_namespace(peer, item.selector.as_ref()) {
+            return allow(
+                &format!("{condition}, allow all nodes by the namespace {namespace}"),
+                "",
+            );
         }
         if has_pods(peer) {
             return Self {

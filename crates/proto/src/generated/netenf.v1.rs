@@ -716,6 +716,9 @@ pub struct StatusResponse {
         ::prost::alloc::string::String,
         u64,
     >,
+    /// One line about the platform and its enforcer, empty if neither is known.
+    #[prost(string, tag = "9")]
+    pub platform: ::prost::alloc::string::String,
 }
 /// The state of a source of flows.
 #[derive(Clone, PartialEq, ::prost::Message)]

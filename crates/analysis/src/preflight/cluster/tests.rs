@@ -51,8 +51,8 @@ fn warnings(more: &str, subject: &str, direction: &str, rules: &str) -> Vec<Stri
 }
 
 const CILIUM: &str = "{kind: DaemonSet, metadata: {name: cilium, namespace: kube-system}, spec: {selector: {}, template: {spec: {hostNetwork: true, containers: []}}}}";
-const FIREWALL: &str = "{apiVersion: k8s.ovn.org/v1, kind: EgressFirewall, metadata: {name: default, namespace: shop}}";
-const FIREWALL_ELSEWHERE: &str = "{apiVersion: k8s.ovn.org/v1, kind: EgressFirewall, metadata: {name: default, namespace: other}}";
+const FIREWALL: &str = "{apiVersion: network.openshift.io/v1, kind: EgressNetworkPolicy, metadata: {name: default, namespace: shop}}";
+const FIREWALL_ELSEWHERE: &str = "{apiVersion: network.openshift.io/v1, kind: EgressNetworkPolicy, metadata: {name: default, namespace: other}}";
 const CLUSTER_WIDE: &str =
     "{apiVersion: crd.antrea.io/v1beta1, kind: ClusterNetworkPolicy, metadata: {name: base}}";
 const BALANCER: &str = "{kind: Service, metadata: {name: web, namespace: shop}, spec: {type: LoadBalancer, selector: {app: web}, ports: [{port: 80}]}}";
@@ -71,7 +71,7 @@ const TO_ALL: &str = "[{to: [{podSelector: {}}]}]";
 #[case::peer_on_the_hosts_network("", "web", TO_AGENT, &["host-network: the egress rule for shop/deployment/agent does not match it: allow its nodes"])]
 #[case::subject_on_the_hosts_network("", "agent", TO_DB, &["host-network: the policy does not apply to shop/deployment/agent"])]
 #[case::some_on_the_hosts_network("", "web", TO_ALL, &[])]
-#[case::firewall(FIREWALL, "web", TO_DB, &["policies: EgressFirewall shop/default"])]
+#[case::firewall(FIREWALL, "web", TO_DB, &["policies: EgressNetworkPolicy shop/default"])]
 #[case::firewall_elsewhere(FIREWALL_ELSEWHERE, "web", TO_DB, &[])]
 #[case::cluster_wide(CLUSTER_WIDE, "web", TO_DB, &["policies: ClusterNetworkPolicy base"])]
 #[case::ambient(AMBIENT, "web", TO_DB, &["ambient: egress: allow TCP 15008 for the same peers"])]

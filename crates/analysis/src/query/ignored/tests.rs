@@ -6,11 +6,11 @@ use super::*;
 /// The ignored policies and the messages about them.
 #[rstest]
 #[case::several_of_one_kind(
-    "{apiVersion: k8s.ovn.org/v1, kind: EgressFirewall, metadata: {name: default, namespace: a}}
+    "{apiVersion: network.openshift.io/v1, kind: EgressNetworkPolicy, metadata: {name: default, namespace: a}}
 ---
-{apiVersion: k8s.ovn.org/v1, kind: EgressFirewall, metadata: {name: default, namespace: b}}",
-    &["EgressFirewall a/default", "EgressFirewall b/default"],
-    "EgressFirewall a/default, b/default: ignored: policies of k8s.ovn.org/v1 are not supported"
+{apiVersion: network.openshift.io/v1, kind: EgressNetworkPolicy, metadata: {name: default, namespace: b}}",
+    &["EgressNetworkPolicy a/default", "EgressNetworkPolicy b/default"],
+    "EgressNetworkPolicy a/default, b/default: ignored: policies of network.openshift.io/v1 are not supported"
 )]
 #[case::misspelled(
     "{apiVersion: networking.k8s.io/v1, kind: NetworkPolciy, metadata: {name: a}}",

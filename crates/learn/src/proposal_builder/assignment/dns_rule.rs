@@ -2,13 +2,13 @@
 //! answer is too long for UDP.
 
 use ipnet::IpNet;
-use netenf_policy::Protocol;
+use netenf_policy::{ExtendedTarget, Protocol};
 
 use super::{Assigner, Side};
 use crate::cluster_dns;
 use crate::cluster_lookup::{ClusterLookup, DnsTarget};
 use crate::config::PeerKind;
-use crate::identity::Identity;
+use crate::identity::{Identity, Workload};
 use crate::proposal::{Peer, RulePeer};
 use crate::proposal_builder::draft::{Draft, RulePort};
 use crate::proposal_builder::peer;
@@ -66,7 +66,9 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             .node_addresses
             .iter()
             .map(|address| (RulePeer::Block(IpNet::from(*address)), cluster_dns::PORT));
-        let rules = pods.chain(addresses).filter_map(|(rule, port)| {
+        let host = self.dns.is_on_host.then_some(RulePeer::Extended(ExtendedTarget::OwnNode));
+        let local = self.cache_rule().into_iter().chain(host).map(|rule| (rule, cluster_dns::PORT));
+        let rules = pods.chain(addresses).chain(local).filter_map(|(rule, port)| {
             let peer = self.describe_dns(&rule)?;
             Some(DnsRule { rule, peer, port })
         });
@@ -86,11 +88,22 @@ impl<D: ClusterLookup> Assigner<'_, D> {
                     Peer { address: Some(address), ..dns }
                 })
             }
+            RulePeer::Extended(ExtendedTarget::OwnNode) => Some(dns),
+            rule if self.cache_rule().as_ref() == Some(rule) => Some(peer::from_workload(
+                &Workload::new(cluster_dns::NAMESPACE, "DaemonSet", "node-local-dns"),
+            )),
             rule => {
                 let target = self.dns.pods.as_ref().filter(|target| dns_rule(target) == *rule)?;
                 Some(Peer { namespace: Some(target.namespace.clone()), ..dns })
             }
         }
+    }
+
+    fn cache_rule(&self) -> Option<RulePeer> {
+        Some(RulePeer::Pods {
+            namespace: cluster_dns::NAMESPACE.into(),
+            selector: self.dns.cache_pods.clone()?,
+        })
     }
 
     /// A note for the reviewer of a rule that not every network plugin applies.

@@ -30,6 +30,11 @@ use crate::wording::list_some;
 /// The note on rules for a service's own port.
 const SERVICE_PORT_NOTE: &str = "compat: the network plugin checks the service's own port too";
 
+const SERVICE_LABELS_NOTE: &str = "compat: it allows all pods with the labels of the Service, whose address would otherwise stay closed";
+
+const API_SERVICE_NOTE: &str =
+    "compat: the network plugin checks the address of the API server's Service";
+
 const GENERATED_NOTE: &str =
     "its labels look generated, so its next pods may not match: give them a lasting label";
 
@@ -70,6 +75,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             Direction::Ingress => self.add_probes(&mut draft, subject.identity),
             Direction::Egress => {
                 self.add_cluster_dns(&mut draft, subject.identity);
+                self.add_istiod(&mut draft, subject.identity);
                 self.add_linkerd_control_plane(&mut draft, subject.identity);
             }
         }
@@ -96,6 +102,10 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             (PeerRules::Rules(rules, provenance), Some(port)) => {
                 details.provenance = details.provenance.max(Some(provenance));
                 details.notes.extend(self.note_also_allowed(side.peer));
+                self.add_api_service(draft, side);
+                if self.service_rule(side.peer, direction, Some(port)).is_some() {
+                    details.notes.insert(SERVICE_LABELS_NOTE.into());
+                }
                 details.notes.extend(self.note_left_out(side.peer));
                 details.notes.extend(self.note_generated(side.peer));
                 if port == (Protocol::Tcp, Tunnel::Linkerd.port())
@@ -189,6 +199,24 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         let workload = self.learner.identities[server as usize].identity.workload();
         port >= FIRST_EPHEMERAL_PORT
             && workload.is_none_or(|own| !self.learner.cluster.declares_port(own, port, protocol))
+    }
+
+    /// The API server's Service has no selector, so only a rule for its address opens it.
+    fn add_api_service(&self, draft: &mut Draft, side: Side) {
+        if !self.learner.config.compat.service_ports
+            || self.learner.identities[side.peer as usize].identity != Identity::ApiServer
+        {
+            return;
+        }
+        for address in self.learner.cluster.platform().api_service {
+            let peer = peer::from_identity(&Identity::External(address));
+            draft.add_infrastructure(
+                RulePeer::Block(address.into()),
+                peer,
+                (Protocol::Tcp, 443),
+                Some(API_SERVICE_NOTE),
+            );
+        }
     }
 
     /// Ports that the rule also needs because of the network plugin or the mesh, with notes.

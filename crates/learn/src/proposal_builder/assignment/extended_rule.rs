@@ -41,10 +41,17 @@ impl<D: ClusterLookup> Assigner<'_, D> {
     /// The extended rule to offer for an uncovered peer, if the network plugin enforces it. Nodes and
     /// the API server get one only where their addresses do not help.
     pub(super) fn offered_rule(&self, side: Side) -> Option<RulePeer> {
+        let identity = &self.learner.identities[side.peer as usize].identity;
+        if side.direction == Direction::Ingress
+            && matches!(identity, Identity::Node { .. } | Identity::Router { .. })
+            && let Some(namespace) = self.learner.cluster.platform().host_namespace
+        {
+            return Some(RulePeer::Pods { namespace, selector: Selector::default() });
+        }
         let support = self.learner.extended_support()?;
         let matching = self.learner.cluster.address_matching();
         let matches_nodes = matching.is_some_and(|matching| matching.nodes);
-        let target = match &self.learner.identities[side.peer as usize].identity {
+        let target = match identity {
             Identity::External(_) | Identity::DnsName(_) => {
                 ExtendedTarget::Name(self.asked_names(side).into_iter().next()?)
             }

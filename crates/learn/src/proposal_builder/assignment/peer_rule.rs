@@ -2,8 +2,9 @@
 
 use std::net::IpAddr;
 
+use crate::proposal_builder::dns::is_host_resolver;
 use ipnet::IpNet;
-use netenf_policy::{Protocol, Selector};
+use netenf_policy::{ExtendedTarget, Protocol, Selector};
 
 use super::dns_rule::dns_rule;
 use super::{Assigner, Side};
@@ -62,6 +63,12 @@ impl<D: ClusterLookup> Assigner<'_, D> {
                 Some(address) if is_dns_query(direction, port, cluster_dns::PORT) => {
                     PeerRules::Dns(vec![RulePeer::Block(IpNet::from(address))])
                 }
+                _ if self.dns.is_on_host
+                    && is_host_resolver(name)
+                    && is_dns_query(direction, port, cluster_dns::PORT) =>
+                {
+                    PeerRules::Dns(vec![RulePeer::Extended(ExtendedTarget::OwnNode)])
+                }
                 _ if direction == Direction::Egress && name.parse().is_ok_and(is_link_local) => {
                     PeerRules::Uncovered(Reason::Node, Some(HOST_NOTE))
                 }
@@ -82,6 +89,12 @@ impl<D: ClusterLookup> Assigner<'_, D> {
                     Reason::External,
                     Some("no known pod had this address at that time"),
                 )
+            }
+            Identity::External(address)
+                if self.dns.node_addresses.contains(address)
+                    && is_dns_query(direction, port, cluster_dns::PORT) =>
+            {
+                PeerRules::Dns(vec![RulePeer::Block(IpNet::from(*address))])
             }
             Identity::External(address) => match self.learner.config.external {
                 ExternalPeers::Addresses => observed(RulePeer::Block(IpNet::from(*address))),
@@ -107,6 +120,32 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         Some(RulePeer::Pods { namespace, selector })
     }
 
+    /// The rule with the labels of the peer's Services, if the network plugin would not open their
+    /// addresses for the peer's own selector.
+    pub(super) fn service_rule(
+        &self,
+        peer: u32,
+        direction: Direction,
+        port: Option<RulePort>,
+    ) -> Option<RulePeer> {
+        let port = port.filter(|_| {
+            direction == Direction::Egress && self.learner.config.compat.service_ports
+        })?;
+        let workload = self.learner.identities[peer as usize].identity.workload()?;
+        let common = self
+            .learner
+            .cluster
+            .service_selectors(workload, port)
+            .into_iter()
+            .reduce(|all, one| all.intersection(&one))?;
+        (!common.is_empty() && !self.groups.selector(peer).ok()?.selector.matches(&common)).then(
+            || RulePeer::Pods {
+                namespace: workload.namespace.clone(),
+                selector: Selector::of_labels(common),
+            },
+        )
+    }
+
     fn rules_for_pods(&self, peer: u32, direction: Direction, port: Option<RulePort>) -> PeerRules {
         if let Err(reason) = self.groups.selector(peer) {
             return PeerRules::Uncovered(reason, None);
@@ -123,7 +162,9 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             (None, PeerScope::Namespace, RulePeer::Pods { namespace, .. }) => {
                 observed(RulePeer::Pods { namespace, selector: Selector::default() })
             }
-            (None, PeerScope::Workload | PeerScope::Namespace, rule) => observed(rule),
+            (None, PeerScope::Workload | PeerScope::Namespace, rule) => {
+                observed(self.service_rule(peer, direction, port).unwrap_or(rule))
+            }
         }
     }
 

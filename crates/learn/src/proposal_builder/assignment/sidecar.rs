@@ -1,4 +1,4 @@
-//! Rules that pods with Linkerd's proxy need besides the observed ones.
+//! Rules that pods with the proxy of Linkerd or Istio need besides the observed ones.
 
 use std::sync::Arc;
 
@@ -17,6 +17,9 @@ use crate::proposal_builder::peer;
 
 const CONTROL_PLANE_NOTE: &str = "Linkerd's proxy does not start without its control plane";
 
+const ISTIOD_NOTE: &str = "Istio's sidecar does not start without istiod";
+const ISTIOD_PORT: u16 = 15012;
+
 /// For each identity whose pods have the proxy, the namespace of their control plane.
 pub(super) fn find_control_planes<D: ClusterLookup>(
     learner: &Learner<D>,
@@ -33,6 +36,23 @@ impl<D: ClusterLookup> Assigner<'_, D> {
     /// Whether the pods of both identities have the proxy.
     pub(super) fn has_linkerd_proxies(&self, source: u32, destination: u32) -> bool {
         [source, destination].iter().all(|id| self.linkerd[*id as usize].is_some())
+    }
+
+    /// Adds the rule for all revisions of istiod, so that it outlasts an upgrade.
+    pub(super) fn add_istiod(&self, draft: &mut Draft, subject: u32) {
+        let workload = self.learner.identities[subject as usize].identity.workload();
+        let Some(istiod) = workload.and_then(|workload| self.learner.cluster.istiod_of(workload))
+        else {
+            return;
+        };
+        let selector = Selector::of_labels([("app", "istiod")].into_iter().collect());
+        let rule = RulePeer::Pods { namespace: istiod.namespace.clone(), selector };
+        draft.add_infrastructure(
+            rule,
+            peer::from_workload(&istiod),
+            (Protocol::Tcp, ISTIOD_PORT),
+            Some(ISTIOD_NOTE),
+        );
     }
 
     /// Adds the rules for the control plane. The proxy connects once when it starts, so most
