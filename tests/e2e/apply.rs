@@ -93,7 +93,7 @@ fn an_application_works_on_the_first_day_and_ends_with_narrow_policies() {
     run(&apply, &[]);
     assert_eq!(generation(), before);
     shop.kubectl(r#"patch netpol/application-bounded-ingress -p {"spec":{"podSelector":{"matchLabels":{"old":"yes"}}}}"#);
-    run(&apply, &[]);
+    run(&format!("{apply} --accept replaced"), &[]);
     assert!(is_narrow() && !spec("netpol/application-bounded-ingress").contains("old"));
 
     shop.set_mode("deployment-db-ingress", "monitor");

@@ -11,10 +11,7 @@ use crate::environment::{Environment, Run};
 const EXPECTED_WARNINGS: [(&str, &str); 8] = [
     ("asks an external service", "Kubeflow has a policy of Istio with the action CUSTOM"),
     ("are not supported", "Kubeflow has policies of its service mesh"),
-    (
-        "not a Kubernetes object: it has no kind",
-        "the output of np-guard is stored beside its input",
-    ),
+    ("without Kubernetes objects", "the output of np-guard is stored beside its input"),
     (
         "is read as an empty selector",
         "a field is missing that the schema of AdminNetworkPolicy requires",
