@@ -32,8 +32,18 @@ const KINDS: [[&str; 5]; 7] = [
     ["ServiceMonitor", "servicemonitors", "monitoring.coreos.com", "v1", "Namespaced"],
 ];
 
-/// The kinds of Cilium, Calico and Istio that the agent only reads, in the same form.
-const PLUGIN_KINDS: [[&str; 5]; 13] = [
+/// The kinds of plugins, meshes and platforms that the agent only reads, in the same form.
+const PLUGIN_KINDS: [[&str; 5]; 17] = [
+    [
+        "ApplicationNetworkPolicy",
+        "applicationnetworkpolicies",
+        "networking.k8s.aws",
+        "v1alpha1",
+        "Namespaced",
+    ],
+    ["EgressFirewall", "egressfirewalls", "k8s.ovn.org", "v1", "Namespaced"],
+    ["FQDNNetworkPolicy", "fqdnnetworkpolicies", "networking.gke.io", "v1alpha1", "Namespaced"],
+    ["NodeClass", "nodeclasses", "eks.amazonaws.com", "v1", "Cluster"],
     ["PeerAuthentication", "peerauthentications", "security.istio.io", "v1", "Namespaced"],
     ["CiliumNetworkPolicy", "ciliumnetworkpolicies", "cilium.io", "v2", "Namespaced"],
     [
@@ -61,7 +71,7 @@ const PLUGIN_KINDS: [[&str; 5]; 13] = [
     ["HostEndpoint", "hostendpoints", CALICO_GROUP, "v3", "Cluster"],
 ];
 
-/// The names of the kinds of Cilium, Calico and Istio that the agent only reads.
+/// The names of the kinds of plugins, meshes and platforms that the agent only reads.
 pub fn plugin_kinds() -> impl Iterator<Item = &'static str> {
     PLUGIN_KINDS.into_iter().map(|[kind, ..]| kind)
 }
