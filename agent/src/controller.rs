@@ -162,7 +162,12 @@ impl Controller {
         match change {
             Change::Listed(kind, names) => {
                 tracing::debug!(%kind, objects = names.iter().len(), "a kind was listed");
-                self.index_mut().remove_unlisted(&kind.into(), &names, time);
+                match kind.object_name() {
+                    Some(name) => {
+                        self.index_mut().remove_unlisted_named((&kind.into(), name), &names, time)
+                    }
+                    None => self.index_mut().remove_unlisted(&kind.into(), &names, time),
+                }
                 self.pending_kinds.send_if_modified(|pending| pending.remove(&kind));
             }
             Change::Applied(object) => self.index_mut().apply(object),

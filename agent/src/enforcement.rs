@@ -130,6 +130,10 @@ impl Enforcement {
         found.or_else(|| self.enforcer().extended_support())
     }
 
+    pub(crate) fn lacks_deep_patterns(&self) -> bool {
+        self.index.read().unwrap_or_else(PoisonError::into_inner).lacks_deep_patterns()
+    }
+
     /// The nodes whose agents enforce policies, and do not know extended rules.
     pub(crate) fn outdated_nodes(&self) -> Vec<Arc<str>> {
         self.agents.as_ref().map(AgentStates::outdated_nodes).unwrap_or_default()

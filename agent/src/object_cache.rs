@@ -23,9 +23,6 @@ use crate::micro_time::end_of_microsecond;
 use crate::object_key::ObjectKey;
 use crate::pending_changes::{PendingChanges, SavedObject};
 
-/// The kind that holds the extended rules for Cilium.
-const COMPANION: NativePolicyKind = NativePolicyKind::CiliumNetworkPolicy;
-
 /// An object cache behind a lock. Clones share it.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct SharedObjectCache(Arc<Mutex<ObjectCache>>);
@@ -168,7 +165,7 @@ impl ObjectCache {
             }
             other => {
                 let policy = to_native_policy(other)?;
-                let key = ObjectKey::of(&policy.metadata)?;
+                let key = owner_key(&policy)?;
                 self.native_policies.insert((policy.kind, key.clone()), policy);
                 Some(key)
             }
@@ -191,7 +188,7 @@ impl ObjectCache {
             }
             other => {
                 let policy = to_native_policy(other)?;
-                let key = ObjectKey::of(&policy.metadata)?;
+                let key = owner_key(&policy)?;
                 self.native_policies.remove(&(policy.kind, key.clone()));
                 Some(key)
             }
@@ -222,14 +219,15 @@ impl ObjectCache {
                 let keys: Vec<_> = removed.map(|(key, _)| key).collect();
                 return keys.into_iter().inspect(|key| self.record_deletion(key)).collect();
             }
-            Kind::NetworkPolicy => NativePolicyKind::NetworkPolicy,
-            Kind::AuthorizationPolicy => NativePolicyKind::AuthorizationPolicy,
-            Kind::Evaluated(kind) if kind.name() == COMPANION.as_str() => COMPANION,
-            _ => return BTreeSet::new(),
+            Kind::NetworkPolicy => Some(NativePolicyKind::NetworkPolicy),
+            Kind::AuthorizationPolicy => Some(NativePolicyKind::AuthorizationPolicy),
+            Kind::Evaluated(kind) => NativePolicyKind::companion_named(kind.name()),
+            _ => None,
         };
-        let removed = self
-            .native_policies
-            .extract_if(.., |(kind, key), _| *kind == native_kind && is_unlisted(key));
+        let removed = self.native_policies.extract_if(.., |(kind, _), policy| {
+            Some(*kind) == native_kind
+                && ObjectKey::of(&policy.metadata).is_none_or(|key| is_unlisted(&key))
+        });
         removed.map(|((_, key), _)| key).collect()
     }
 }
@@ -242,14 +240,12 @@ fn to_native_policy(object: &Object) -> Option<NativePolicy> {
             metadata: metadata.clone(),
             spec: serde_json::to_value(spec).ok()?,
         }),
-        Object::PolicyDocument(PolicyDocument { kind, document })
-            if kind.name() == COMPANION.as_str() =>
-        {
+        Object::PolicyDocument(PolicyDocument { kind, document }) => {
             // Rules that somebody adds in `specs` are a change too.
             let spec =
                 if document["specs"].is_null() { &document["spec"] } else { &document["specs"] };
             Some(NativePolicy {
-                kind: COMPANION,
+                kind: NativePolicyKind::companion_named(kind.name())?,
                 metadata: serde_json::from_value(document["metadata"].clone()).ok()?,
                 spec: spec.clone(),
             })
@@ -263,6 +259,12 @@ fn to_native_policy(object: &Object) -> Option<NativePolicy> {
         }
         _ => None,
     }
+}
+
+/// The key of the policy for which an object would have this name.
+fn owner_key(native: &NativePolicy) -> Option<ObjectKey> {
+    let key = ObjectKey::of(&native.metadata)?;
+    Some(ObjectKey::new(&key.namespace, key.name.strip_suffix(native.kind.name_suffix())?))
 }
 
 #[cfg(test)]

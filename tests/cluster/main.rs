@@ -39,6 +39,7 @@ mod namespace;
 mod objects;
 mod overview;
 mod peers;
+mod platforms;
 mod promotion;
 mod proxy;
 mod rbac;

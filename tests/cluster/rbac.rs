@@ -128,6 +128,8 @@ fn use_all_features(plane: &ControlPlane, feed: &Feed, agent: Agent, start: impl
     shop.patch(POLICY, &json!({"spec": {"mode": "monitor"}}));
     shop.wait("nothing is enforced", |it| it.get(NATIVE).is_none());
     use_companion(plane, shop);
+    Kubectl::new(plane.admin(), "kube-system").run("delete daemonset cilium");
+    crate::platforms::use_companions(plane, shop);
     agent.stop();
 }
 

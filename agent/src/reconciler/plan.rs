@@ -34,7 +34,7 @@ pub(crate) struct Plan {
 /// What the objects of the cluster show about the enforcement of a policy.
 struct ClusterState {
     enforcer: Enforcer,
-    /// Why Cilium would refuse the companion.
+    /// Why the enforcer would refuse the companion.
     companion_refusal: Option<String>,
     dry_run: DryRunSupport,
     /// What the policy selects in other namespaces.
@@ -47,6 +47,7 @@ struct ClusterState {
     api_server: Vec<IpAddr>,
     api_server_with_tunnels: Vec<IpAddr>,
     extended_support: Option<ExtendedSupport>,
+    lacks_deep_patterns: bool,
     /// The nodes whose agents do not know extended rules.
     outdated_nodes: Vec<Arc<str>>,
 }
@@ -187,6 +188,16 @@ impl Reconciler {
         cluster: &ClusterState,
         refusal: Option<&str>,
     ) -> Vec<Step> {
+        let enforcer = ExtendedEnforcer {
+            support: cluster.extended_support,
+            api_server: &cluster.api_server_with_tunnels,
+            lacks_deep_patterns: cluster.lacks_deep_patterns,
+        };
+        // Without a kind for companions, any that is left over must still be found.
+        let wanted = cluster.extended_support.and(enforcer.companion_kind());
+        let mut kinds = NativePolicyKind::COMPANIONS
+            .into_iter()
+            .filter(|kind| wanted.is_none_or(|wanted| wanted == *kind));
         reconcile::reconcile_policy(&reconcile::PolicyState {
             policy,
             native: cache.native_policy(NativePolicyKind::of(policy.spec.backend), key),
@@ -194,11 +205,8 @@ impl Reconciler {
             enforcer: cluster.enforcer,
             dry_run: cluster.dry_run,
             extended: reconcile::ExtendedState {
-                enforcer: ExtendedEnforcer {
-                    support: cluster.extended_support,
-                    api_server: &cluster.api_server_with_tunnels,
-                },
-                companion: cache.native_policy(NativePolicyKind::CiliumNetworkPolicy, key),
+                enforcer,
+                companion: kinds.find_map(|kind| cache.native_policy(kind, key)),
                 companion_refusal: cluster.companion_refusal.as_deref(),
                 outdated_nodes: &cluster.outdated_nodes,
             },
@@ -231,6 +239,7 @@ impl Reconciler {
             api_server: self.enforcement.api_server_addresses(),
             api_server_with_tunnels: self.enforcement.api_server_with_tunnels(),
             extended_support: self.enforcement.extended_support(),
+            lacks_deep_patterns: self.enforcement.lacks_deep_patterns(),
             outdated_nodes: self.enforcement.outdated_nodes(),
             nodes,
             bypassed_by,

@@ -5,7 +5,10 @@ use std::sync::Arc;
 
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::api::ObjectMeta;
-use netenf_api::{AuthorizationPolicy, CiliumNetworkPolicy, WorkloadNetworkPolicy};
+use netenf_api::{
+    ApplicationNetworkPolicy, AuthorizationPolicy, CiliumNetworkPolicy, FQDNNetworkPolicy,
+    WorkloadNetworkPolicy,
+};
 use netenf_cluster::writer::{Cause, Verb, WritableObject, WriteError};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::{NativePolicy, NativePolicyKind};
@@ -144,6 +147,14 @@ impl Reconciler {
                         spec,
                         ..*policy
                     })?;
+                    self.write_typed(policy, written, operation).await
+                }
+                NativePolicyKind::FqdnNetworkPolicy => {
+                    let policy = from_native_policy::<FQDNNetworkPolicy>(&policy)?;
+                    self.write_typed(policy, written, operation).await
+                }
+                NativePolicyKind::ApplicationNetworkPolicy => {
+                    let policy = from_native_policy::<ApplicationNetworkPolicy>(&policy)?;
                     self.write_typed(policy, written, operation).await
                 }
                 NativePolicyKind::AuthorizationPolicy => {

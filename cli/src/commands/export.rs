@@ -44,8 +44,8 @@ const DNS_PROXY: &str = "netenf-dns-proxy";
 /// versions of Istio ignore the annotation istio.io/dry-run. Only if --cluster-state shows that every
 /// istiod and ztunnel supports it, an AuthorizationPolicy with that annotation is exported.
 ///
-/// Extended rules are exported for the cluster's enforcer: for Cilium as CiliumNetworkPolicies, each to be
-/// applied before its NetworkPolicy and deleted after it, and for netenf's node agents as an annotation.
+/// Extended rules are exported for the cluster's enforcer: as an object of Cilium, GKE or EKS, or as an
+/// annotation for netenf's node agents. Apply the objects in the printed order, and delete them in reverse.
 ///
 /// With --output-dir, files of earlier exports are removed if their policy is gone or no longer
 /// enforced. This affects only the selected namespace and workloads. Your own files are never
@@ -228,14 +228,16 @@ impl Args {
             Form::Native => {
                 let Some(mut native) = native else { return Ok(Vec::new()) };
                 let companion = add_extended_rules(&mut native, &object, index)?;
-                companion.into_iter().chain([native]).map(native_file).collect()
+                let mut objects: Vec<_> = [native].into_iter().chain(companion).collect();
+                objects.sort_by_key(|object| object.kind.isolates());
+                objects.into_iter().map(native_file).collect()
             }
         }
     }
 }
 
-/// Adds the extended rules of `object` for the cluster's enforcer, and returns the companion for
-/// Cilium. Fails if they would not be enforced, since the NetworkPolicy alone denies too much.
+/// Adds the extended rules of `object` for the cluster's enforcer, and returns the companion.
+/// Fails if they would not be enforced, since the NetworkPolicy alone denies too much.
 fn add_extended_rules(
     native: &mut NativePolicy,
     object: &Resource,
@@ -245,7 +247,11 @@ fn add_extended_rules(
         return Ok(None);
     };
     let api_server = index.api_server_with_tunnels();
-    let enforcer = ExtendedEnforcer { support: index.extended_support(), api_server: &api_server };
+    let enforcer = ExtendedEnforcer {
+        support: index.extended_support(),
+        api_server: &api_server,
+        lacks_deep_patterns: index.lacks_deep_patterns(),
+    };
     if let Some(obstacle) = enforcer
         .obstacle(object.extended_rules())
         .or_else(|| native_policy::companion_refusal(index, object))

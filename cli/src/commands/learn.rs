@@ -133,12 +133,17 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     if !args.recording.is_given() {
         return cluster::run(global, args);
     }
-    let index = args.recording.index()?;
+    let mut index = args.recording.index()?;
     let mut policies = Vec::new();
     let mut keep_policy = |object: &Resource| policies.extend(monitored_policy(object));
     let contents = Contents::Visited(&mut keep_policy);
     let open = |dir| Session::open_or_create(dir, "learn", args.dry_run.is_some(), contents);
     let session = global.folder().map(open).transpose()?;
+    if let Some(session) = session.as_ref().filter(|_| index.may_hide_resolvers() && !args.fresh)
+        && let Some(index) = Arc::get_mut(&mut index)
+    {
+        index.add_seen_resolvers(&session.state()?.edges());
+    }
     let configured = |config| args.config(global, config, &index);
     let ReadRecording { mut learner, summary, recorded } =
         args.recording.learn(session.as_ref(), &index, configured)?;

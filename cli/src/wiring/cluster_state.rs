@@ -9,6 +9,7 @@ use netenf_client::{Connection, ListedResource};
 use netenf_derive::declared::Declarations;
 use netenf_input::Input;
 use netenf_objects::enforcer::Enforcer;
+use netenf_objects::index::Served;
 use netenf_objects::object::{Detail, Entry, read_objects, read_with_declared};
 use netenf_objects::platform::AUTO_MODE_SETTINGS;
 use netenf_objects::translation::UnsupportedPolicy;
@@ -31,6 +32,9 @@ pub(crate) const GET_STATE: &str =
 
 /// The location of problems with the objects of a cluster.
 const CLUSTER: &str = "the cluster";
+
+/// More bytes than a list without objects has.
+const MAX_EMPTY_LIST: usize = 512;
 
 /// The objects of files, folders and standard input.
 #[derive(Debug, Default)]
@@ -163,6 +167,16 @@ impl ClusterObjects {
     }
 
     fn add_list(&mut self, list: &str) {
+        // Only an empty list is short, and it still shows that its kind is served.
+        let empty = Some(list)
+            .filter(|list| list.len() < MAX_EMPTY_LIST)
+            .and_then(|list| list.parse::<serde_json::Value>().ok());
+        if let Some(kind) =
+            empty.and_then(|list| PolicyKind::named(list["kind"].as_str()?.strip_suffix("List")?))
+        {
+            self.index.set_served(kind, Served::Yes);
+        }
+
         // Reading from memory does not fail.
         drop(self.read_objects(CLUSTER, &mut list.as_bytes(), None));
     }

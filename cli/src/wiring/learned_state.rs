@@ -170,10 +170,11 @@ impl LearnedState {
     /// The recorded traffic. If `index` does not show how policies are enforced, it gets what is
     /// known about that.
     pub(crate) fn traffic(&self, index: Index) -> RecordedTraffic {
-        let index = self.with_enforcement(index);
+        let (mut index, edges) = (self.with_enforcement(index), self.edges());
+        index.add_seen_resolvers(&edges);
         let coverage = Coverage::Recordings(self.recorded());
         RecordedTraffic {
-            edges: self.edges(),
+            edges,
             index,
             coverage,
             is_complete: self.dropped.edges == 0,

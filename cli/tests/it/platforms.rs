@@ -201,7 +201,7 @@ fn assert_fails(run: &Run, check: &str) {
 
 #[rstest]
 fn names_fail_the_preflight_where_nothing_enforces_them(
-    #[values("aks", "gke", "openshift")] state: &str,
+    #[values("aks", "gke", "openshift", "eks-auto", "eks eks-definition")] state: &str,
 ) {
     let platform = Platform::new(state);
     platform.learn("flows/hubble-name.jsonl --external names");
@@ -306,4 +306,55 @@ fn only_pods_with_a_sidecar_are_protected_by_istio() {
         "--backend istio -n istio-system",
     );
     assert_fails(&platform.protect(), "outside the mesh");
+}
+
+#[rstest]
+#[case("gke gke-definition", "FQDNNetworkPolicy", "denied")]
+#[case("eks-auto eks-definition", "ApplicationNetworkPolicy", "allowed")]
+fn names_are_written_in_the_kind_of_the_platform(
+    #[case] files: &str,
+    #[case] kind: &str,
+    #[case] deep: &str,
+) {
+    let platform = Platform::new(files);
+    platform.learn("flows/hubble-name.jsonl --external names");
+    let run = platform.protect();
+    assert_eq!(run.code, 0, "{run}");
+    let (environment, file) =
+        (&platform.environment, "learned/shop/deployment-web-egress.policy.yaml");
+    environment.write(
+        file,
+        environment
+            .read(file)
+            .replace("domainName: pay.example.com", "domainName: '*.example.com'"),
+    );
+    // The folder remembers the kind.
+    let export = environment.run_ok("export deployment-web-egress -n shop --dir learned");
+    let kinds: Vec<_> = export.lines().filter_map(|line| line.strip_prefix("kind: ")).collect();
+    assert_eq!(kinds, ["NetworkPolicy", kind]);
+    environment.write("export.yaml", export);
+    for source in ["--dir learned", "-f export.yaml"] {
+        for (server, verdict) in [
+            ("pay.example.com:443", "allowed"),
+            ("a.eu.example.com:443", "allowed"),
+            ("a.b.c.d.e.example.com:443", deep),
+            ("example.com:443", "denied"),
+            ("pay.example.com:80", "denied"),
+        ] {
+            platform.expect(&format!("deploy/web {server} {source}"), verdict);
+        }
+    }
+}
+
+#[rstest]
+fn a_resolver_counts_for_all_recordings(
+    #[values(("gke", "169.254.169.254"), ("aks", "169.254.10.10"))] place: (&str, &str),
+) {
+    let platform = Platform::new(place.0);
+    platform.learn("flows/node.jsonl");
+    platform.learn_calls(1, &format!("{},53,UDP", place.1), "");
+    assert_fails(&platform.protect(), "DNS is not allowed");
+    platform.learn("flows/node.jsonl");
+    let run = platform.protect();
+    assert_eq!(run.code, 0, "{run}");
 }

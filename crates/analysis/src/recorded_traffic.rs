@@ -44,7 +44,7 @@ impl RecordedTraffic {
     /// `last_flow`.
     pub fn of_cluster(
         objects: &[Stored],
-        index: Index,
+        mut index: Index,
         last_flow: Option<jiff::Timestamp>,
     ) -> Self {
         let counted = objects.iter().filter_map(|stored| stored.object.learned_period().1);
@@ -53,6 +53,7 @@ impl RecordedTraffic {
             None => Coverage::Recordings(RecordedTime::default()),
         };
         let edges = evidence::edges(objects, &index);
+        index.add_seen_resolvers(&edges);
         Self { edges, index, coverage, is_complete: true, declared: Vec::new(), source: None }
     }
 

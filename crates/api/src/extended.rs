@@ -90,6 +90,40 @@ pub struct CiliumNetworkPolicySpec {
     pub fields: Map<String, Value>,
 }
 
+/// The spec of an `FQDNNetworkPolicy`, as a document.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, CustomResource)]
+#[kube(
+    group = "networking.gke.io",
+    version = "v1alpha1",
+    kind = "FQDNNetworkPolicy",
+    plural = "fqdnnetworkpolicies",
+    namespaced,
+    schema = "disabled",
+    derive = "PartialEq"
+)]
+pub struct FqdnNetworkPolicySpec {
+    /// All fields.
+    #[serde(flatten)]
+    pub fields: Map<String, Value>,
+}
+
+/// The spec of an `ApplicationNetworkPolicy`, as a document.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, CustomResource)]
+#[kube(
+    group = "networking.k8s.aws",
+    version = "v1alpha1",
+    kind = "ApplicationNetworkPolicy",
+    plural = "applicationnetworkpolicies",
+    namespaced,
+    schema = "disabled",
+    derive = "PartialEq"
+)]
+pub struct ApplicationNetworkPolicySpec {
+    /// All fields.
+    #[serde(flatten)]
+    pub fields: Map<String, Value>,
+}
+
 fn one_peer() -> Rule {
     Rule::new(
         "(has(self.domainName) ? 1 : 0) + (has(self.entity) ? 1 : 0) + \

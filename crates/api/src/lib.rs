@@ -35,7 +35,10 @@ pub use condition::{ConditionReason, ConditionType};
 pub use evidence::{
     ExampleConnection, Gap, Provenance, RuleEvidence, Suggestion, UncoveredPeer, UncoveredReason,
 };
-pub use extended::{CiliumNetworkPolicy, Entity, ExtendedPeer, ExtendedRule, RemotePodSelector};
+pub use extended::{
+    ApplicationNetworkPolicy, CiliumNetworkPolicy, Entity, ExtendedPeer, ExtendedRule,
+    FQDNNetworkPolicy, RemotePodSelector,
+};
 pub use flow_source::{AuditedPolicy, FlowSource, FlowSourceSpec, FlowSourceStatus};
 pub use istio::{AuthorizationPolicy, AuthorizationPolicySpec, IstioPolicySpec};
 pub use policy::{WorkloadNetworkPolicy, WorkloadNetworkPolicySpec, WorkloadNetworkPolicyStatus};

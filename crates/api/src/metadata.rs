@@ -46,6 +46,9 @@ pub const UNCOVERED_ANNOTATION: &str = "networkenforcer.kubewarden.io/uncovered"
 /// Annotation on a `NetworkPolicy`: extended rules as JSON, which our node agents enforce with it.
 pub const EXTENDED_RULES_ANNOTATION: &str = "networkenforcer.kubewarden.io/extended-rules";
 
+/// Ends the name of a policy's `ApplicationNetworkPolicy`, which must differ from that of its `NetworkPolicy`.
+pub const COMPANION_SUFFIX: &str = "-names";
+
 /// Annotation on a workload: the peers that connect to it.
 pub const INTENT_FROM_ANNOTATION: &str = "networkenforcer.kubewarden.io/intent-from";
 

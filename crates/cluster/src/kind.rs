@@ -4,6 +4,7 @@ use std::fmt;
 
 use netenf_objects::object;
 use netenf_objects::object::PolicyKind;
+use netenf_objects::platform::AUTO_MODE_SETTINGS;
 use netenf_objects::translation::CILIUM_SETTINGS;
 
 /// A kind that is watched. It is displayed as the name of its resource, as in `kubectl get` and
@@ -44,6 +45,8 @@ pub enum Kind {
     AuthorizationPolicy,
     /// The `ConfigMap` with Cilium's settings, and no other.
     CiliumSettings,
+    /// The `ConfigMap` that turns on policies in EKS Auto Mode.
+    AutoModeSettings,
     /// `ServiceAccounts`, whose labels Calico's policies match.
     ServiceAccount,
 }
@@ -85,7 +88,12 @@ impl Kind {
     pub fn all() -> impl Iterator<Item = Self> {
         let evaluated =
             PolicyKind::all().filter(|kind| !kind.is_also_written()).map(Self::Evaluated);
-        let others = [Self::AuthorizationPolicy, Self::CiliumSettings, Self::ServiceAccount];
+        let others = [
+            Self::AuthorizationPolicy,
+            Self::CiliumSettings,
+            Self::AutoModeSettings,
+            Self::ServiceAccount,
+        ];
         Self::REQUIRED.into_iter().chain(evaluated).chain(others)
     }
 
@@ -116,14 +124,16 @@ impl Kind {
             Self::Policy => "workloadnetworkpolicies.networkenforcer.kubewarden.io",
             Self::Evaluated(kind) => kind.resource(),
             Self::AuthorizationPolicy => "authorizationpolicies.security.istio.io",
-            Self::CiliumSettings => "configmaps",
+            Self::AutoModeSettings | Self::CiliumSettings => "configmaps",
             Self::ServiceAccount => "serviceaccounts",
         }
     }
 
     /// The name of the watched objects, unless all are watched.
     pub fn object_name(self) -> Option<&'static str> {
-        (self == Self::CiliumSettings).then_some(CILIUM_SETTINGS)
+        (self == Self::CiliumSettings)
+            .then_some(CILIUM_SETTINGS)
+            .or((self == Self::AutoModeSettings).then_some(AUTO_MODE_SETTINGS))
     }
 
     /// Its resource in each API group that may serve it.
@@ -156,9 +166,10 @@ impl Kind {
                 Presence::Optional
             }
             Self::AuthorizationPolicy => Presence::Optional,
-            Self::Evaluated(_) | Self::CiliumSettings | Self::ServiceAccount => {
-                Presence::Supplementary
-            }
+            Self::Evaluated(_)
+            | Self::CiliumSettings
+            | Self::AutoModeSettings
+            | Self::ServiceAccount => Presence::Supplementary,
         }
     }
 }
@@ -182,7 +193,7 @@ impl From<Kind> for object::Kind {
             Kind::Policy => Self::Policy,
             Kind::Evaluated(kind) => Self::PolicyDocument(kind),
             Kind::AuthorizationPolicy => Self::Other("AuthorizationPolicy".into()),
-            Kind::CiliumSettings => Self::Other("ConfigMap".into()),
+            Kind::AutoModeSettings | Kind::CiliumSettings => Self::Other("ConfigMap".into()),
             Kind::ServiceAccount => Self::Other("ServiceAccount".into()),
         }
     }
@@ -190,6 +201,11 @@ impl From<Kind> for object::Kind {
 
 impl fmt::Display for Kind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.resource())
+        f.write_str(self.resource())?;
+        // Metrics must tell the two `ConfigMaps` apart.
+        if *self == Self::AutoModeSettings {
+            write!(f, "/{AUTO_MODE_SETTINGS}")?;
+        }
+        Ok(())
     }
 }

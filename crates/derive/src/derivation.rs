@@ -21,6 +21,8 @@ mod boundary;
 pub struct Derivation<'a> {
     /// What enforces the policies.
     pub enforcer: Plugin,
+    /// Which extended rules it enforces in this cluster.
+    pub(crate) extended_support: netenf_policy::ExtendedSupport,
     /// How it was derived.
     pub options: Options,
     /// The workloads of the manifests and of the cluster.

@@ -216,7 +216,7 @@ impl<'a> Derivation<'a> {
             EdgeEnd::Symbol(Symbol::CiliumIngress) => ExtendedTarget::IngressProxy,
             _ => return None,
         };
-        self.enforcer.extended_support().enforces(&target).then_some(target)
+        self.extended_support.enforces(&target).then_some(target)
     }
 
     /// Adds the identities under which Cilium sees a client, since no address matches those.

@@ -94,6 +94,10 @@ pub fn derive<'a>(
     findings.extend(inventory.findings.into_iter().chain(manifests.findings.iter().cloned()));
     Ok(Derivation {
         enforcer,
+        extended_support: inventory
+            .index
+            .support_for_names()
+            .unwrap_or(enforcer.extended_support()),
         options: options.clone(),
         workloads: inventory.workloads,
         managed_namespaces: inventory.managed,

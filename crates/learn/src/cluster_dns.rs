@@ -71,6 +71,16 @@ pub fn is_usual_address(address: IpAddr) -> bool {
     }
 }
 
+/// Whether it is Cloud DNS on GKE, or `LocalDNS` on AKS. No object shows that pods ask these.
+pub fn is_platform_resolver(address: IpAddr) -> bool {
+    address == IpAddr::from([169, 254, 169, 254]) || is_local_dns(address)
+}
+
+/// Whether it is an address of `LocalDNS` on AKS, which is a service of each node.
+pub fn is_local_dns(address: IpAddr) -> bool {
+    [[169, 254, 10, 10], [169, 254, 10, 11]].map(IpAddr::from).contains(&address)
+}
+
 #[cfg(test)]
 mod tests {
     use rstest::rstest;

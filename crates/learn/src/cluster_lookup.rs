@@ -267,6 +267,8 @@ pub struct PlatformNetwork {
     pub dns_cache_pods: Option<Selector>,
     /// The addresses at which nodes answer DNS queries themselves.
     pub resolvers: Vec<IpAddr>,
+    /// The platform's resolvers that earlier traffic shows.
+    pub seen_resolvers: Vec<IpAddr>,
     /// The namespace by which an ingress rule selects the nodes.
     pub host_namespace: Option<Arc<str>>,
 }

@@ -29,7 +29,7 @@ pub(crate) const WAYPOINT: &str = "waypoint: callers are hidden here, limit them
 pub(crate) const UNMANAGED: &str =
     "not managed by Cilium: restart the pod, or the policy will not match";
 /// A note on a router address.
-pub(crate) const ROUTER: &str = "router address, original client unknown: came through a NodePort or LoadBalancer with externalTrafficPolicy Cluster";
+pub(crate) const ROUTER: &str = "router address, original client unknown: on the network of that node, or came through a NodePort or LoadBalancer with externalTrafficPolicy Cluster";
 
 /// The identity of an endpoint, with details that flows report about it.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -70,6 +70,7 @@ pub use enforcement::Enforcement;
 pub use engine_feed::{EngineFeed, ModelChange};
 use istio::IstioObjects;
 pub use native_policy::is_written_by_us;
+pub use platform::Served;
 use probe::ProbePorts;
 pub use route::{ExternalClients, NoRoute, NoRouteReason, Route, RouteKind, Server};
 use service_endpoint::{EndpointState, ServiceEndpoint};
@@ -129,6 +130,8 @@ pub struct Index {
     dns_caches: BTreeMap<ObjectKey, Vec<IpAddr>>,
     /// The addresses at which nodes report that they answer DNS queries themselves.
     node_resolvers: Vec<IpAddr>,
+    /// The platform's resolvers that recorded traffic shows.
+    seen_resolvers: BTreeSet<IpAddr>,
     /// Which pods and nodes these plugins match by address; `None` if none enforces policies.
     address_matching: Option<AddressMatching>,
     istio: IstioObjects,

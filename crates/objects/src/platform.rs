@@ -44,6 +44,8 @@ pub(crate) enum Sign {
     DnsCachePods,
     /// The system's `DaemonSets` are among the objects, so a network plugin would be.
     SystemDaemonSet,
+    /// The cluster serves this kind of a platform.
+    Serves(&'static str),
     /// Proxies of Linkerd in this namespace deny these clients by default.
     LinkerdDenies(Arc<str>, Clients),
 }

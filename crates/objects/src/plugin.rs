@@ -90,13 +90,7 @@ impl Plugin {
         Self::CALICO,
         Self { title: "Calico (Canal)", daemon_sets: &["canal", "rke2-canal"], ..Self::CALICO },
         Self::CILIUM,
-        Self {
-            name: "gke-dataplane-v2",
-            title: "Cilium (GKE Dataplane V2)",
-            language: Language::NetworkPolicy,
-            daemon_sets: &["anetd"],
-            ..Self::CILIUM
-        },
+        Self::DATAPLANE_V2,
         Self::K3S,
         Self::KINDNET,
         Self::KUBE_NETWORK_POLICIES,
@@ -147,6 +141,14 @@ impl Plugin {
         open_connections: Some(OpenConnections::Unreported),
         restricts_hairpin: Some(false),
         ..Self::standard("cilium", "Cilium", &["cilium"])
+    };
+
+    pub(crate) const DATAPLANE_V2: Self = Self {
+        name: "gke-dataplane-v2",
+        title: "Cilium (GKE Dataplane V2)",
+        language: Language::NetworkPolicy,
+        daemon_sets: &["anetd"],
+        ..Self::CILIUM
     };
 
     pub(crate) const K3S: Self = Self::standard("k3s", "k3s", &[]);

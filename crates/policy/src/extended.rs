@@ -9,6 +9,9 @@ use crate::foreign::RemotePods;
 use crate::peer::Peer;
 use crate::selector::Selector;
 
+/// The most labels below a domain that a pattern matches where a star stands for one label.
+const MAX_DEPTH: usize = 4;
+
 /// The peer of an extended rule.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ExtendedTarget {
@@ -35,6 +38,10 @@ pub enum ExtendedSupport {
     NodeAgent,
     /// All.
     Cilium,
+    /// Those for names, with the `FQDNNetworkPolicy` of GKE.
+    Gke,
+    /// Those for names, with the `ApplicationNetworkPolicy` of EKS Auto Mode.
+    Eks,
 }
 
 impl ExtendedTarget {
@@ -94,6 +101,24 @@ impl ExtendedSupport {
                 ExtendedTarget::Name(_) | ExtendedTarget::ApiServer | ExtendedTarget::Nodes
             ),
             Self::Cilium => true,
+            Self::Gke | Self::Eks => matches!(target, ExtendedTarget::Name(_)),
         }
+    }
+
+    /// The kind of the object that holds the rules beside the NetworkPolicy.
+    pub const fn companion_kind(self) -> Option<&'static str> {
+        match self {
+            Self::Unsupported | Self::NodeAgent => None,
+            Self::Cilium => Some("CiliumNetworkPolicy"),
+            Self::Gke => Some("FQDNNetworkPolicy"),
+            Self::Eks => Some("ApplicationNetworkPolicy"),
+        }
+    }
+}
+
+impl DomainPattern {
+    /// One pattern for each depth below its name, for an enforcer whose star stands for one label.
+    pub fn by_depth(&self) -> impl Iterator<Item = String> {
+        (1..=MAX_DEPTH).map(|depth| format!("{}{}", "*.".repeat(depth), self.name.as_str()))
     }
 }

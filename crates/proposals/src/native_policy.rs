@@ -30,6 +30,7 @@ use serde_json::Value;
 use crate::backend::authorization_policy::is_eased;
 use crate::lifecycle::{Refusal, RefusalReason, Resource, ResourceKind, check_fields};
 
+mod companion;
 mod extended;
 pub mod manual;
 
@@ -44,6 +45,10 @@ pub enum NativePolicyKind {
     AuthorizationPolicy,
     /// `CiliumNetworkPolicy` of `cilium.io/v2`, with the extended rules beside a `NetworkPolicy`.
     CiliumNetworkPolicy,
+    /// `FQDNNetworkPolicy` of GKE, with the domain names beside a `NetworkPolicy`.
+    FqdnNetworkPolicy,
+    /// `ApplicationNetworkPolicy` of EKS, with the domain names beside a `NetworkPolicy`.
+    ApplicationNetworkPolicy,
 }
 
 /// A native policy, as it should be or as it is stored. Its spec is a document and not a struct, so
@@ -86,12 +91,7 @@ fn render(
         (Mode::Monitor, NativePolicyKind::AuthorizationPolicy, DryRunSupport::Honoured) => {
             Some(native.dry_run())
         }
-        (
-            Mode::Monitor,
-            NativePolicyKind::NetworkPolicy | NativePolicyKind::CiliumNetworkPolicy,
-            _,
-        )
-        | (Mode::Monitor, _, DryRunSupport::Unknown) => None,
+        (Mode::Monitor, ..) => None,
     })
 }
 
@@ -135,6 +135,8 @@ impl NativePolicyKind {
             Self::NetworkPolicy => "NetworkPolicy",
             Self::AuthorizationPolicy => "AuthorizationPolicy",
             Self::CiliumNetworkPolicy => "CiliumNetworkPolicy",
+            Self::FqdnNetworkPolicy => "FQDNNetworkPolicy",
+            Self::ApplicationNetworkPolicy => "ApplicationNetworkPolicy",
         }
     }
 
@@ -144,17 +146,16 @@ impl NativePolicyKind {
             Self::NetworkPolicy => "networking.k8s.io/v1",
             Self::AuthorizationPolicy => "security.istio.io/v1",
             Self::CiliumNetworkPolicy => "cilium.io/v2",
+            Self::FqdnNetworkPolicy => "networking.gke.io/v1alpha1",
+            Self::ApplicationNetworkPolicy => "networking.k8s.aws/v1alpha1",
         }
     }
 
     /// The spec as the API server stores it: without empty fields, and with the API's defaults.
     pub fn normalize_spec(self, mut spec: Value) -> Value {
         remove_empty(&mut spec);
-        match (self, &mut spec) {
-            (Self::NetworkPolicy, Value::Object(fields)) => {
-                crate::backend::network_policy::add_defaults(fields);
-            }
-            (Self::NetworkPolicy | Self::AuthorizationPolicy | Self::CiliumNetworkPolicy, _) => {}
+        if let (Self::NetworkPolicy, Value::Object(fields)) = (self, &mut spec) {
+            crate::backend::network_policy::add_defaults(fields);
         }
         spec
     }

@@ -100,11 +100,16 @@ pub fn reconcile_policy(state: &PolicyState<'_>) -> Vec<Step> {
         return status;
     }
     let drift = state.drift(write.as_ref());
-    // The NetworkPolicy isolates the pods, so the companion is created first and removed last.
-    let writes = match state.companion_step(&desired, companion) {
-        removal @ Some(Step::Delete(_)) => [write, removal],
-        other => [other, write],
+    // What denies more without the other is created last and removed first.
+    let companion = state.companion_step(&desired, companion);
+    let is_companion_first = match &companion {
+        Some(Step::Delete(ManagedObject::Native(old))) => old.kind.isolates(),
+        Some(
+            Step::Create(ManagedObject::Native(new)) | Step::Replace(ManagedObject::Native(new)),
+        ) => !new.kind.isolates(),
+        _ => true,
     };
+    let writes = if is_companion_first { [companion, write] } else { [write, companion] };
     writes.into_iter().flatten().chain(status).chain(drift).collect()
 }
 

@@ -235,7 +235,12 @@ fn is_matched_by_address<S: StoreView>(
     Ok(match store.extended_support()? {
         // Learning offers an entity wherever the address does not match.
         Some(ExtendedSupport::Cilium) => item.is_some_and(|item| item.extended_peer.is_none()),
-        Some(ExtendedSupport::NodeAgent | ExtendedSupport::Unsupported) => store.matches_nodes()?,
+        Some(
+            ExtendedSupport::NodeAgent
+            | ExtendedSupport::Unsupported
+            | ExtendedSupport::Gke
+            | ExtendedSupport::Eks,
+        ) => store.matches_nodes()?,
         None => false,
     })
 }

@@ -111,7 +111,12 @@ impl RemovalScope {
                 namespace.as_ref().is_none_or(|namespace| namespace == name.namespace)
             }
             Scope::Objects(objects) => {
-                objects.contains(&(name.namespace.to_owned(), name.name.to_owned()))
+                let owner = name
+                    .name
+                    .strip_suffix(metadata::COMPANION_SUFFIX)
+                    .filter(|_| name.kind == "applicationnetworkpolicy");
+                objects
+                    .contains(&(name.namespace.to_owned(), owner.unwrap_or(name.name).to_owned()))
             }
         }
     }
@@ -130,6 +135,8 @@ impl<'a> FileName<'a> {
         let (kind, form) = match suffix {
             "networkpolicy" => ("networkpolicy", Form::Native),
             "ciliumnetworkpolicy" => ("ciliumnetworkpolicy", Form::Native),
+            "fqdnnetworkpolicy" => ("fqdnnetworkpolicy", Form::Native),
+            "applicationnetworkpolicy" => ("applicationnetworkpolicy", Form::Native),
             "authorizationpolicy" => ("authorizationpolicy", Form::Native),
             "policy" => ("workloadnetworkpolicy", Form::Wnp),
             _ => return None,

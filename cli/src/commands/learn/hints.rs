@@ -94,7 +94,9 @@ pub(super) fn report_missing_names(count: usize, support: Option<ExtendedSupport
         Some(ExtendedSupport::NodeAgent) => {
             "node agents report names after kubectl netenf install --set nodeAgent.dnsNames=true"
         }
-        Some(ExtendedSupport::Unsupported) | None => return,
+        Some(ExtendedSupport::Unsupported | ExtendedSupport::Gke | ExtendedSupport::Eks) | None => {
+            return;
+        }
     };
     report(&format!(
         "hint: no domain name is known of {}; {how}",

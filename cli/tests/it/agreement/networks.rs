@@ -173,7 +173,8 @@ fn a_given_enforcer_that_the_objects_contradict_is_reported(
 
 #[rstest]
 #[case::new("v1.19.0", "true", "a.eu.example.com", "allow")]
-#[case::old("v1.18.6@sha256:0", "true", "a.eu.example.com", "deny")]
+#[case::old("v1.18.6@sha256:0", "true", "a.eu.example.com", "allow")]
+#[case::too_deep("v1.18.6", "true", "a.b.c.d.eu.example.com", "deny")]
 #[case::one_label("v1.18.6", "true", "eu.example.com", "allow")]
 #[case::without_proxy("v1.19.0", "false", "eu.example.com", "deny")]
 fn our_policy_gets_the_verdict_of_its_export(

@@ -9,8 +9,8 @@ use netenf_learn::cluster_dns::{self, NAMESPACE, PORT};
 use netenf_learn::cluster_lookup::DnsTarget;
 use netenf_objects::Index;
 use netenf_policy::{
-    Action, DecisionReason, Direction, Endpoint, Entity, ExplainedDecision, Labels, NamedPort,
-    Peer, PodEndpoint, PodSet, Policy, Protocol, Rule, Transport, Truth,
+    Action, DecisionReason, Direction, Endpoint, Entity, ExplainedDecision, ExtendedSupport,
+    Labels, NamedPort, Peer, PodEndpoint, PodSet, Policy, Protocol, Rule, Transport, Truth,
 };
 use netenf_proposals::lifecycle::ResourceKind;
 
@@ -122,6 +122,12 @@ impl<'a> Dns<'a> {
                 .iter()
                 .map(|address| (Endpoint::Address(*address), PORT))
                 .collect();
+        } else if caches.is_empty() && !platform.seen_resolvers.is_empty() {
+            servers = platform
+                .seen_resolvers
+                .iter()
+                .map(|address| (Endpoint::Address(*address), PORT))
+                .collect();
         } else if !caches.is_empty() {
             // A cache takes the address of the Service so that pods can go on asking that.
             let (taken, own): (Vec<_>, Vec<_>) =
@@ -145,7 +151,9 @@ impl<'a> Dns<'a> {
             index,
             reach,
             servers,
-            is_known: is_known || !platform.resolvers.is_empty(),
+            is_known: is_known
+                || !platform.resolvers.is_empty()
+                || !platform.seen_resolvers.is_empty(),
             has_cache,
         }
     }
@@ -202,7 +210,7 @@ impl<'a> Dns<'a> {
         }
         let is_ruled_out =
             denial.as_ref().is_some_and(|denial| matches!(denial.reason, DecisionReason::Rule(_)));
-        if self.needs_no_rule(pod, is_ruled_out) {
+        if self.needs_no_rule(pod, is_ruled_out) || self.reaches_local_dns(pod) {
             return DnsVerdict::Allowed;
         }
         let Some(mut denial) = denial.filter(|_| !is_doubtful) else {
@@ -249,6 +257,29 @@ impl<'a> Dns<'a> {
         denial
     }
 
+    /// Whether the server is a service of the pod's own node, and a rule for that node allows it.
+    fn reaches_local_dns(&self, pod: &Compiled) -> bool {
+        let is_local =
+            self.servers[0].0.endpoint.addresses().iter().copied().any(cluster_dns::is_local_dns);
+        let Some(mut client) = pod.endpoint.as_pod().filter(|_| is_local).cloned() else {
+            return false;
+        };
+        let name = client.node.get_or_insert_with(|| "any".into()).clone();
+        let node = self.reach.prepare(Endpoint::Node {
+            name,
+            labels: Labels::default(),
+            addresses: Vec::new(),
+        });
+        matches!(
+            self.reach.decide(
+                Direction::Egress,
+                (&self.reach.prepare(Endpoint::Pod(client)), &node),
+                (Protocol::Udp, PORT)
+            ),
+            Verdict::Allowed(_)
+        )
+    }
+
     fn is_reported(&self) -> bool {
         !self.index.node_resolvers().is_empty()
     }
@@ -262,6 +293,7 @@ impl<'a> Dns<'a> {
             .filter(|policy| *policy.object.kind == *ResourceKind::Policy.as_str());
         pod.endpoint.as_pod().is_some_and(|pod| self.pods.contains(pod.selectable()))
             || (self.index.is_for_cilium()
+                && self.index.extended_support() != Some(ExtendedSupport::Gke)
                 && !is_ruled_out
                 && ours
                     .any(|policy| policy.all_peers().any(|peer| matches!(peer, Peer::Domains(_)))))

@@ -23,7 +23,12 @@ pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
     if is_allowed_alone(input, &policy) || is_allowed_by_others(input, &policy) {
         return Some(item(CheckName::Dns, CheckResult::Pass, "DNS is allowed".to_owned()));
     }
+    let seen = input.index.platform().seen_resolvers;
     let next = match input.dns {
+        _ if !seen.is_empty() => format!(
+            "other pods ask {}, so learn this workload again or allow UDP and TCP port 53 there",
+            seen[0]
+        ),
         Some(servers) if !servers.caches.is_empty() => format!(
             "allow UDP and TCP port 53 to the nodes' DNS cache at {}",
             servers.caches.iter().map(ToString::to_string).collect::<Vec<_>>().join(" and ")

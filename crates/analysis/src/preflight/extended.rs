@@ -5,7 +5,7 @@ use netenf_api::{ConditionReason, ConditionType};
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::wording::list_some;
 use netenf_objects::Enforcer;
-use netenf_policy::ExtendedTarget;
+use netenf_policy::{ExtendedSupport, ExtendedTarget};
 use netenf_proposals::backend::extended;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::{companion_refusal, unenforceable_targets};
@@ -24,7 +24,12 @@ pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
     let unenforceable = support.map(|support| unenforceable_targets(rules, support));
     let details = unenforceable.iter().flatten().map(|target| describe(input.object, target));
     let enforcer = match input.enforcer {
-        Enforcer::Present { name } if support == input.enforcer.extended_support() => name,
+        Enforcer::Present { name }
+            if support == input.enforcer.extended_support()
+                || support != Some(ExtendedSupport::Unsupported) =>
+        {
+            name
+        }
         Enforcer::Present { .. } => "one of the cluster's several enforcers",
         Enforcer::Absent { .. } | Enforcer::Unknown => "the cluster",
     };

@@ -2,7 +2,9 @@
 
 use netenf_learn::ClusterLookup as _;
 use netenf_objects::{Index, NAMESPACE_NAME};
-use netenf_policy::{Direction, Endpoint, ExtendedSupport, Layer, MeshMode, Selector};
+use netenf_policy::{
+    Direction, Endpoint, ExtendedSupport, ExtendedTarget, Layer, MeshMode, Selector,
+};
 use netenf_proposals::render;
 use serde_json::{Value, json};
 
@@ -43,10 +45,13 @@ fn mesh_rule(connection: &ExpectedConnection) -> Option<Value> {
 
 /// The peer of an extended rule, if no address matches the party and the enforcer has such rules.
 fn extended_peer(index: &Index, party: &Party) -> Option<Value> {
-    index.extended_support().filter(|support| *support != ExtendedSupport::Unsupported)?;
+    let support =
+        index.extended_support().filter(|support| *support != ExtendedSupport::Unsupported)?;
     match party.endpoints.first()? {
         Endpoint::DomainName(name) => Some(json!({"domainName": name.as_str()})),
-        Endpoint::Node { addresses, .. } if addresses.is_empty() => {
+        Endpoint::Node { addresses, .. }
+            if addresses.is_empty() && support.enforces(&ExtendedTarget::Nodes) =>
+        {
             Some(json!({"entity": if party.name == API_SERVER { "ApiServer" } else { "Nodes" }}))
         }
         Endpoint::Pod(_)

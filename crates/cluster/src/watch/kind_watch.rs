@@ -236,7 +236,7 @@ where
     async fn report_absent(&self) -> Result<(), mpsc::error::SendError<Change>> {
         let is_reported = self.context.states.borrow().get(&self.kind) == Some(&State::Absent);
         if !is_reported {
-            self.send(Change::Listed(self.kind, ObjectNames::default())).await?;
+            self.send(Change::Listed(self.kind, ObjectNames::NOT_SERVED)).await?;
             self.set_state(State::Absent);
         }
         Ok(())
@@ -256,7 +256,7 @@ where
             tracing::info!(kind = %self.kind, message, "cannot read the kind; continuing without it");
         }
         if is_supplementary && !is_reported {
-            self.send(Change::Listed(self.kind, ObjectNames::default())).await?;
+            self.send(Change::Listed(self.kind, ObjectNames::NOT_SERVED)).await?;
         }
         self.set_state(State::Forbidden(message));
         Ok(())

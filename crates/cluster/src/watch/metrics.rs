@@ -23,14 +23,14 @@ pub struct Metrics {
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub(super) struct KindLabel {
-    resource: &'static str,
+    resource: String,
 }
 
 // === impl KindLabel ===
 
 impl KindLabel {
     pub(super) fn new(kind: Kind) -> Self {
-        Self { resource: kind.resource() }
+        Self { resource: kind.to_string() }
     }
 }
 

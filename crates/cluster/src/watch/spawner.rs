@@ -38,7 +38,7 @@ impl Spawner {
             Kind::Service => self.native(kind, trim::service),
             Kind::EndpointSlice => self.native(kind, trim::endpoint_slice),
             Kind::NetworkPolicy => self.native(kind, trim::network_policy),
-            Kind::CiliumSettings => self.native(kind, trim::settings),
+            Kind::AutoModeSettings | Kind::CiliumSettings => self.native(kind, trim::settings),
             Kind::ServiceAccount => self.native(kind, trim::service_account),
             Kind::Proposal => self.guarded(kind, trim::proposal),
             Kind::Policy => self.guarded(kind, trim::policy),

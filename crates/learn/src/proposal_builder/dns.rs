@@ -1,7 +1,7 @@
 //! Finds the cluster's DNS: in the cluster's objects, or else in flows.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::IpAddr;
 
 use netenf_policy::{ExtendedTarget, Labels, Protocol, Selector};
 
@@ -13,9 +13,6 @@ use crate::proposal_builder::edge::MergedEdges;
 use crate::proposal_builder::identity_group::IdentityGroups;
 use crate::resolve::is_link_local;
 use crate::totals::IdentityRecord;
-
-/// The resolver of pods on GKE with Cloud DNS.
-const GKE_CLOUD_DNS: IpAddr = IpAddr::V4(Ipv4Addr::new(169, 254, 169, 254));
 
 /// Everything that answers the queries of the cluster's pods.
 pub(super) struct ClusterDns {
@@ -66,20 +63,23 @@ impl ClusterDns {
             .or_else(|| is_behind_cache.then(usual));
         let platform = learner.cluster.platform();
         node_addresses.extend(platform.resolvers);
-        let mut is_on_host = false;
-        for server in default_resolvers(learner, merged) {
-            match server {
-                Identity::External(address) if *address == GKE_CLOUD_DNS => {
-                    node_addresses.insert(*address);
-                }
-                Identity::External(address) => is_on_host |= is_host_resolver(&address.to_string()),
-                Identity::Node { name, .. } => is_on_host |= is_host_resolver(name),
-                _ => {}
-            }
+        let asked = default_resolvers(learner, merged).filter_map(|server| match server {
+            Identity::External(address) => Some(*address),
+            Identity::Node { name, .. } => name.parse().ok(),
+            _ => None,
+        });
+        let (local, others): (Vec<_>, Vec<_>) = asked
+            .filter(|address| cluster_dns::is_platform_resolver(*address))
+            .chain(platform.seen_resolvers)
+            .partition(|address| cluster_dns::is_local_dns(*address));
+        node_addresses.extend(others);
+        let is_on_host = !local.is_empty()
+            && learner
+                .extended_support()
+                .is_some_and(|support| support.enforces(&ExtendedTarget::OwnNode));
+        if !is_on_host {
+            node_addresses.extend(local);
         }
-        is_on_host &= learner
-            .extended_support()
-            .is_some_and(|support| support.enforces(&ExtendedTarget::OwnNode));
         Self { pods, node_addresses, cache_pods: platform.dns_cache_pods, is_on_host }
     }
 
@@ -103,7 +103,7 @@ impl ClusterDns {
 
 /// Whether it is an address of the `LocalDNS` of AKS.
 pub(super) fn is_host_resolver(address: &str) -> bool {
-    ["169.254.10.10", "169.254.10.11"].contains(&address)
+    address.parse().is_ok_and(cluster_dns::is_local_dns)
 }
 
 /// What pods without their own DNS settings have asked. The other pods will ask it too.

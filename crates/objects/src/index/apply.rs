@@ -9,6 +9,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
 use netenf_learn::Timestamp;
 use netenf_policy::Protocol;
 
+use super::platform::Served;
 use super::small_set::ValueSet;
 use super::{DEFAULT_NAMESPACE, Index, NamedPort, ObjectKey, is_written_by_us, key};
 use crate::enforcer;
@@ -21,9 +22,12 @@ const RETENTION: Duration = Duration::from_mins(5);
 
 /// Namespaces and names of all objects of one kind.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ObjectNames(BTreeSet<ObjectKey>);
+pub struct ObjectNames(BTreeSet<ObjectKey>, Served);
 
 impl ObjectNames {
+    /// The empty list of a kind that cannot be listed.
+    pub const NOT_SERVED: Self = Self(BTreeSet::new(), Served::No);
+
     /// Adds an object by its names. Cluster-wide objects have no namespace.
     pub fn insert(&mut self, namespace: Option<&str>, name: &str) {
         self.0.insert((namespace.unwrap_or(DEFAULT_NAMESPACE).into(), name.into()));
@@ -91,6 +95,9 @@ impl Index {
     /// Removes the objects of a kind that are not in a complete list, as when a watch starts again.
     /// They count as deleted at `at`.
     pub fn remove_unlisted(&mut self, kind: &Kind, listed: &ObjectNames, at: Timestamp) {
+        if let Kind::PolicyDocument(kind) = kind {
+            self.set_served(*kind, listed.1);
+        }
         let deleted = self.keys_of(kind).into_iter().filter(|key| !listed.0.contains(key));
         for key in deleted.collect::<Vec<_>>() {
             self.remove(kind, &key, at);
@@ -174,6 +181,29 @@ impl Index {
     }
 
     /// The keys of all objects of a kind.
+    /// Like [`Self::remove_unlisted`], for a list of only the objects with this name.
+    pub fn remove_unlisted_named(
+        &mut self,
+        (kind, name): (&Kind, &str),
+        listed: &ObjectNames,
+        at: Timestamp,
+    ) {
+        let with_signs = self
+            .signs
+            .values()
+            .flatten()
+            .filter(|(own, _)| own == kind)
+            .map(|(_, key)| key.clone());
+        let deleted = self
+            .keys_of(kind)
+            .into_iter()
+            .chain(with_signs)
+            .filter(|key| *key.1 == *name && !listed.0.contains(key));
+        for key in deleted.collect::<Vec<_>>() {
+            self.remove(kind, &key, at);
+        }
+    }
+
     pub(super) fn keys_of(&self, kind: &Kind) -> BTreeSet<ObjectKey> {
         let cluster_wide = |name: &Arc<str>| (Arc::from(DEFAULT_NAMESPACE), name.clone());
         match kind {

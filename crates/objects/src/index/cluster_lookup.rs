@@ -120,6 +120,7 @@ impl ClusterLookup for Index {
                 .collect(),
             dns_cache_pods: cache.map(|entry| entry.selector.clone()),
             resolvers: self.node_resolvers(),
+            seen_resolvers: self.seen_resolvers.iter().copied().collect(),
             host_namespace: self.has_sign(&Sign::OpenShift).then(|| HOST_NAMESPACE.into()),
         }
     }
@@ -296,7 +297,11 @@ impl ClusterLookup for Index {
         let first = self.enforcer(None, netenf_api::Backend::Kubernetes).extended_support()?;
         // Each enforcer gets one form, and another would enforce the NetworkPolicy alone.
         let is_alone = self.network_plugins().all(|plugin| plugin.extended_support() == first);
-        Some(if is_alone { first } else { ExtendedSupport::Unsupported })
+        self.support_for_names().or(Some(if is_alone {
+            first
+        } else {
+            ExtendedSupport::Unsupported
+        }))
     }
 
     fn is_ambient(&self, namespace: &str, pod_labels: &Labels) -> Option<bool> {

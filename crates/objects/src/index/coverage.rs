@@ -10,6 +10,7 @@ use netenf_policy::{Condition, Layer, MeshMode, Policy, Port, Protocol, Truth};
 use super::Index;
 use crate::enforcer::{DetectedPlugin, Enforcer};
 use crate::platform::Sign;
+use crate::plugin::Plugin;
 
 impl Index {
     /// What enforces `policy` for all of its pods, in a cluster with this `enforcer`.
@@ -20,6 +21,19 @@ impl Index {
         {
             return Enforcer::Absent {
                 why: "a peer has more ports than the network plugin takes, so join them to ranges",
+            };
+        }
+        let selects_bare_pod = || {
+            self.selected_by(&policy.object.key().0.into(), &policy.subject.pods)
+                .iter()
+                .any(|workload| &*workload.kind == "Pod")
+        };
+        if policy.tier.layer == Layer::Network
+            && self.network_plugin() == Some(Plugin::AWS_VPC_CNI)
+            && selects_bare_pod()
+        {
+            return Enforcer::Absent {
+                why: "the network plugin leaves out pods without an owner, so run them in a Deployment",
             };
         }
         let why = match policy.tier.layer {

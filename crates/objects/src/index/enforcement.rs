@@ -9,9 +9,9 @@ use netenf_learn::cluster_lookup::AddressMatching;
 use netenf_learn::{ClusterLookup as _, Provider, Workload};
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{Index, NodeAddress};
+use super::{Index, NodeAddress, Served};
 use crate::enforcer::{self, DetectedPlugin, Enforcer};
-use crate::object::Kind;
+use crate::object::{Kind, PolicyKind};
 use crate::platform::Sign;
 use crate::plugin::Plugin;
 
@@ -34,6 +34,9 @@ pub struct Enforcement {
     matches_nodes: bool,
     /// The nodes at the addresses of the API server.
     api_server_nodes: BTreeMap<IpAddr, String>,
+    /// The platform's kind of policies for domain names.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    kind_for_names: Option<String>,
 }
 
 impl Index {
@@ -120,6 +123,9 @@ impl Index {
         let mut found = Enforcement {
             matches_pods: matching.is_some_and(|it| it.pods),
             matches_nodes: matching.is_some_and(|it| it.nodes),
+            kind_for_names: self
+                .support_for_names()
+                .and_then(|support| Some(support.companion_kind()?.to_owned())),
             ..Enforcement::default()
         };
         let mut is_empty = true;
@@ -152,6 +158,9 @@ impl Index {
     pub fn restore_enforcement(&mut self, known: &Enforcement) {
         if self.enforcement().is_some() {
             return;
+        }
+        if let Some(kind) = known.kind_for_names.as_deref().and_then(PolicyKind::named) {
+            self.set_served(kind, Served::Yes);
         }
         // The names are few, and a process restores them once.
         let plugin = |make: fn(&'static str) -> DetectedPlugin| {

@@ -7,10 +7,11 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
 
+use netenf_api::metadata::COMPANION_SUFFIX;
 use netenf_learn::ClusterLookup as _;
 use netenf_policy::{
-    Condition, Endpoint, Labels, NameGlob, Operator, Policy, Port, PortMatch, PortRange, Property,
-    Selector,
+    Condition, Endpoint, ExtendedSupport, Labels, NameGlob, Operator, Policy, PolicyObject, Port,
+    PortMatch, PortRange, Property, Selector,
 };
 use serde_json::Value;
 
@@ -26,8 +27,12 @@ use crate::translation::{
     Translation, UnsupportedPolicy,
 };
 
-/// The kind of the objects that hold the extended rules of our policies for Cilium.
-pub(super) const COMPANION_KIND: &str = "CiliumNetworkPolicy";
+/// The enforcers that get the extended rules in a companion, each with the end of its name.
+const COMPANIONS: [(ExtendedSupport, &str); 3] = [
+    (ExtendedSupport::Cilium, ""),
+    (ExtendedSupport::Gke, ""),
+    (ExtendedSupport::Eks, COMPANION_SUFFIX),
+];
 
 /// What is kept for the policies of network plugins and meshes.
 #[derive(Debug, Default)]
@@ -57,12 +62,24 @@ impl Index {
         self.languages.is_off
     }
 
-    /// Whether a `CiliumNetworkPolicy` was written for the `WorkloadNetworkPolicy` of this name.
-    pub(super) fn has_companion(&self, (namespace, name): (&str, &str)) -> bool {
-        let document = PolicyKind::named(COMPANION_KIND).and_then(|kind| {
-            self.languages.documents.get(&(kind, (namespace.into(), name.into())))
-        });
-        document.is_some_and(|found| is_written_by_us(&found.document))
+    /// The companions that were written for the `WorkloadNetworkPolicy` of this name.
+    pub(super) fn companions(
+        &self,
+        (namespace, name): (&str, &str),
+    ) -> impl Iterator<Item = PolicyObject> {
+        let documents = &self.languages.documents;
+        COMPANIONS.into_iter().filter(|_| !documents.is_empty()).filter_map(
+            move |(support, suffix)| {
+                let key = (namespace.into(), format!("{name}{suffix}").into());
+                let found = documents.get(&(PolicyKind::named(support.companion_kind()?)?, key))?;
+                is_written_by_us(&found.document).then(|| found.object())
+            },
+        )
+    }
+
+    /// Whether the enforcer needs a pattern for each depth below a domain.
+    pub fn lacks_deep_patterns(&self) -> bool {
+        self.translation().lacks_deep_patterns()
     }
 
     /// The policies of Cilium, Calico and Istio, including staged ones.
@@ -84,7 +101,10 @@ impl Index {
     pub fn refusal_by_cilium(&self, namespace: &str, spec: &Value) -> Option<String> {
         let document = serde_json::json!({"metadata": {"namespace": namespace}, "spec": spec});
         self.translation().refusal_by_cilium(
-            &PolicyDocument { kind: PolicyKind::named(COMPANION_KIND)?, document },
+            &PolicyDocument {
+                kind: PolicyKind::named(ExtendedSupport::Cilium.companion_kind()?)?,
+                document,
+            },
             self,
         )
     }

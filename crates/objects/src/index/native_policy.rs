@@ -10,12 +10,11 @@ use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use netenf_api::GROUP;
-use netenf_api::metadata::EXPORTED_LABEL;
+use netenf_api::metadata::{COMPANION_SUFFIX, EXPORTED_LABEL};
 use netenf_policy::{Layer, Namespaces, Policy, PolicyObject};
 use serde::Deserialize as _;
 use serde_json::Value;
 
-use super::languages::COMPANION_KIND;
 use super::policy::IndexedPolicy;
 use super::{Index, Revision, controller};
 use crate::object::{Diagnostic, Kind};
@@ -39,13 +38,11 @@ impl Index {
         let others = self.policies.values().filter(|policy| !is_replaced(policy, &names));
         let others = others.filter_map(|policy| self.adapt_beside(policy, beside.clone()));
         let ours = ours.into_iter().filter_map(|policy| self.adapt(&self.with_mesh_scope(policy)));
-        let of_plugins = self.translation().output.policies.iter().filter(|policy| {
-            let key = policy.object.key();
-            let is_companion = *policy.object.kind == *COMPANION_KIND
-                && names.contains(&key)
-                && self.has_companion(key);
-            !is_companion
-        });
+        let companions: BTreeSet<_> = names.iter().flat_map(|key| self.companions(*key)).collect();
+        let of_plugins = self
+            .plugin_policies()
+            .iter()
+            .filter(|policy| !companions.contains(&policy.object.whole()));
         others
             .chain(ours)
             .chain(of_plugins.cloned().map(|policy| match policy.tier.layer {
@@ -67,7 +64,10 @@ impl Index {
         ours: impl IntoIterator<Item = &'a Arc<Policy>> + Clone,
     ) -> Option<BTreeMap<PolicyObject, Option<Arc<Policy>>>> {
         let (names_before, names) = (native_names(before.clone()), native_names(ours.clone()));
-        if names_before.symmetric_difference(&names).any(|key| self.has_companion(*key)) {
+        if names_before
+            .symmetric_difference(&names)
+            .any(|key| self.companions(*key).next().is_some())
+        {
             return None;
         }
         // A native policy counts again when the one that it was written for is gone.
@@ -154,7 +154,10 @@ pub(super) fn is_marked_as_ours(metadata: &ObjectMeta) -> bool {
     let is_controlled = controller(metadata).is_some_and(|owner| {
         owner.api_version.split('/').next() == Some(GROUP)
             && owner.kind == "WorkloadNetworkPolicy"
-            && Some(&owner.name) == metadata.name.as_ref()
+            && matches!(
+                metadata.name.as_ref().and_then(|name| name.strip_prefix(&owner.name)),
+                Some("" | COMPANION_SUFFIX)
+            )
     });
     let labels = metadata.labels.as_ref();
     is_controlled || labels.is_some_and(|labels| labels.contains_key(EXPORTED_LABEL))

@@ -1,21 +1,37 @@
 //! What the signs of a managed platform mean together.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use netenf_api::Backend;
+use netenf_learn::proposal::ObservedEdge;
 use netenf_learn::wording::pluralize;
+use netenf_learn::{ClusterLookup as _, Workload, cluster_dns};
 use netenf_policy::peer::PodLabels;
-use netenf_policy::{Condition, Labels, Peer, PodSet, Policy, Selector, Tier, cluster};
+use netenf_policy::{
+    Condition, ExtendedSupport, Labels, Peer, PodSet, Policy, Selector, Tier, cluster,
+};
 
 use super::{DEFAULT_NAMESPACE, Index, ObjectKey};
 use crate::enforcer::{self, DetectedPlugin, Enforcer};
-use crate::object::{Kind, Object};
+use crate::object::{Kind, Object, PolicyKind};
 use crate::platform::{self, HOST_NAMESPACE, HOST_NAMESPACE_LABELS, Sign, TITLES, WITHOUT_ENGINE};
 use crate::plugin::Plugin;
+use crate::translation::Family;
 
 /// The objects that show each sign.
 pub(super) type Signs = BTreeMap<Sign, BTreeSet<(Kind, ObjectKey)>>;
+
+/// Whether the API server serves a kind.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Served {
+    /// It does.
+    #[default]
+    Yes,
+    /// It does not, or does not let us read it.
+    No,
+}
 
 impl Index {
     /// One line about the platform and what enforces NetworkPolicies; `None` if neither is known.
@@ -84,6 +100,57 @@ impl Index {
             }
         }
         policy
+    }
+
+    /// Notes whether the API server serves a kind, which may have no objects.
+    pub fn set_served(&mut self, kind: PolicyKind, presence: Served) {
+        let sign = sign_of_kind(kind).filter(|_| presence == Served::Yes);
+        self.set_signs(&Kind::PolicyDocument(kind), &ObjectKey::default(), Vec::from_iter(sign));
+    }
+
+    /// How the platform enforces domain names on every node, if its kind for them is served.
+    pub fn support_for_names(&self) -> Option<ExtendedSupport> {
+        let auto_nodes = self.signs.get(&Sign::AutoMode).map_or(0, BTreeSet::len);
+        let is_all_auto = auto_nodes == self.nodes.len()
+            && (auto_nodes > 0 || !self.has_sign(&Sign::SystemDaemonSet));
+        let support = match self.network_plugins().collect::<Vec<_>>()[..] {
+            [Plugin::DATAPLANE_V2] => ExtendedSupport::Gke,
+            [Plugin::AWS_VPC_CNI] | [Plugin::AWS_VPC_CNI, Plugin::AWS_VPC_CNI] if is_all_auto => {
+                ExtendedSupport::Eks
+            }
+            _ => return None,
+        };
+        self.has_sign(&Sign::Serves(support.companion_kind()?)).then_some(support)
+    }
+
+    /// Whether pods may ask a DNS of the platform that no object shows.
+    pub fn may_hide_resolvers(&self) -> bool {
+        self.has_sign(&Sign::Gke) || self.has_sign(&Sign::Aks)
+    }
+
+    /// Notes those of the platform's resolvers that pods without their own DNS settings have asked.
+    pub fn add_seen_resolvers(&mut self, edges: &[ObservedEdge]) {
+        let resolver = |edge: &ObservedEdge| -> Option<IpAddr> {
+            let (client, server) = (&edge.source.peer, &edge.destination.peer);
+            let address = server
+                .address
+                .or_else(|| server.name.as_ref()?.parse().ok())
+                .filter(|address| cluster_dns::is_platform_resolver(*address))?;
+            let client = Workload::new(
+                client.namespace.clone()?,
+                client.kind.clone()?,
+                client.name.clone()?,
+            );
+            (*client.namespace != *cluster_dns::NAMESPACE && self.has_default_resolver(&client))
+                .then_some(address)
+        };
+        if self.may_hide_resolvers() {
+            self.seen_resolvers = edges
+                .iter()
+                .filter(|edge| edge.port == cluster_dns::PORT)
+                .filter_map(resolver)
+                .collect();
+        }
     }
 
     pub(super) fn has_sign(&self, sign: &Sign) -> bool {
@@ -167,7 +234,18 @@ pub(super) fn signs(object: &Object) -> Vec<Sign> {
         Object::Node(node) => platform::of_node(node),
         Object::DaemonSet(set) => platform::of_daemon_set(set),
         Object::Pod(pod) => Vec::from_iter(platform::of_pod(pod)),
+        Object::Other(document) if document["kind"] == "CustomResourceDefinition" => {
+            PolicyKind::all()
+                .filter(|kind| document["metadata"]["name"] == kind.resource())
+                .filter_map(sign_of_kind)
+                .collect()
+        }
         Object::Other(document) => Vec::from_iter(platform::of_document(document)),
+        Object::PolicyDocument(policy) => Vec::from_iter(sign_of_kind(policy.kind)),
         _ => Vec::new(),
     }
+}
+
+fn sign_of_kind(kind: PolicyKind) -> Option<Sign> {
+    (kind.family() == Family::Platform).then(|| Sign::Serves(kind.name()))
 }

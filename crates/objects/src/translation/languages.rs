@@ -70,7 +70,9 @@ impl Translation {
                 let (namespaced, others): (Vec<_>, Vec<_>) = of_cilium
                     .into_iter()
                     .partition(|document| document.kind.name() == "CiliumNetworkPolicy");
-                translation.add_cilium(&others, cilium::Settings::read(None), &lookup);
+                let mut settings = cilium::Settings::read(None);
+                settings.is_dataplane_v2 = true;
+                translation.add_cilium(&others, settings, &lookup);
                 idle = [namespaced, of_calico].concat();
             }
             RunningPlugin::Calico => {
@@ -139,6 +141,10 @@ impl Translation {
     /// Whether Cilium evaluates the policies.
     pub(crate) fn is_for_cilium(&self) -> bool {
         matches!(self.dialect, Dialect::Cilium(_))
+    }
+
+    pub(crate) fn lacks_deep_patterns(&self) -> bool {
+        matches!(&self.dialect, Dialect::Cilium(settings) if settings.lacks_deep_patterns())
     }
 
     /// Why Cilium refuses one of its policies, if it runs and does.

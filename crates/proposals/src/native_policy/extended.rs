@@ -1,18 +1,19 @@
 //! The forms in which enforcers get the extended rules of a policy.
 //!
-//! Cilium gets a `CiliumNetworkPolicy` of the same name, the *companion*. Our node agents get an
+//! Cilium, GKE and EKS get an object of their own kind, the *companion*. Our node agents get an
 //! annotation on the `NetworkPolicy`, so that both arrive in one write and have one acknowledgement.
 
 use std::net::IpAddr;
 
 use netenf_api::metadata::EXTENDED_RULES_ANNOTATION;
 use netenf_api::{ExtendedRule, WorkloadNetworkPolicySpec};
+use netenf_learn::ClusterLookup as _;
 use netenf_objects::Index;
 use netenf_objects::translation::extended_target;
 use netenf_policy::{ExtendedSupport, ExtendedTarget};
 use serde_json::json;
 
-use super::{NativePolicy, NativePolicyKind};
+use super::{NativePolicy, NativePolicyKind, companion};
 use crate::backend::network_policy::block_peer;
 use crate::backend::rule::{self, Rule};
 use crate::backend::{Body, cilium, extended};
@@ -25,6 +26,8 @@ pub struct ExtendedEnforcer<'a> {
     pub support: Option<ExtendedSupport>,
     /// The addresses of the API server, which our node agents do not watch.
     pub api_server: &'a [IpAddr],
+    /// Whether it needs a pattern for each depth below a domain.
+    pub lacks_deep_patterns: bool,
 }
 
 /// The peers of `rules` that an enforcer with this support does not enforce.
@@ -36,10 +39,13 @@ pub fn unenforceable_targets(
     targets.filter(|target| !support.enforces(target)).collect()
 }
 
-/// Why the cluster's Cilium would refuse the companion of `object`, with the next step.
+/// Why the cluster's enforcer would refuse the companion of `object`, with the next step.
 pub fn companion_refusal(index: &Index, object: &Resource) -> Option<String> {
     let body = object.body()?;
     let Body::NetworkPolicy(policy, rules @ [_, ..]) = body else { return None };
+    if index.extended_support() == Some(ExtendedSupport::Gke) {
+        return companion::has_special_ports(rules).then(|| "an FQDNNetworkPolicy takes only numbered TCP and UDP ports; list each port of the domain names".to_owned());
+    }
     let namespace = object.key().namespace;
     let spec = cilium::companion_spec(&namespace, policy, body.direction()?, rules);
     let refusal = index.refusal_by_cilium(&namespace, &spec)?;
@@ -49,6 +55,13 @@ pub fn companion_refusal(index: &Index, object: &Resource) -> Option<String> {
 }
 
 impl ExtendedEnforcer<'_> {
+    /// The kind of its companions. An unknown enforcer may be Cilium.
+    pub fn companion_kind(&self) -> Option<NativePolicyKind> {
+        NativePolicyKind::companion_named(
+            self.support.unwrap_or(ExtendedSupport::Cilium).companion_kind()?,
+        )
+    }
+
     /// Why it cannot enforce `rules`, with the next step; `None` if it can or is unknown.
     pub fn obstacle(&self, rules: &[ExtendedRule]) -> Option<String> {
         let support = self.support?;
@@ -82,15 +95,23 @@ impl NativePolicy {
         else {
             return None;
         };
-        let may_be = |support| enforcer.support.is_none_or(|known| known == support);
-        let companion = may_be(ExtendedSupport::Cilium).then(|| {
-            let kind = NativePolicyKind::CiliumNetworkPolicy;
-            let namespace = self.metadata.namespace.as_deref().unwrap_or_default();
-            let spec =
-                kind.normalize_spec(cilium::companion_spec(namespace, policy, direction, rules));
-            Self { kind, metadata: self.metadata.clone(), spec }
+        let companion = enforcer.companion_kind().map(|kind| {
+            let mut metadata = self.metadata.clone();
+            let namespace = metadata.namespace.as_deref().unwrap_or_default();
+            let mut spec = match kind {
+                NativePolicyKind::FqdnNetworkPolicy => companion::fqdn_spec(policy, rules),
+                NativePolicyKind::ApplicationNetworkPolicy => {
+                    companion::application_spec(policy, rules)
+                }
+                _ => cilium::companion_spec(namespace, policy, direction, rules),
+            };
+            if enforcer.lacks_deep_patterns {
+                companion::expand_patterns(&mut spec);
+            }
+            metadata.name.get_or_insert_default().push_str(kind.name_suffix());
+            Self { kind, metadata, spec: kind.normalize_spec(spec) }
         });
-        if may_be(ExtendedSupport::NodeAgent) {
+        if enforcer.support.is_none_or(|known| known == ExtendedSupport::NodeAgent) {
             let (to_api_server, others): (Vec<_>, Vec<_>) =
                 rules.iter().partition(|rule| is_for_api_server(rule));
             let mut policy = policy.clone();

@@ -1,5 +1,4 @@
-//! The extended rules of a policy: whether they can be enforced, and the companion that holds them
-//! for Cilium.
+//! The extended rules of a policy: whether they can be enforced, and the companion that holds them.
 
 use std::sync::Arc;
 
@@ -16,9 +15,9 @@ use crate::Step;
 pub struct ExtendedState<'a> {
     /// What enforces them.
     pub enforcer: ExtendedEnforcer<'a>,
-    /// The `CiliumNetworkPolicy` with the policy's namespace and name, whoever created it.
+    /// The object with the kind and the name of the policy's companion, whoever created it.
     pub companion: Option<&'a NativePolicy>,
-    /// Why Cilium would refuse the companion of the spec.
+    /// Why the enforcer would refuse the companion of the spec.
     pub companion_refusal: Option<&'a str>,
     /// The nodes whose agents enforce policies, and do not know extended rules.
     pub outdated_nodes: &'a [Arc<str>],
@@ -39,11 +38,11 @@ impl PolicyState<'_> {
                 "the node agents on {} are too old for extended rules; upgrade them with kubectl netenf install",
                 list_some(outdated_nodes, 3)
             )),
-            Some(ExtendedSupport::Cilium) if self.find(companion) == StoredObject::Foreign => {
-                let key = policy_key(self.policy);
+            Some(support) if support.companion_kind().is_some() && self.find(companion) == StoredObject::Foreign => {
+                let (key, kind) = (policy_key(self.policy), companion?.kind);
                 Some(format!(
-                    "CiliumNetworkPolicy {}/{} does not belong to this policy; rename or delete it",
-                    key.namespace, key.name
+                    "{} {}/{}{} does not belong to this policy; rename or delete it",
+                    kind.as_str(), key.namespace, key.name, kind.name_suffix()
                 ))
             }
             Some(_) => companion_refusal.map(str::to_owned),
@@ -57,9 +56,18 @@ impl PolicyState<'_> {
         desired: &DesiredObject,
         companion: Option<NativePolicy>,
     ) -> Option<Step> {
+        let isolates = self.extended.companion.is_some_and(|stored| stored.kind.isolates());
         let desired = match (desired, companion) {
+            (DesiredObject::KeepStored { .. }, _)
+                if isolates && self.stored() == StoredObject::Absent =>
+            {
+                DesiredObject::Absent
+            }
+
             // A finalizer may keep the `NetworkPolicy`, which denies too much alone.
-            (DesiredObject::Absent, _) if matches!(self.stored(), StoredObject::Own(_)) => {
+            (DesiredObject::Absent, _)
+                if !isolates && matches!(self.stored(), StoredObject::Own(_)) =>
+            {
                 return None;
             }
             (DesiredObject::Object(_), _) if self.stored() == StoredObject::Foreign => {
@@ -82,6 +90,7 @@ impl PolicyState<'_> {
     /// after it.
     fn with_second_owner(&self, mut companion: NativePolicy) -> NativePolicy {
         if let StoredObject::Own(native) = self.stored()
+            && !companion.kind.isolates()
             && let Some(uid) = native.metadata.uid.clone()
         {
             companion.metadata.owner_references.get_or_insert_default().push(OwnerReference {

@@ -173,17 +173,14 @@ pub(super) fn glob(item: &Field<'_>) -> Result<NameGlob, Problem> {
 
 /// The names of one of our policies, as Cilium reads them in its companion.
 pub(super) fn of_companion(patterns: Vec<DomainPattern>, settings: &Settings) -> Vec<Peer> {
-    let peer = |pattern: DomainPattern| {
-        let written = NameGlob::parse(&format!("*{pattern}")).filter(|_| pattern.is_wildcard);
-        let read = written
-            .clone()
-            .map(|glob| settings.pattern(glob))
-            .filter(|read| Some(read) != written.as_ref());
-        read.map_or(Peer::Domains(vec![pattern]), |glob| {
-            Peer::Matching(Condition::Name(glob).into())
-        })
+    let peers = |pattern: DomainPattern| {
+        if !(pattern.is_wildcard && settings.lacks_deep_patterns()) {
+            return vec![Peer::Domains(vec![pattern])];
+        }
+        let globs: Vec<_> = pattern.by_depth().filter_map(|text| NameGlob::parse(&text)).collect();
+        plain(&globs)
     };
-    patterns.into_iter().filter(|_| settings.has_proxy()).map(peer).collect()
+    patterns.into_iter().filter(|_| settings.has_proxy()).flat_map(peers).collect()
 }
 
 fn plain(globs: &[NameGlob]) -> Vec<Peer> {

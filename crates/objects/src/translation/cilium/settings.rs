@@ -19,6 +19,8 @@ const DEFAULT_FILTER: &str = "io.kubernetes.pod.namespace io.cilium.k8s.namespac
 pub(in crate::translation) struct Settings {
     data: Option<BTreeMap<String, String>>,
     pub(in crate::translation) minor_version: Option<u32>,
+    /// Whether it is GKE's Dataplane V2.
+    pub(in crate::translation) is_dataplane_v2: bool,
     filter: Vec<FilterEntry>,
     /// Whether only the labels that an entry names are kept.
     is_allow_list: bool,
@@ -53,6 +55,7 @@ impl Settings {
         let mut settings = Self {
             data: data.cloned(),
             minor_version: None,
+            is_dataplane_v2: false,
             filter,
             is_allow_list: false,
             unread: Vec::new(),
@@ -120,11 +123,15 @@ impl Settings {
 
     /// A pattern as this version reads it. Before 1.19, `**.` matches one label like `*.`.
     pub(super) fn pattern(&self, glob: netenf_policy::NameGlob) -> netenf_policy::NameGlob {
-        let is_old = self.minor_version.is_some_and(|minor| minor < 19);
-        is_old
+        self.lacks_deep_patterns()
             .then(|| netenf_policy::NameGlob::parse(&glob.to_string().replace("**.", "*.")))
             .flatten()
             .unwrap_or(glob)
+    }
+
+    /// Whether no pattern matches names at every depth.
+    pub(in crate::translation) fn lacks_deep_patterns(&self) -> bool {
+        self.is_dataplane_v2 || self.minor_version.is_some_and(|minor| minor < 19)
     }
 
     pub(super) fn has_proxy(&self) -> bool {

@@ -21,7 +21,7 @@ fn policy(mode: Mode, entities: &[&str]) -> WorkloadNetworkPolicy {
 
 fn enforced_by(support: ExtendedSupport) -> ExtendedState<'static> {
     ExtendedState {
-        enforcer: ExtendedEnforcer { support: Some(support), api_server: &[] },
+        enforcer: ExtendedEnforcer { support: Some(support), ..ExtendedEnforcer::default() },
         ..ExtendedState::default()
     }
 }
@@ -76,8 +76,11 @@ fn the_companion_is_created_first_and_removed_last() {
 #[test]
 fn node_agents_get_an_annotation_and_the_addresses_of_the_api_server() {
     let api_server = ["10.0.0.1".parse().unwrap()];
-    let enforcer =
-        ExtendedEnforcer { support: Some(ExtendedSupport::NodeAgent), api_server: &api_server };
+    let enforcer = ExtendedEnforcer {
+        support: Some(ExtendedSupport::NodeAgent),
+        api_server: &api_server,
+        lacks_deep_patterns: false,
+    };
     let nodes = ExtendedState { enforcer, ..ExtendedState::default() };
     let steps = plan(&policy(Mode::Protect, &["ApiServer", "Nodes"]), None, nodes);
     let [native] = <[NativePolicy; 1]>::try_from(written(&steps)).unwrap();
@@ -136,4 +139,25 @@ fn assert_refused(state: ExtendedState<'_>, entity: &str) {
         assert_eq!(written(&steps), []);
         assert!(described(&steps)[0].contains(condition), "{:?}", described(&steps));
     }
+}
+
+#[rstest]
+#[case(ExtendedSupport::Gke, "FQDNNetworkPolicy")]
+#[case(ExtendedSupport::Eks, "ApplicationNetworkPolicy")]
+fn an_isolating_companion_never_exists_alone(#[case] support: ExtendedSupport, #[case] kind: &str) {
+    let mut own = policy(Mode::Protect, &[]);
+    let spec = json!({"mode": "protect", "backend": "kubernetes",
+        "kubernetes": {"podSelector": {"matchLabels": {"app": "web"}}, "policyTypes": ["Egress"]},
+        "extendedRules": [{"peer": {"domainName": "example.com"}, "ports": [{"port": 443}]}]});
+    own.spec = serde_json::from_value(spec).unwrap();
+    let steps = plan(&own, None, enforced_by(support));
+    assert_eq!(described(&steps[..2]), ["create NetworkPolicy", &format!("create {kind}")]);
+    let [native, companion] = <[NativePolicy; 2]>::try_from(written(&steps)).unwrap();
+    own.spec.mode = Mode::Monitor;
+    let steps = plan(
+        &own,
+        Some(&native),
+        ExtendedState { companion: Some(&companion), ..enforced_by(support) },
+    );
+    assert_eq!(described(&steps[..2]), [&format!("delete {kind}"), "delete NetworkPolicy"]);
 }
