@@ -58,6 +58,10 @@ rules:
   resources: [configmaps]
   resourceNames: [cilium-config]
   verbs: [list, watch]
+- apiGroups: ['']
+  resources: [configmaps]
+  resourceNames: [amazon-vpc-cni]
+  verbs: [list, watch]
 # End of the generated rules.
 # Writes proposals and policies, and the native policies that enforce them.
 - apiGroups: [networking.k8s.io]

@@ -76,6 +76,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "confi
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "demote" -d 'Take a policy one step back: from protect to monitor, or from monitor to a proposal'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "violations" -d 'List connections that policies deny, or would deny in protect mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "ack" -d 'Acknowledge violations, so that they are no longer reported'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "prune" -d 'Remove rules that are unused, or whose peer no longer exists'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "export" -d 'Export policies as Kubernetes objects to apply'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "history" -d 'Show the changes of proposals and policies'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "rollback" -d 'Restore an earlier revision of a proposal or policy'
@@ -130,6 +131,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l 
 medium\t''
 high\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l base -d 'What -f, -k or --chart named before a change; only new and fixed findings are reported (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l unused-for -d 'Recorded time after which a rule that was used before is reported as unused' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s o -l output -d 'Output: text, json, markdown (for a pull request) or sarif (for code scanning)' -r -f -a "text\t''
 json\t''
 markdown\t''
@@ -305,6 +307,8 @@ namespace\t'All pods of its namespace, also those that were not seen'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l max-rules -d 'Maximum number of peers in a proposal' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l max-ports -d 'Maximum number of ports per peer' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l ambient-probe-prefix -d 'Prefix length for the source address of IPv6 health probes in Istio ambient mode' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l since -d 'Learn only flows from this time on: RFC 3339, or an age such as 3d' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l until -d 'Learn only flows before this time; with a later --since, the time between them is left out' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s o -l output -d 'Output: yaml (proposals), json (counts), or name' -r -f -a "yaml\t''
@@ -551,7 +555,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand get" -l st
 stable\t''
 ignored\t''
 monitor\t''
-protect\t''"
+protect\t''
+suspended\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand get" -l from -d 'With -o tree, show only what was learned with this workload as the client' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand get" -l to -d 'With -o tree, show only what was learned with this workload as the server' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand get" -s o -l output -d 'Output: wide, json, yaml, name, tree or a template' -r -f -a "wide\t''
@@ -856,6 +861,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s f -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
@@ -947,12 +953,17 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l all-checks -d 'Print every check of every policy, also those that pass'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l deny-all -d 'Protect even without any rule, which denies everything'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l skip-monitor -d 'Protect proposals that were never in monitor mode, without a question or warning'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l skip-failed -d 'Protect the policies that pass, and list the others by cause'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l recheck -d 'Also run the preflight of policies that protect already; a dry run of only such policies always does'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l default-deny -d 'In namespaces whose workloads are all protected, also deny the traffic of future workloads'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l resume -d 'End a suspension by demote --suspend, and change no mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s y -l yes -d 'Do not ask for confirmation'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
@@ -994,8 +1005,33 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l to -d 'State to return to; one step back by default' -r -f -a "monitor\t'Report violations without denying them'
 proposal\t'Turn the policy into a proposal, and learn again'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l chart-version -d 'Version of the chart; by default the latest' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l values -d 'File with values of the chart (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l exclude -d 'File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l environment -d 'One of the alternatives in a folder, such as production' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
+aws-vpc-cni\t''
+azure-npm\t''
+calico\t''
+cilium\t''
+gke-dataplane-v2\t''
+k3s\t''
+kindnet\t''
+kube-network-policies\t''
+kube-router\t''
+node\t''
+ovn-kubernetes\t''
+weave\t''
+other\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
@@ -1032,6 +1068,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l all -d 'Demote all policies of the namespace'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l suspend -d 'Stop enforcing until promote --resume, without changing a spec, so that a sync from Git does not undo it'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
@@ -1125,7 +1163,7 @@ false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l acknowledged -d 'Also show acknowledged violations, with a STATE column'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l exit-code -d 'Exit with 1 if a violation is listed'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l exit-code -d 'Exit with 1 if a violation is listed, or if no policy applied to any flow of the recording'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -s w -l watch -d 'After the list, print each change; JSON is one document per line'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l watch-only -d 'Print each change, without the list'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l no-headers -d 'Print no column titles'
@@ -1176,11 +1214,102 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l un
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s y -l yes -d 'Do not ask for confirmation; required for --all without a terminal'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
+egress\t'Out of the workload'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l unused-for -d 'Recorded time without a connection after which a rule is unused' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l revert-after -d 'Let the agent restore the rules of protecting policies after this time, unless you run confirm' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l accept -d 'Preflight checks to accept if they fail, as for promote' -r -f -a "window\t''
+quiet\t''
+traffic\t''
+enforcer\t''
+dns\t''
+ambient\t''
+linkerd\t''
+selectors\t''
+endpoints\t''
+sidecar\t''
+declared\t''
+unseen\t''
+stale\t''
+open\t''
+blocked\t''
+unattributed\t''
+source\t''
+restart\t''
+unverified\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s f -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l chart-version -d 'Version of the chart; by default the latest' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l values -d 'File with values of the chart (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l set -d 'Value of the chart, as for helm (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l exclude -d 'File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l environment -d 'One of the alternatives in a folder, such as production' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
+aws-vpc-cni\t''
+azure-npm\t''
+calico\t''
+cilium\t''
+gke-dataplane-v2\t''
+k3s\t''
+kindnet\t''
+kube-network-policies\t''
+kube-router\t''
+node\t''
+ovn-kubernetes\t''
+weave\t''
+other\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
+server\t'Also let the API server check it'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l color -d 'When to colour the output' -r -f -a "auto\t'On a terminal, unless NO_COLOR is set'
+always\t'Always'
+never\t'Never'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l kubeconfig -d 'Kubeconfig to use instead of KUBECONFIG or ~/.kube/config' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l context -d 'Context of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l cluster -d 'Cluster of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l user -d 'User of the kubeconfig to use' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s s -l server -d 'Address of the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l as -d 'User or service account to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l as-group -d 'Group to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l as-uid -d 'UID to impersonate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l as-user-extra -d 'Extra attribute of the user to impersonate (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l token -d 'Bearer token for the API server' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l username -d 'User name for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l password -d 'Password for basic authentication' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l client-certificate -d 'Client certificate for TLS' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l client-key -d 'Key of the client certificate' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l certificate-authority -d 'CA certificates to verify the API server with' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l tls-server-name -d 'Name to expect in the API server\'s certificate' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l insecure-skip-tls-verify -d 'Do not verify the API server\'s certificate' -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l request-timeout -d 'Time limit of a request, 30s by default; 0 for none' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l warnings-as-errors -d 'Exit with 1 if the API server sent a warning' -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s v -l v -d 'Log the context and server from 1, and each request from 6' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l agent-namespace -d 'Namespace of the agent, for users who may not search for it' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l direct -d 'Reach the agent\'s gRPC service at this address, without a port-forward' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l cache-dir -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l disable-compression -r -f -a "true\t''
+false\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l all -d 'Prune all proposals and policies of the namespace'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l form -d 'Kind of objects to export' -r -f -a "native\t'NetworkPolicy and AuthorizationPolicy, which the cluster enforces'
 wnp\t'WorkloadNetworkPolicy, which the agent enforces'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l map-namespace -d 'Rename a namespace; implies --portable (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l map-label -d 'Replace a value of all labels, or of one; implies --portable (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s f -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
@@ -1241,6 +1370,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l assume-protect -d 'Also export monitoring policies and proposals, as if they protected'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l portable -d 'Write policies that can move to another namespace, with the DNS and API server of --cluster-state; exit with 1 if a selector matches nothing there'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l dns-proxy -d 'Print only the Cilium policy that makes Hubble report domain names; it isolates nothing. It is for the namespace of -n, or else for all'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
@@ -1599,7 +1729,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l cache-dir -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l disable-compression -r -f -a "true\t''
 false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l check -d 'Exit with 1 if nothing was learned, or after unexpected denials, errors, losses, missing nodes or exceeded limits; on a cluster also if the agent or its source is down, silent or of another version'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l check -d 'Exit with 1 if nothing was learned or a policy is suspended, or after unexpected denials, errors, losses, missing nodes or exceeded limits; on a cluster also if the agent or its source is down, silent or of another version'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l image -d 'Image of the agent, which the plugin of a release knows; its tag is the version of this plugin by default' -r
@@ -1939,36 +2069,37 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand __complete" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "audit" -d 'Show how exposed each namespace is, and what is wrong with anybody\'s policies'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "map" -d 'Draw the workloads, their traffic and what policies allow, as one HTML file'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "learn" -d 'Learn from traffic and propose policies'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "derive" -d 'Derive policies from manifests, before there is any traffic'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "apply" -d 'Apply manifests with their derived policies, policies first'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "get" -d 'List proposals and policies'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "review" -d 'Review proposals rule by rule, promote them and follow violations, in a terminal'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "allow" -d 'Add a rule for an uncovered item, a violation or a suggestion'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "promote" -d 'Turn proposals into policies that monitor or protect'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "confirm" -d 'Keep a policy in protect mode that would return to monitor mode'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "demote" -d 'Take a policy one step back: from protect to monitor, or from monitor to a proposal'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "violations" -d 'List connections that policies deny, or would deny in protect mode'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "ack" -d 'Acknowledge violations, so that they are no longer reported'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "export" -d 'Export policies as Kubernetes objects to apply'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "history" -d 'Show the changes of proposals and policies'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "rollback" -d 'Restore an earlier revision of a proposal or policy'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "check" -d 'Check whether policies allow a connection, and show which rules decide'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "explain" -d 'Explain which connections policies allow'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "flows" -d 'Show the flows of a cluster or a recording'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "status" -d 'Show how many flows were received, learned, skipped and lost'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "install" -d 'Install or upgrade the agent in the cluster'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "uninstall" -d 'Remove the agent from the cluster'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "completion" -d 'Set up completion for kubectl, or print a script for a shell'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "options" -d 'List the connection flags that every command takes'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "version" -d 'Print the version'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "reference" -d 'Print all commands and flags as Markdown'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "man" -d 'Write the manual pages'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "__complete" -d 'Print completion candidates for the last word'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "audit" -d 'Show how exposed each namespace is, and what is wrong with anybody\'s policies'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "map" -d 'Draw the workloads, their traffic and what policies allow, as one HTML file'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "learn" -d 'Learn from traffic and propose policies'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "derive" -d 'Derive policies from manifests, before there is any traffic'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "apply" -d 'Apply manifests with their derived policies, policies first'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "get" -d 'List proposals and policies'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "review" -d 'Review proposals rule by rule, promote them and follow violations, in a terminal'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "allow" -d 'Add a rule for an uncovered item, a violation or a suggestion'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "promote" -d 'Turn proposals into policies that monitor or protect'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "confirm" -d 'Keep a policy in protect mode that would return to monitor mode'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "demote" -d 'Take a policy one step back: from protect to monitor, or from monitor to a proposal'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "violations" -d 'List connections that policies deny, or would deny in protect mode'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "ack" -d 'Acknowledge violations, so that they are no longer reported'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "prune" -d 'Remove rules that are unused, or whose peer no longer exists'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "export" -d 'Export policies as Kubernetes objects to apply'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "history" -d 'Show the changes of proposals and policies'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "rollback" -d 'Restore an earlier revision of a proposal or policy'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "check" -d 'Check whether policies allow a connection, and show which rules decide'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "explain" -d 'Explain which connections policies allow'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "flows" -d 'Show the flows of a cluster or a recording'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "status" -d 'Show how many flows were received, learned, skipped and lost'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "install" -d 'Install or upgrade the agent in the cluster'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "uninstall" -d 'Remove the agent from the cluster'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "completion" -d 'Set up completion for kubectl, or print a script for a shell'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "options" -d 'List the connection flags that every command takes'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "version" -d 'Print the version'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "reference" -d 'Print all commands and flags as Markdown'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "man" -d 'Write the manual pages'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "__complete" -d 'Print completion candidates for the last word'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and __fish_seen_subcommand_from completion" -f -a "install" -d 'Install the script with which kubectl completes the plugin'

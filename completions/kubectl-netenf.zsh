@@ -89,6 +89,7 @@ envoy\:"Istio sidecars\: access log of Envoy"
 plain\:"Any other source, as JSON Lines or CSV"))' \
 '--fail-on=[Exit with 1 if there is a finding of this severity or a higher one that is not accepted]:SEVERITY:(low medium high)' \
 '*--base=[What -f, -k or --chart named before a change; only new and fixed findings are reported (repeatable)]:PLACE:_files' \
+'--unused-for=[Recorded time after which a rule that was used before is reported as unused]:TIME:_default' \
 '-o+[Output\: text, json, markdown (for a pull request) or sarif (for code scanning)]:FORMAT:(text json markdown sarif)' \
 '--output=[Output\: text, json, markdown (for a pull request) or sarif (for code scanning)]:FORMAT:(text json markdown sarif)' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
@@ -248,6 +249,8 @@ namespace\:"All pods of its namespace, also those that were not seen"))' \
 '--max-rules=[Maximum number of peers in a proposal]:N:_default' \
 '--max-ports=[Maximum number of ports per peer]:N:_default' \
 '--ambient-probe-prefix=[Prefix length for the source address of IPv6 health probes in Istio ambient mode]:BITS:_default' \
+'--since=[Learn only flows from this time on\: RFC 3339, or an age such as 3d]:TIME:_default' \
+'--until=[Learn only flows before this time; with a later --since, the time between them is left out]:TIME:_default' \
 '--dry-run=[Show the changes without making them]::client:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
 '-o+[Output\: yaml (proposals), json (counts), or name]:FORMAT:(yaml json name)' \
@@ -488,7 +491,7 @@ _arguments "${_arguments_options[@]}" : \
 '()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
-'*--state=[Show only objects in this state (repeatable)]:STATE:(learning stable ignored monitor protect)' \
+'*--state=[Show only objects in this state (repeatable)]:STATE:(learning stable ignored monitor protect suspended)' \
 '--from=[With -o tree, show only what was learned with this workload as the client]:WORKLOAD:_default' \
 '--to=[With -o tree, show only what was learned with this workload as the server]:WORKLOAD:_default' \
 '-o+[Output\: wide, json, yaml, name, tree or a template]:FORMAT:(wide json yaml name tree jsonpath= go-template= custom-columns=)' \
@@ -819,6 +822,7 @@ _arguments "${_arguments_options[@]}" : \
 '()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
+'()--namespace-selector=[Select all objects in the namespaces with these labels, such as team=shop]:SELECTOR:_default' \
 '*-f+[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -882,6 +886,10 @@ never\:"Never"))' \
 '--all-checks[Print every check of every policy, also those that pass]' \
 '--deny-all[Protect even without any rule, which denies everything]' \
 '--skip-monitor[Protect proposals that were never in monitor mode, without a question or warning]' \
+'--skip-failed[Protect the policies that pass, and list the others by cause]' \
+'--recheck[Also run the preflight of policies that protect already; a dry run of only such policies always does]' \
+'(--revert-after)--default-deny[In namespaces whose workloads are all protected, also deny the traffic of future workloads]' \
+'(--monitor --protect --gitops --accept-uncovered -o --output)--resume[End a suspension by demote --suspend, and change no mode]' \
 '-y[Do not ask for confirmation]' \
 '--yes[Do not ask for confirmation]' \
 '-A[Work in all namespaces and ignore -n]' \
@@ -897,6 +905,7 @@ _arguments "${_arguments_options[@]}" : \
 '()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
+'()--namespace-selector=[Select all objects in the namespaces with these labels, such as team=shop]:SELECTOR:_default' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
@@ -946,8 +955,21 @@ _arguments "${_arguments_options[@]}" : \
 '()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
+'()--namespace-selector=[Select all objects in the namespaces with these labels, such as team=shop]:SELECTOR:_default' \
 '--to=[State to return to; one step back by default]:STATE:((monitor\:"Report violations without denying them"
 proposal\:"Turn the policy into a proposal, and learn again"))' \
+'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
+'*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
+'--release=[Name of the chart'\''s release, which names and labels depend on]:NAME:_default' \
+'--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
+'*--values=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
+'--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
+'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
+'--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
@@ -984,6 +1006,8 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '()--all[Demote all policies of the namespace]' \
+'(--to)--suspend[Stop enforcing until promote --resume, without changing a spec, so that a sync from Git does not undo it]' \
+'--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -1067,7 +1091,7 @@ never\:"Never"))' \
 '--strict[Fail on the first line that cannot be decoded]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--acknowledged[Also show acknowledged violations, with a STATE column]' \
-'(-w --watch --watch-only)--exit-code[Exit with 1 if a violation is listed]' \
+'(-w --watch --watch-only)--exit-code[Exit with 1 if a violation is listed, or if no policy applied to any flow of the recording]' \
 '-w[After the list, print each change; JSON is one document per line]' \
 '--watch[After the list, print each change; JSON is one document per line]' \
 '--watch-only[Print each change, without the list]' \
@@ -1134,14 +1158,84 @@ never\:"Never"))' \
 '*::ids -- IDs of violations:_default' \
 && ret=0
 ;;
+(prune)
+_arguments "${_arguments_options[@]}" : \
+'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
+'--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
+egress\:"Out of the workload"))' \
+'()--namespace-selector=[Select all objects in the namespaces with these labels, such as team=shop]:SELECTOR:_default' \
+'--unused-for=[Recorded time without a connection after which a rule is unused]:TIME:_default' \
+'--revert-after=[Let the agent restore the rules of protecting policies after this time, unless you run confirm]:TIME:_default' \
+'*--accept=[Preflight checks to accept if they fail, as for promote]:ITEM:(window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified)' \
+'*-f+[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
+'*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
+'*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
+'--chart=[Chart that helm template renders\: a folder, an archive or a reference]:CHART:_files' \
+'--release=[Name of the chart'\''s release, which names and labels depend on]:NAME:_default' \
+'--chart-version=[Version of the chart; by default the latest]:VERSION:_default' \
+'*--values=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
+'*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
+'--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
+'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
+'--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
+'--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
+server\:"Also let the API server check it"))' \
+'--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
+'-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
+'--timeout=[How long a command waits for the agent'\''s answer; 0s does not wait \[default\: 30s, for install 5m, for get and diff 2s\]]:TIME:_default' \
+'--color=[When to colour the output]:WHEN:((auto\:"On a terminal, unless NO_COLOR is set"
+always\:"Always"
+never\:"Never"))' \
+'--kubeconfig=[Kubeconfig to use instead of KUBECONFIG or ~/.kube/config]:FILE:_files' \
+'--context=[Context of the kubeconfig to use]:NAME:_default' \
+'--cluster=[Cluster of the kubeconfig to use]:NAME:_default' \
+'--user=[User of the kubeconfig to use]:NAME:_default' \
+'-s+[Address of the API server]:URL:_default' \
+'--server=[Address of the API server]:URL:_default' \
+'--as=[User or service account to impersonate]:USER:_default' \
+'*--as-group=[Group to impersonate (repeatable)]:GROUP:_default' \
+'--as-uid=[UID to impersonate]:UID:_default' \
+'*--as-user-extra=[Extra attribute of the user to impersonate (repeatable)]:KEY=VALUE:_default' \
+'--token=[Bearer token for the API server]:TOKEN:_default' \
+'--username=[User name for basic authentication]:NAME:_default' \
+'--password=[Password for basic authentication]:PASSWORD:_default' \
+'--client-certificate=[Client certificate for TLS]:FILE:_files' \
+'--client-key=[Key of the client certificate]:FILE:_files' \
+'--certificate-authority=[CA certificates to verify the API server with]:FILE:_files' \
+'--tls-server-name=[Name to expect in the API server'\''s certificate]:NAME:_default' \
+'--insecure-skip-tls-verify=[Do not verify the API server'\''s certificate]::BOOL:(true false)' \
+'--request-timeout=[Time limit of a request, 30s by default; 0 for none]:DURATION:_default' \
+'--warnings-as-errors=[Exit with 1 if the API server sent a warning]::BOOL:(true false)' \
+'-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
+'--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
+'*--cache-dir=[]:CACHE_DIR:_default' \
+'*--disable-compression=[]::BOOL:(true false)' \
+'()--all[Prune all proposals and policies of the namespace]' \
+'--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
+'-A[Work in all namespaces and ignore -n]' \
+'--all-namespaces[Work in all namespaces and ignore -n]' \
+'-h[Print help (see more with '\''--help'\'')]' \
+'--help[Print help (see more with '\''--help'\'')]' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+&& ret=0
+;;
 (export)
 _arguments "${_arguments_options[@]}" : \
 '()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
+'()--namespace-selector=[Select all objects in the namespaces with these labels, such as team=shop]:SELECTOR:_default' \
 '--form=[Kind of objects to export]:FORM:((native\:"NetworkPolicy and AuthorizationPolicy, which the cluster enforces"
 wnp\:"WorkloadNetworkPolicy, which the agent enforces"))' \
+'*--map-namespace=[Rename a namespace; implies --portable (repeatable)]:OLD=NEW:_default' \
+'*--map-label=[Replace a value of all labels, or of one; implies --portable (repeatable)]:[KEY:]OLD=NEW:_default' \
 '*-f+[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -1191,6 +1285,7 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--assume-protect[Also export monitoring policies and proposals, as if they protected]' \
+'--portable[Write policies that can move to another namespace, with the DNS and API server of --cluster-state; exit with 1 if a selector matches nothing there]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '(--form --assume-protect --output-dir --into)--dns-proxy[Print only the Cilium policy that makes Hubble report domain names; it isolates nothing. It is for the namespace of -n, or else for all]' \
 '-A[Work in all namespaces and ignore -n]' \
@@ -1556,7 +1651,7 @@ never\:"Never"))' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
-'--check[Exit with 1 if nothing was learned, or after unexpected denials, errors, losses, missing nodes or exceeded limits; on a cluster also if the agent or its source is down, silent or of another version]' \
+'--check[Exit with 1 if nothing was learned or a policy is suspended, or after unexpected denials, errors, losses, missing nodes or exceeded limits; on a cluster also if the agent or its source is down, silent or of another version]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -2043,6 +2138,10 @@ _arguments "${_arguments_options[@]}" : \
 _arguments "${_arguments_options[@]}" : \
 && ret=0
 ;;
+(prune)
+_arguments "${_arguments_options[@]}" : \
+&& ret=0
+;;
 (export)
 _arguments "${_arguments_options[@]}" : \
 && ret=0
@@ -2151,6 +2250,7 @@ _kubectl-netenf_commands() {
 'demote:Take a policy one step back\: from protect to monitor, or from monitor to a proposal' \
 'violations:List connections that policies deny, or would deny in protect mode' \
 'ack:Acknowledge violations, so that they are no longer reported' \
+'prune:Remove rules that are unused, or whose peer no longer exists' \
 'export:Export policies as Kubernetes objects to apply' \
 'history:Show the changes of proposals and policies' \
 'rollback:Restore an earlier revision of a proposal or policy' \
@@ -2271,6 +2371,7 @@ _kubectl-netenf__subcmd__help_commands() {
 'demote:Take a policy one step back\: from protect to monitor, or from monitor to a proposal' \
 'violations:List connections that policies deny, or would deny in protect mode' \
 'ack:Acknowledge violations, so that they are no longer reported' \
+'prune:Remove rules that are unused, or whose peer no longer exists' \
 'export:Export policies as Kubernetes objects to apply' \
 'history:Show the changes of proposals and policies' \
 'rollback:Restore an earlier revision of a proposal or policy' \
@@ -2417,6 +2518,11 @@ _kubectl-netenf__subcmd__help__subcmd__promote_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf help promote commands' commands "$@"
 }
+(( $+functions[_kubectl-netenf__subcmd__help__subcmd__prune_commands] )) ||
+_kubectl-netenf__subcmd__help__subcmd__prune_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf help prune commands' commands "$@"
+}
 (( $+functions[_kubectl-netenf__subcmd__help__subcmd__reference_commands] )) ||
 _kubectl-netenf__subcmd__help__subcmd__reference_commands() {
     local commands; commands=()
@@ -2496,6 +2602,11 @@ _kubectl-netenf__subcmd__options_commands() {
 _kubectl-netenf__subcmd__promote_commands() {
     local commands; commands=()
     _describe -t commands 'kubectl-netenf promote commands' commands "$@"
+}
+(( $+functions[_kubectl-netenf__subcmd__prune_commands] )) ||
+_kubectl-netenf__subcmd__prune_commands() {
+    local commands; commands=()
+    _describe -t commands 'kubectl-netenf prune commands' commands "$@"
 }
 (( $+functions[_kubectl-netenf__subcmd__reference_commands] )) ||
 _kubectl-netenf__subcmd__reference_commands() {

@@ -27,6 +27,7 @@ use crate::clock::{now, now_in_seconds};
 use crate::enforcement::Enforcement;
 use crate::object_cache::SharedObjectCache;
 use crate::object_key::ObjectKey;
+use crate::policy_metrics::Metrics;
 
 /// How often the index drops objects that were deleted a while ago.
 const CLEANUP_INTERVAL: Duration = Duration::from_mins(1);
@@ -64,6 +65,7 @@ pub(crate) struct Controller {
     cache: SharedObjectCache,
     queue: Arc<Queue<ObjectKey>>,
     leadership: Leadership,
+    metrics: Metrics,
     /// Kinds that are not indexed yet.
     pending_kinds: watch::Sender<BTreeSet<Kind>>,
     /// The namespaces whose pods or endpoints changed since policies were compared with them.
@@ -78,6 +80,7 @@ impl Controller {
         (index, enforcement): (Arc<RwLock<Index>>, Arc<Enforcement>),
         (cache, queue): (SharedObjectCache, Arc<Queue<ObjectKey>>),
         leadership: Leadership,
+        metrics: Metrics,
     ) -> Self {
         let pending_kinds = watch::Sender::new(Kind::all().collect());
         let changed_namespaces = BTreeSet::new();
@@ -88,6 +91,7 @@ impl Controller {
             cache,
             queue,
             leadership,
+            metrics,
             pending_kinds,
             changed_namespaces,
         }
@@ -196,13 +200,15 @@ impl Controller {
     }
 
     /// Queues the protecting policies that have their pods or a peer in a namespace that changed.
+    /// Also updates the metrics of policies.
     fn enqueue_possibly_stale(&mut self) {
         let changed = std::mem::take(&mut self.changed_namespaces);
         let cache = self.cache.lock();
+        self.metrics.update(&cache.policies.values());
         let affected = cache.policies.iter().filter(|(key, policy)| {
             let rules = policy.status.iter().flat_map(|status| &status.rules);
             let peers = rules.filter_map(|rule| rule.peer.namespace.as_ref());
-            policy.spec.mode == Mode::Protect
+            policy.mode_in_force() == Mode::Protect
                 && peers.chain([&key.namespace]).any(|namespace| changed.contains(namespace))
         });
         let keys = affected.map(|(key, _)| key.clone()).collect();

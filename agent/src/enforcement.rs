@@ -117,7 +117,7 @@ impl Enforcement {
         &self,
         policy: &WorkloadNetworkPolicy,
     ) -> Option<netenf_policy::PolicyObject> {
-        let (model, _) = (policy.spec.mode == Mode::Protect)
+        let (model, _) = (policy.mode_in_force() == Mode::Protect)
             .then(|| Resource::from(policy.clone()))?
             .translate()?;
         bypass::find(&self.index.read().unwrap_or_else(PoisonError::into_inner), &model.into())
@@ -154,7 +154,7 @@ impl Enforcement {
     pub(crate) fn missed_pods(&self, policy: &WorkloadNetworkPolicy) -> Vec<String> {
         let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
         let object = Resource::from(policy.clone());
-        match policy.spec.mode {
+        match policy.mode_in_force() {
             Mode::Monitor => find_missed_pods(&index, &object),
             Mode::Protect => find_stale_rules(&index, &object),
         }

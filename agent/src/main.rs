@@ -34,6 +34,7 @@ mod node_agent;
 mod object_cache;
 mod object_key;
 mod pending_changes;
+mod policy_metrics;
 mod readiness;
 mod reconciler;
 mod resume;

@@ -6,7 +6,7 @@
 use netenf_cluster::{event, health, lease, queue, watch, writer};
 use prometheus_client::registry::Registry;
 
-use crate::learning;
+use crate::{learning, policy_metrics};
 
 /// The first part of each metric's name.
 pub(crate) const PREFIX: &str = "netenf";
@@ -26,6 +26,8 @@ pub(crate) struct Metrics {
     /// `queue_depth`, `queue_parked`, `queue_retries`, `queue_refused`,
     /// `reconcile_duration_seconds`
     pub(crate) queue: queue::Metrics,
+    /// `policies`, `policy_problems`
+    pub(crate) policies: policy_metrics::Metrics,
     /// `events`
     pub(crate) event: event::Metrics,
     /// `flows`, `flows_received`, `flows_lost`, `flows_before_resume`, `flows_repeated`,
@@ -55,6 +57,7 @@ impl Metrics {
             lease: (election == Election::Enabled).then(|| lease::Metrics::new(registry)),
             queue: queue::Metrics::new(registry),
             event: event::Metrics::new(registry),
+            policies: policy_metrics::Metrics::new(registry),
             learning: learning::Metrics::new(registry),
         }
     }

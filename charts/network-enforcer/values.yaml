@@ -239,6 +239,14 @@ metrics:
     enabled: false
     interval: 30s
     labels: {}
+  # For the Prometheus Operator: alerts for unexpected denials, a silent source, and stale or suspended policies.
+  prometheusRule:
+    enabled: false
+    labels: {}
+  # A ConfigMap with a Grafana dashboard, and the labels by which Grafana's sidecar finds it.
+  dashboard:
+    enabled: false
+    labels: {grafana_dashboard: "1"}
 
 # NetworkPolicies for the pods of this release.
 networkPolicy:

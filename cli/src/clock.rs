@@ -39,6 +39,13 @@ pub(crate) fn parse_seconds(text: &str) -> Result<i64, String> {
     }
 }
 
+/// Parses the value of `--unused-for`. The last use of a rule may be an hour behind.
+pub(crate) fn parse_unused_for(text: &str) -> Result<i64, String> {
+    Some(parse_seconds(text)?)
+        .filter(|seconds| *seconds >= 2 * netenf_proposals::merge::LAST_USE_PRECISION)
+        .ok_or_else(|| "write at least 2h, since the last use is kept only to the hour".to_owned())
+}
+
 /// Parses a time, or an age relative to `now`.
 pub(crate) fn parse_time(text: &str, now: Timestamp) -> Result<learn::Timestamp, CommandError> {
     let ago = |seconds: i64| Timestamp::from_second(now.as_second().checked_sub(seconds)?).ok();

@@ -26,6 +26,7 @@ mod man;
 mod map;
 mod options;
 mod promote;
+mod prune;
 mod reference;
 mod relearn;
 mod review;
@@ -95,6 +96,7 @@ verbs! {
     Demote: demote(global),
     Violations: violations(global),
     Ack: ack(global),
+    Prune: prune(global),
     Export: export(global),
     History: history(global),
     Rollback: rollback(global),

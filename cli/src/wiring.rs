@@ -11,6 +11,7 @@ pub(crate) mod learned_state;
 pub(crate) mod learning_window;
 pub(crate) mod live_flows;
 pub(crate) mod manifest;
+pub(crate) mod namespace_selection;
 mod object_files;
 pub(crate) mod object_source;
 pub(crate) mod policies;

@@ -10,6 +10,7 @@ mod cluster;
 mod fluent_bit;
 mod helm;
 mod lua;
+mod monitoring;
 mod network;
 mod platforms;
 mod plugin;

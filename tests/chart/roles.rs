@@ -30,6 +30,8 @@ const COMMANDS: [(&str, &str); 24] = [
     ),
     ("promoter", "annotate wnp/protected networkenforcer.kubewarden.io/revert-after=1s"),
     ("promoter", "annotate wnp/protected networkenforcer.kubewarden.io/revert-at=now"),
+    ("promoter", "annotate wnp/protected networkenforcer.kubewarden.io/revert-rules=[]"),
+    ("promoter", "annotate wnp/protected networkenforcer.kubewarden.io/suspended=now"),
     ("promoter", r#"patch wnp/protected -p={"metadata":{"finalizers":["example.com/hold"]}}"#),
     ("promoter", r#"patch wnpp/learned -p={"metadata":{"finalizers":["example.com/hold"]}}"#),
     (

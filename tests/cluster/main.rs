@@ -19,6 +19,7 @@ mod event;
 mod extended_rules;
 mod fault;
 mod feed;
+mod gitops;
 mod grpc;
 mod guide;
 mod invalid_objects;

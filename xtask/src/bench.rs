@@ -29,6 +29,7 @@ mod folder;
 mod languages;
 mod measure;
 mod names;
+mod namespaces;
 mod objects;
 mod overview;
 mod page;
@@ -40,7 +41,7 @@ mod verdicts;
 type Section = (&'static str, Benchmark);
 
 /// The sections of a run that names none.
-const DEFAULT_SECTIONS: [Section; 16] = [
+const DEFAULT_SECTIONS: [Section; 17] = [
     ("recording", Function(recording::compare)),
     ("decoders", Function(decoders::run)),
     ("memory", Function(recording::measure_memory)),
@@ -48,6 +49,7 @@ const DEFAULT_SECTIONS: [Section; 16] = [
     ("objects", Function(objects::run)),
     ("overview", Function(overview::run)),
     ("repository", Function(repository::run)),
+    ("namespaces", Function(namespaces::run)),
     ("derive", Function(derive::run)),
     ("verdicts", Function(verdicts::run)),
     ("languages", Function(languages::run)),

@@ -33,6 +33,7 @@ fn controller() -> Controller {
         (index, Arc::new(enforcement)),
         (SharedObjectCache::default(), Arc::new(Queue::new(Limits::default(), metrics))),
         Leadership::without_election(),
+        crate::policy_metrics::Metrics::default(),
     )
 }
 

@@ -107,7 +107,7 @@ impl Reconciler {
         // A foreign NetworkPolicy of that name, such as an exported one, stays in force.
         let ending = own.filter(|(other, policy)| {
             let native = cache.native_policy(NativePolicyKind::NetworkPolicy, other);
-            policy.spec.mode == Mode::Monitor
+            policy.mode_in_force() == Mode::Monitor
                 && native.is_none_or(|native| native.metadata.owner_references.is_some())
         });
         let ending: Vec<String> = ending.map(|(other, _)| other.name.clone()).collect();
@@ -132,7 +132,7 @@ impl Reconciler {
             return Vec::new();
         };
         // Blocking must end even if the API server refuses the decisions.
-        let monitoring = policy.filter(|policy| policy.spec.mode == Mode::Monitor);
+        let monitoring = policy.filter(|policy| policy.mode_in_force() == Mode::Monitor);
         let steps =
             monitoring.map(|policy| self.plan_enforcement(cache, (key, policy), cluster, None));
         let mut steps = steps.unwrap_or_default();

@@ -87,6 +87,7 @@ pub(super) fn start(
         (Arc::clone(&shared.index), Arc::clone(&shared.enforcement)),
         (shared.cache.clone(), Arc::clone(&shared.queue)),
         leadership.clone(),
+        metrics.policies,
     );
     let pending_kinds = controller.pending_kinds();
 

@@ -59,6 +59,10 @@ rules:
   resources: [configmaps]
   resourceNames: [cilium-config]
   verbs: [list, watch]
+- apiGroups: ['']
+  resources: [configmaps]
+  resourceNames: [amazon-vpc-cni]
+  verbs: [list, watch]
 # End of the generated rules.
 # Writes proposals and policies, and the native policies that enforce them.
 - apiGroups: [networking.k8s.io]
@@ -69,6 +73,12 @@ rules:
   verbs: [create, update, delete]
 - apiGroups: [cilium.io]
   resources: [ciliumnetworkpolicies]
+  verbs: [create, update, delete]
+- apiGroups: [networking.gke.io]
+  resources: [fqdnnetworkpolicies]
+  verbs: [create, update, delete]
+- apiGroups: [networking.k8s.aws]
+  resources: [applicationnetworkpolicies]
   verbs: [create, update, delete]
 - apiGroups: [networkenforcer.kubewarden.io]
   resources: [workloadnetworkpolicyproposals]

@@ -93,10 +93,17 @@ spec:
     message: {{ print "changing the mode, or the rules in protect mode, needs the right to create workloadnetworkpolicies: " $hint | quote }}
   - expression: >-
       !variables.isPolicy ||
-      ['networkenforcer.kubewarden.io/revert-after', 'networkenforcer.kubewarden.io/revert-at'].all(name,
+      ['networkenforcer.kubewarden.io/revert-after', 'networkenforcer.kubewarden.io/revert-at',
+      'networkenforcer.kubewarden.io/revert-rules'].all(name,
       dyn(object.metadata).?annotations[?name] == dyn(oldObject.metadata).?annotations[?name])
     reason: Forbidden
     message: {{ print "changing the time limit of protect mode needs the right to create workloadnetworkpolicies: " $hint | quote }}
+  - expression: >-
+      !variables.isPolicy ||
+      dyn(object.metadata).?annotations[?'networkenforcer.kubewarden.io/suspended'] ==
+      dyn(oldObject.metadata).?annotations[?'networkenforcer.kubewarden.io/suspended']
+    reason: Forbidden
+    message: {{ print "suspending or resuming a policy needs the right to create workloadnetworkpolicies: " $hint | quote }}
   # Kubernetes deletes a policy whose owner does not exist.
   - expression: >-
       !variables.isPolicy ||

@@ -51,6 +51,9 @@ pub(crate) struct Args {
     /// What -f, -k or --chart named before a change; only new and fixed findings are reported (repeatable)
     #[arg(long, value_name = "PLACE")]
     base: Vec<PathBuf>,
+    /// Recorded time after which a rule that was used before is reported as unused
+    #[arg(long, value_name = "TIME", default_value = "30d", value_parser = crate::clock::parse_unused_for)]
+    unused_for: i64,
     /// List every finding by itself, also the low ones
     #[arg(long)]
     all: bool,

@@ -2,6 +2,8 @@
 
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
+use crate::wiring::StateArgs;
+use crate::wiring::namespace_selection::NamespaceSelection;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 
@@ -22,6 +24,8 @@ use crate::wiring::session::Session;
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
+    #[command(flatten)]
+    namespaces: NamespaceSelection,
     /// Confirm all policies of the namespace that have a time limit
     #[arg(long, conflicts_with = "names")]
     all: bool,
@@ -31,8 +35,12 @@ pub(crate) struct Args {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let global = &global.with_store()?;
+    let global = &args.namespaces.with_store(global)?;
     let session = Session::open_for_change(global, "confirm", args.dry_run.mode)?;
-    let found = args.selection.find_for_change(&session, global, args.all)?;
+    let mut found =
+        args.selection.find_for_change(&session, global, args.all || args.namespaces.is_given())?;
+    if args.namespaces.is_given() {
+        args.namespaces.retain(&mut found, &session.index(&StateArgs::default(), global)?)?;
+    }
     session.execute(global, netenf_workflow::confirm(&session, &found)?)
 }

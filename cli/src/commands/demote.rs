@@ -5,6 +5,8 @@ use netenf_proposals::lifecycle::DemotionTarget;
 
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
+use crate::wiring::StateArgs;
+use crate::wiring::namespace_selection::NamespaceSelection;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 
@@ -22,15 +24,23 @@ use crate::wiring::session::Session;
 
   # Show what would change for all policies of a namespace
   kubectl netenf demote --all -n shop --dir policies --dry-run")]
+#[command(group = StateArgs::requiring("namespace_selector"))]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
+    #[command(flatten)]
+    namespaces: NamespaceSelection,
     /// Demote all policies of the namespace
     #[arg(long, conflicts_with = "names")]
     all: bool,
     /// State to return to; one step back by default
     #[arg(long, value_enum, value_name = "STATE")]
     to: Option<Target>,
+    /// Stop enforcing until promote --resume, without changing a spec, so that a sync from Git does not undo it
+    #[arg(long, conflicts_with = "to")]
+    suspend: bool,
+    #[command(flatten)]
+    state: StateArgs,
     #[command(flatten)]
     dry_run: DryRunArgs,
 }
@@ -45,9 +55,23 @@ enum Target {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let global = &global.with_store()?;
+    let global = &args.namespaces.with_store(global)?;
     let session = Session::open_for_change(global, "demote", args.dry_run.mode)?;
-    let found = args.selection.find_for_change(&session, global, args.all)?;
+    let mut found =
+        args.selection.find_for_change(&session, global, args.all || args.namespaces.is_given())?;
+    if args.namespaces.is_given() {
+        args.namespaces.retain(&mut found, &session.index(&args.state, global)?)?;
+    }
+    if args.suspend {
+        let exit = session.await_agent(
+            global,
+            session.execute(global, netenf_workflow::suspend(&session, &found)?)?,
+        )?;
+        // Reading a large cluster takes long, so it comes last.
+        let index = session.index(&StateArgs::default(), global)?;
+        global.reporter.send(netenf_workflow::warn_still_isolated(&index, &found));
+        return Ok(exit);
+    }
     let target = args.to.map(|target| match target {
         Target::Monitor => DemotionTarget::Monitor,
         Target::Proposal => DemotionTarget::Proposal,

@@ -9,6 +9,7 @@ use netenf_store::{DirStore, Listing, StoreError, Stored};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{print, report};
+use crate::wiring::derivation::store::native_files;
 use crate::wiring::policies::overview::Draft;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::{self, Session};
@@ -128,13 +129,45 @@ impl Args {
         } else {
             pair_with_policies(session, &found, without_rule::is_unreviewed)
         };
-        let is_different = self.print_pairs(&pairs)?;
+        let is_different = self.print_pairs(&pairs)? | self.print_native_files(global)?;
         let is_older_readable = session::count_unreadable(&older) == 0;
         if !is_different && search.missing.is_empty() && is_older_readable {
             report("no differences");
         }
         let exit = search.report_missing(if is_different { Exit::Negative } else { Exit::Done });
         Ok(if is_older_readable { session.fail_if_unreadable(exit) } else { Exit::Failed })
+    }
+
+    /// Names the native policies of `derive` that differ between the folders, and returns whether any do.
+    fn print_native_files(&self, global: &GlobalArgs) -> Result<bool, CommandError> {
+        let Some((old, new)) =
+            self.filename.as_deref().zip(global.folder()).filter(|_| !self.selection.is_given())
+        else {
+            return Ok(false);
+        };
+        let (old, new) = (
+            native_files(old, global.selected_namespace())?,
+            native_files(new, global.selected_namespace())?,
+        );
+        for name in old.keys().chain(new.keys().filter(|name| !old.contains_key(*name))) {
+            let change = match (old.get(name), new.get(name)) {
+                (None, _) => "is new",
+                (_, None) => "is removed",
+                (before, after) if before == after => continue,
+                _ => "has changed",
+            };
+            let name = name.replace(
+                |letter: char| !letter.is_ascii_alphanumeric() && !"-./".contains(letter),
+                "?",
+            );
+            let line =
+                format!("{name} {change}; it has no monitor mode, and is enforced once applied");
+            match self.output {
+                Format::Text | Format::Markdown => print(&format!("\n{line}\n"))?,
+                Format::Json | Format::Dot | Format::Yaml => report(&line),
+            }
+        }
+        Ok(old != new)
     }
 
     /// Prints the comparison, and returns whether there are differences.

@@ -119,7 +119,7 @@ impl Args {
     /// The policies in monitor mode, unless they are evaluated as if they protected.
     fn monitoring_policies(&self, context: &QueryContext<'_>) -> Reachability {
         let is_monitoring = |object: &&Resource| {
-            let mode = object.as_policy().map(|policy| policy.spec.mode);
+            let mode = object.as_policy().map(netenf_api::WorkloadNetworkPolicy::mode_in_force);
             mode == Some(Mode::Monitor) && !self.input.assume_protect
         };
         let monitoring: Vec<Resource> =

@@ -13,6 +13,7 @@ use netenf_learn::ClusterLookup as _;
 use netenf_objects::Index;
 use netenf_objects::istio::DryRunSupport;
 use netenf_proposals::backend::dns_proxy_spec;
+use netenf_proposals::lifecycle::Mapping;
 use netenf_proposals::native_policy;
 use netenf_proposals::native_policy::{ExtendedEnforcer, NativePolicy};
 use netenf_store::{Resource, Stored};
@@ -23,13 +24,15 @@ use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, pluralize, print, report};
 use crate::wiring::StateArgs;
 use crate::wiring::cluster_state::read_index;
-use crate::wiring::derivation::store::application_files;
+use crate::wiring::derivation::store::{application_files, native_files};
 use crate::wiring::manifest::to_manifest;
+use crate::wiring::namespace_selection::NamespaceSelection;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 
 mod folder;
 mod into;
+mod portable;
 
 /// The name of the policy of `--dns-proxy`.
 const DNS_PROXY: &str = "netenf-dns-proxy";
@@ -70,12 +73,16 @@ const DNS_PROXY: &str = "netenf-dns-proxy";
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
+    #[command(flatten)]
+    namespaces: NamespaceSelection,
     /// Kind of objects to export
     #[arg(long, value_enum, default_value_t = Form::Native, value_name = "FORM")]
     form: Form,
     /// Also export monitoring policies and proposals, as if they protected
     #[arg(long)]
     assume_protect: bool,
+    #[command(flatten)]
+    portable: portable::PortableArgs,
     #[command(flatten)]
     state: StateArgs,
     /// Folder for one file per object and a kustomization.yaml; by default the objects are printed
@@ -118,10 +125,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     if args.dns_proxy {
         return print_dns_proxy(global, &args.state);
     }
-    let global = &global.with_store()?;
+    let global = &args.namespaces.with_store(global)?;
     let session = Session::open(global)?;
     session.require_readable()?;
-    let selected = args.selection.find(&session, global)?;
+    let mut selected = args.selection.find(&session, global)?;
     let index = session.index(&args.state, global)?;
     // A folder whose counters cannot be read can still be exported.
     let index = match session.state() {
@@ -130,11 +137,27 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     };
     let (mut files, mut added) = (Vec::new(), Vec::new());
     let mut skipped = Vec::new();
+    args.namespaces.retain(&mut selected, &index)?;
+    let mut target = portable::Target::new(&args.portable, &index);
     for stored in &selected {
         let policy = args.policy(&stored.object);
+        if let Some(suspension) = stored.object.suspension() {
+            report(&escaped(&format!(
+                "warning: the {} was suspended {suspension}",
+                stored.object.key()
+            )));
+        }
         let count = files.len() + added.len();
         match policy {
-            Some(policy) if args.into.is_none() => files.extend(args.files(policy, &index)?),
+            Some(mut policy) if args.into.is_none() => {
+                let is_written = args.form == Form::Wnp
+                    || policy.mode_in_force() == Mode::Protect
+                    || index.dry_run_support() == DryRunSupport::Honoured;
+                if is_written && let Resource::Policy(adapted) = target.adapt(policy.clone())? {
+                    policy = Arc::unwrap_or_clone(adapted);
+                }
+                files.extend(args.files(policy, &index)?);
+            }
             // This also checks the fields.
             Some(policy)
                 if native_policy::native_policy(&policy, DryRunSupport::Unknown)?.is_some() =>
@@ -163,25 +186,50 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     match (&args.into, &args.output_dir) {
         (Some(path), _) => into::update(path, &added)?,
-        (None, Some(path)) => folder::update(path, &files, &args.removal_scope(global, &selected))?,
+        (None, Some(path)) => {
+            folder::update(path, &files, &args.removal_scope(global, &selected, &target.mapping))?
+        }
         (None, None) => {
             report_earlier_dry_runs(&skipped);
             print(&files.iter().map(|file| file.text.as_str()).collect::<Vec<_>>().join("---\n"))?;
         }
     }
-    Ok(Exit::Done)
+    if let Some(folder) =
+        global.folder().filter(|_| !args.selection.is_given() && !args.namespaces.is_given())
+    {
+        let derived = native_files(folder, global.selected_namespace())?;
+        if !derived.is_empty() {
+            report(&escaped(&format!(
+                "note: not exported, since derive wrote them ready to apply: {}",
+                output::list_some(derived.keys(), 3)
+            )));
+        }
+    }
+    Ok(target.finish())
 }
 
 // === impl Args ===
 
 impl Args {
     /// The policies whose files may be removed if they are no longer exported.
-    fn removal_scope(&self, global: &GlobalArgs, selected: &[&Stored]) -> folder::RemovalScope {
-        let scope = if self.selection.is_given() || self.selection.direction.is_some() {
+    fn removal_scope(
+        &self,
+        global: &GlobalArgs,
+        selected: &[&Stored],
+        mapping: &Mapping,
+    ) -> folder::RemovalScope {
+        let scope = if self.selection.is_given()
+            || self.namespaces.is_given()
+            || self.selection.direction.is_some()
+        {
             let keys = selected.iter().map(|stored| stored.object.key());
-            folder::Scope::Objects(keys.map(|key| (key.namespace, key.name)).collect())
+            folder::Scope::Objects(
+                keys.map(|key| (mapping.namespace(&key.namespace).to_owned(), key.name)).collect(),
+            )
         } else {
-            folder::Scope::Namespace(global.selected_namespace().map(str::to_owned))
+            folder::Scope::Namespace(
+                global.selected_namespace().map(|name| mapping.namespace(name).to_owned()),
+            )
         };
         folder::RemovalScope { form: self.form, scope }
     }
@@ -193,6 +241,9 @@ impl Args {
                 let mut policy = (**policy).clone();
                 if self.assume_protect {
                     policy.spec.mode = Mode::Protect;
+                    if let Some(annotations) = &mut policy.metadata.annotations {
+                        annotations.remove(netenf_api::metadata::SUSPENDED_ANNOTATION);
+                    }
                 }
                 Some(policy)
             }

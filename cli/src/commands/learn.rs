@@ -20,7 +20,7 @@ use netenf_store::Resource;
 use crate::args::{DryRun, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, BufferedPrinter, escaped, print, report};
-use crate::wiring::recording::{ReadRecording, Recording};
+use crate::wiring::recording::{Period, ReadRecording, Recording};
 use crate::wiring::recording_report;
 use crate::wiring::session::{self, Contents, LearnOptions, LearnTotals, Session};
 
@@ -82,6 +82,12 @@ pub(crate) struct Args {
     /// Prefix length for the source address of IPv6 health probes in Istio ambient mode
     #[arg(long, default_value_t = 128, value_name = "BITS", value_parser = clap::value_parser!(u8).range(1..=128))]
     ambient_probe_prefix: u8,
+    /// Learn only flows from this time on: RFC 3339, or an age such as 3d
+    #[arg(long, value_name = "TIME", requires = "files")]
+    since: Option<String>,
+    /// Learn only flows before this time; with a later --since, the time between them is left out
+    #[arg(long, value_name = "TIME", requires = "files")]
+    until: Option<String>,
     /// Start over: discard the stored counts, and the evidence of proposals that are learned again
     #[arg(long)]
     fresh: bool,
@@ -133,6 +139,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     if !args.recording.is_given() {
         return cluster::run(global, args);
     }
+    let [since, until] = [&args.since, &args.until].map(|time| {
+        time.as_deref().map(|text| crate::clock::parse_time(text, crate::clock::now())).transpose()
+    });
+    let recording = args.recording.within(Period { since: since?, until: until? });
     let mut index = args.recording.index()?;
     let mut policies = Vec::new();
     let mut keep_policy = |object: &Resource| policies.extend(monitored_policy(object));
@@ -146,7 +156,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     let configured = |config| args.config(global, config, &index);
     let ReadRecording { mut learner, summary, recorded } =
-        args.recording.learn(session.as_ref(), &index, configured)?;
+        recording.learn(session.as_ref(), &index, configured)?;
     args.check_workloads(global, &learner)?;
     learner.close_connections();
     let mut proposals = learner.proposals();
@@ -155,6 +165,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         Some(session) => {
             let options = LearnOptions {
                 fresh: args.fresh,
+                namespace: global.selected_namespace().map(str::to_owned),
                 limits: args.limits(),
                 returns_proposals: args.output == Some(Format::Yaml),
             };

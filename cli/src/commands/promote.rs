@@ -15,10 +15,11 @@ use crate::error::{CommandError, Exit};
 use crate::output::{self, JsonFormat, escaped, pluralize, report};
 use crate::wiring::StateArgs;
 use crate::wiring::manifest;
+use crate::wiring::namespace_selection::NamespaceSelection;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 
-mod preflight_summary;
+pub(super) mod preflight_summary;
 mod preflight_table;
 
 /// Turn proposals into policies that monitor or protect
@@ -38,11 +39,14 @@ mod preflight_table;
 
   # Protect a workload, and accept that uncovered connections are denied
   kubectl netenf promote sts/db -n shop --protect --accept-uncovered all --dir policies")]
-#[command(group = StateArgs::requiring("protect"))]
+#[command(group = clap::ArgGroup::new("reading").multiple(true).args(["protect", "namespace_selector"]))]
+#[command(group = StateArgs::requiring("reading"))]
 #[command(mut_args = crate::wiring::StateArgs::with_filename)]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
+    #[command(flatten)]
+    namespaces: NamespaceSelection,
     /// Promote all proposals of the namespace and, with --protect, all monitoring policies
     #[arg(long, conflicts_with = "names")]
     all: bool,
@@ -77,6 +81,18 @@ pub(crate) struct Args {
     /// Let the agent return to monitor mode after this time, unless you run confirm
     #[arg(long, value_name = "TIME", requires = "protect", value_parser = clock::parse_seconds)]
     revert_after: Option<i64>,
+    /// Protect the policies that pass, and list the others by cause
+    #[arg(long, requires = "protect")]
+    skip_failed: bool,
+    /// Also run the preflight of policies that protect already; a dry run of only such policies always does
+    #[arg(long, requires = "protect")]
+    recheck: bool,
+    /// In namespaces whose workloads are all protected, also deny the traffic of future workloads
+    #[arg(long, requires = "protect", conflicts_with = "revert_after")]
+    default_deny: bool,
+    /// End a suspension by demote --suspend, and change no mode
+    #[arg(long, conflicts_with_all = ["monitor", "protect", "gitops", "accept_uncovered", "output"])]
+    resume: bool,
     /// Write the policies as manifests to this folder, and leave it to you to apply them
     #[arg(long, value_name = "DIR", conflicts_with_all = ["revert_after", "dry_run"])]
     gitops: Option<PathBuf>,
@@ -92,16 +108,26 @@ pub(crate) struct Args {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let global = &global.with_store()?;
-    if args.revert_after.is_some() && global.cluster.is_none() {
-        return Err(CommandError::usage("--revert-after needs the agent, and a folder has none")
-            .with_hint("run the command on a cluster, without --dir"));
-    }
+    let global = &args.namespaces.with_store(global)?;
+    require_agent(global, args.revert_after)?;
     let session = Session::open_for_change(global, "promote", args.dry_run.mode)?;
-    let found =
-        args.selection.find_for_change(&session, global, args.all || global.cluster.is_some())?;
-    let request = args.request();
-    let read_traffic = || session.preflight_traffic(&args.state, global);
+    let is_all =
+        args.all || args.namespaces.is_given() || (global.cluster.is_some() && !args.resume);
+    let mut found = args.selection.find_for_change(&session, global, is_all)?;
+    let read = || session.preflight_traffic(&args.state, global);
+    let traffic = args.namespaces.is_given().then(read).transpose()?;
+    if let Some(traffic) = &traffic {
+        args.namespaces.retain(&mut found, &traffic.index)?;
+    }
+    if args.resume {
+        return session
+            .await_agent(global, session.execute(global, netenf_workflow::resume(&found)?)?);
+    }
+    let mut request = args.request();
+    request.rechecks |= args.dry_run.mode.is_some()
+        && !args.default_deny
+        && found.iter().all(|stored| stored.object.mode() == Some(Mode::Protect));
+    let read_traffic = || traffic.map_or_else(read, Ok);
     let mut plan = netenf_workflow::promote(&session, &found, &request, read_traffic)?;
     global.reporter.send(std::mem::take(&mut plan.notes));
     if args.all_checks || args.output.is_some() {
@@ -110,8 +136,12 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         output::print(&preflight_summary::text(&plan.checks))?;
     }
     let hint = "each FAIL comes with what to do; without --protect the policy only monitors";
-    plan.warnings.extend(plan.preflight_error().map(|error| error.with_hint(hint)));
-    let is_refused = args.protect && plan.has_errors();
+    if args.skip_failed || request.rechecks {
+        plan.follow_ups.extend(plan.failures_by_cause());
+    } else {
+        plan.warnings.extend(plan.preflight_error().map(|error| error.with_hint(hint)));
+    }
+    let is_refused = args.protect && plan.has_errors() && plan.operations.is_empty();
     if let Some(folder) = args.gitops.as_deref().filter(|_| !is_refused) {
         return args.write_manifests(global, folder, &plan);
     }
@@ -130,7 +160,19 @@ fn accept_help() -> String {
     )
 }
 
-fn accept_parser() -> impl TypedValueParser<Value = CheckName> {
+/// Fails for `--revert-after` in a folder.
+pub(super) fn require_agent(
+    global: &GlobalArgs,
+    revert_after: Option<i64>,
+) -> Result<(), CommandError> {
+    if revert_after.is_some() && global.cluster.is_none() {
+        return Err(CommandError::usage("--revert-after needs the agent, and a folder has none")
+            .with_hint("run the command on a cluster, without --dir"));
+    }
+    Ok(())
+}
+
+pub(super) fn accept_parser() -> impl TypedValueParser<Value = CheckName> {
     PossibleValuesParser::new(CheckName::ACCEPTED_BY_NAME.map(CheckName::as_str)).try_map(|name| {
         let mut checks = CheckName::ACCEPTED_BY_NAME.into_iter();
         checks.find(|check| check.as_str() == name).ok_or("not a check")
@@ -164,13 +206,16 @@ impl Args {
                 .collect(),
             object_flags: self.state.other_flags(),
             reviewed: Vec::new(),
+            skips_failed: self.skip_failed,
+            rechecks: self.recheck,
+            adds_default_deny: self.default_deny,
         }
     }
 
     /// Asks before it promotes objects that the user did not select, and before a cluster enforces
     /// rules that it never monitored. A script only gets a warning for the latter.
     fn confirm(&self, session: &Session, plan: &mut Plan) -> Result<(), CommandError> {
-        let is_selected = self.all || self.selection.is_given();
+        let is_selected = self.all || self.selection.is_given() || self.namespaces.is_given();
         let must_ask = !is_selected || (plan.skips_monitor_mode && output::can_ask());
         if !must_ask || self.yes || self.dry_run.mode.is_some() || plan.operations.is_empty() {
             return Ok(());

@@ -36,7 +36,7 @@ const SHOWN: usize = 20;
   # For CI: fail if nothing was learned, or if flows were invalid or lost
   kubectl netenf status --dir policies --check")]
 pub(crate) struct Args {
-    /// Exit with 1 if nothing was learned, or after unexpected denials, errors, losses, missing nodes
+    /// Exit with 1 if nothing was learned or a policy is suspended, or after unexpected denials, errors, losses, missing nodes
     /// or exceeded limits; on a cluster also if the agent or its source is down, silent or of another version
     #[arg(long)]
     check: bool,
@@ -78,6 +78,7 @@ fn find_problems(session: &Session, state: &LearnedState, funnel: &Funnel) -> Ve
     let lost = funnel.lost;
     [
         unexpected_denials(session, None),
+        suspensions(session, None),
         (funnel.learned == 0).then(|| "nothing was learned".to_owned()),
         (funnel.errors > 0).then(|| format!("errors: {}", funnel.errors)),
         (lost > 0).then(|| format!("lost by the sources: {lost}")),
@@ -110,6 +111,17 @@ fn unexpected_denials(session: &Session, namespace: Option<&str>) -> Option<Stri
     describe_unexpected_denials(selected.flat_map(Resource::violations))
 }
 
+fn suspensions(session: &Session, namespace: Option<&str>) -> Option<String> {
+    let objects = session.listing().objects.iter().map(|stored| &stored.object);
+    let keys = objects
+        .filter(|object| object.suspension().is_some())
+        .map(Resource::key)
+        .filter(|key| namespace.is_none_or(|name| key.namespace == name));
+    let names: Vec<_> = keys.map(|key| output::policy_name(&key, true)).collect();
+    (!names.is_empty())
+        .then(|| format!("not enforced until promote --resume: {}", output::list_some(names, 3)))
+}
+
 fn missing_nodes(state: &LearnedState) -> usize {
     state.nodes.values().filter(|word| *word != "Connected").count()
 }
@@ -117,6 +129,7 @@ fn missing_nodes(state: &LearnedState) -> usize {
 fn text(session: &Session, state: &LearnedState, funnel: &Funnel) -> String {
     let mut lines =
         Vec::from_iter(unexpected_denials(session, None).map(|text| format!("DEGRADED    {text}")));
+    lines.extend(suspensions(session, None).map(|text| format!("SUSPENDED   {text}")));
     lines.push(objects(session));
     let recorded = state.recorded();
     match (recorded.window(), &state.first, &state.last) {
@@ -201,7 +214,11 @@ fn unassigned_text(unassigned: &wiring::learned_state::Unassigned) -> String {
 
 fn objects(session: &Session) -> String {
     let proposals = session.listing().proposals().count();
-    let modes: Vec<Mode> = session.listing().policies().map(|policy| policy.spec.mode).collect();
+    let modes: Vec<Mode> = session
+        .listing()
+        .policies()
+        .map(netenf_api::WorkloadNetworkPolicy::mode_in_force)
+        .collect();
     let count = |mode: Mode| modes.iter().filter(|other| **other == mode).count();
     format!(
         "objects     {}, {} monitor, {} protect",

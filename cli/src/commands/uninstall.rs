@@ -59,7 +59,7 @@ fn check_policies(cluster: &Connection) -> Result<(), CommandError> {
         Err(StoreError::Cluster { code: Some(404), .. }) => Vec::new(),
         listing => listing?.objects,
     };
-    protecting.retain(|stored| stored.object.mode() == Some(Mode::Protect));
+    protecting.retain(|stored| stored.object.mode_in_force() == Some(Mode::Protect));
     if let Some(stored) = protecting.iter().find(|stored| has_time_limit(&stored.object)) {
         let key = stored.object.key();
         return Err(CommandError::negative(format!("the time limit of the {key} needs the agent"))

@@ -57,7 +57,7 @@ pub(crate) struct Args {
     /// Also show acknowledged violations, with a STATE column
     #[arg(long)]
     acknowledged: bool,
-    /// Exit with 1 if a violation is listed
+    /// Exit with 1 if a violation is listed, or if no policy applied to any flow of the recording
     #[arg(long, conflicts_with = "watching")]
     exit_code: bool,
     #[command(flatten)]
@@ -78,6 +78,18 @@ enum Format {
     Json,
     Yaml,
     Name,
+}
+
+/// What the policies or a recording show.
+#[derive(Default)]
+struct Found<'a> {
+    entries: Vec<ListedViolation<'a>>,
+    /// The denials by policies of others.
+    denials: Vec<Violation>,
+    /// The distinct connections of the recording.
+    connections: usize,
+    /// Those to which no policy applied, if there is no violation.
+    without_policy: usize,
 }
 
 /// Runs the command.
@@ -105,7 +117,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     let session = Session::open(global)?;
     let search = args.selection.search([&*session.listing().objects], &scope)?;
-    let (mut entries, mut denials) = args.entries(&session, &search.objects)?;
+    let Found { mut entries, mut denials, without_policy, connections } =
+        args.entries(&session, &search.objects)?;
     let has_violations = !entries.is_empty() || !denials.is_empty();
     entries.retain(|entry| endpoints.matches(entry) && is_recent(&entry.violation));
     denials.retain(|denial| {
@@ -131,7 +144,16 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         let denials = pluralize(denials.len(), "denial");
         report(&format!("not listed: {denials} by policies of others, which have no violation"));
     }
-    if hidden > 0 {
+    let is_unchecked = without_policy > 0 && without_policy == connections;
+    if is_unchecked {
+        report(
+            "warning: no policy applied to any flow, so nothing was checked\nhint: for another environment, use the policies of export --form wnp --map-namespace",
+        );
+    } else if without_policy > 0 {
+        report(&format!(
+            "no violations found in this recording, but no policy applied to {without_policy} of its {connections} distinct connections"
+        ));
+    } else if hidden > 0 {
         let hidden = pluralize(hidden, "acknowledged violation");
         report(&format!("hidden: {hidden}; --acknowledged also shows these"));
     } else if entries.is_empty() && denials.is_empty() && search.missing.is_empty() {
@@ -145,7 +167,11 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     if args.exit_code && !search.objects.iter().any(|stored| stored.object.as_policy().is_some()) {
         report("warning: no policy is selected, so --exit-code checks nothing");
     }
-    let exit = if args.exit_code && !entries.is_empty() { Exit::Negative } else { Exit::Done };
+    let exit = if args.exit_code && (is_unchecked || !entries.is_empty()) {
+        Exit::Negative
+    } else {
+        Exit::Done
+    };
     Ok(session.fail_if_unreadable(search.report_missing(exit)))
 }
 
@@ -157,11 +183,15 @@ impl Args {
         &self,
         session: &Session,
         objects: &[&'a Stored],
-    ) -> Result<(Vec<ListedViolation<'a>>, Vec<Violation>), CommandError> {
+    ) -> Result<Found<'a>, CommandError> {
         if !self.recording.is_given() {
             objects.iter().copied().for_each(warn_truncated);
             let denials = session.denied_by_others()?;
-            return Ok((violation_list::stored_violations(objects), denials));
+            return Ok(Found {
+                entries: violation_list::stored_violations(objects),
+                denials,
+                ..Found::default()
+            });
         }
         let index = self.recording.index()?;
         let ReadRecording { mut learner, summary, .. } =
@@ -178,7 +208,10 @@ impl Args {
         recording_report::warn_unknown_workloads(&outcome, &index);
         let (denials, differences) = violation_list::denials_by_others(&policies, &outcome, &index);
         crate::wiring::cluster_state::report_diagnostics(differences.iter());
-        Ok((entries, denials))
+        let is_clean = entries.is_empty() && !policies.is_empty();
+        let without_policy =
+            if is_clean { violation_list::count_without_policy(&policies, &outcome) } else { 0 };
+        Ok(Found { entries, denials, without_policy, connections: outcome.edges.len() })
     }
 
     /// The message if nothing is listed, with the next command if one helps.

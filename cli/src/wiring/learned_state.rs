@@ -16,10 +16,14 @@ use netenf_proposals::render;
 use serde::{Deserialize, Serialize};
 
 mod edge;
+mod files;
+mod parts;
+mod record;
 
 use edge::SavedEdge;
+pub(crate) use files::StateFiles;
 
-/// Every command reads the whole file, and a malicious recording can have any number of names.
+/// Every command reads the whole state, and a malicious recording can have any number of names.
 const LIMITS: Limits = Limits { edges: 200_000, unassigned: 10_000, nodes: 10_000 };
 
 /// The most denials by policies of others; the newest are kept.
@@ -34,7 +38,7 @@ struct Limits {
     nodes: usize,
 }
 
-/// The learned state, as it is stored. Fields of later versions are ignored.
+/// The learned state, or one part of it. Its fields are those of the first version of `learned.json`.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct LearnedState {
@@ -51,11 +55,15 @@ pub(crate) struct LearnedState {
     /// versions wrote.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     recorded: Vec<(i64, i64)>,
+    /// The time in which the calls of each namespace were recorded.
+    #[serde(skip)]
+    active: BTreeMap<String, RecordedTime>,
     /// The last reported state of each node.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) nodes: BTreeMap<String, String>,
-    #[serde(deserialize_with = "edge::read_edges")]
+    #[serde(deserialize_with = "edge::read_edges", skip_serializing_if = "Vec::is_empty")]
     edges: Vec<SavedEdge>,
-    #[serde(rename = "unplaced")]
+    #[serde(rename = "unplaced", skip_serializing_if = "Vec::is_empty")]
     pub(crate) unassigned: Vec<Unassigned>,
     /// Connections that policies of others denied, the latest first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -112,11 +120,7 @@ impl LearnedState {
         recorded.periods().iter().for_each(|period| all.add_period(*period));
         self.recorded = all.periods().to_vec();
         self.add_within(learned, LIMITS);
-    }
-
-    /// Whether no recording was learned.
-    pub(crate) fn is_empty(&self) -> bool {
-        self.received == 0
+        self.add_active(&learned.edges, recorded);
     }
 
     /// Adds denials by policies of others. A repeated one adds to the count of its entry.
@@ -141,6 +145,13 @@ impl LearnedState {
             .collect();
         let mut endpoints = HashMap::new();
         self.attempts.extend(attempts.iter().map(|edge| SavedEdge::new(edge, &mut endpoints)));
+        self.limit_attempts();
+    }
+
+    fn limit_attempts(&mut self) {
+        if self.attempts.is_empty() {
+            return;
+        }
         self.attempts.sort_by(|left, right| right.last.cmp(&left.last));
         let ends = |edge: &SavedEdge| [edge.source.clone(), edge.destination.clone()];
         let mut known: HashSet<_> = self.edges.iter().flat_map(ends).collect();
@@ -157,16 +168,6 @@ impl LearnedState {
         self.edges.iter().chain(&self.attempts).filter_map(SavedEdge::to_observed).collect()
     }
 
-    /// Keeps what the cluster's objects show about the enforcement of policies, if they show it.
-    pub(crate) fn add_enforcement(&mut self, index: &Index) {
-        self.enforcement = index.enforcement().or(self.enforcement.take());
-    }
-
-    /// Keeps what `earlier` knows about the enforcement of policies.
-    pub(crate) fn keep_enforcement(&mut self, earlier: Self) {
-        self.enforcement = earlier.enforcement;
-    }
-
     /// The recorded traffic. If `index` does not show how policies are enforced, it gets what is
     /// known about that.
     pub(crate) fn traffic(&self, index: Index) -> RecordedTraffic {
@@ -179,6 +180,7 @@ impl LearnedState {
             coverage,
             is_complete: self.dropped.edges == 0,
             declared: Vec::new(),
+            active: self.active.clone(),
             source: None,
         }
     }
@@ -193,7 +195,8 @@ impl LearnedState {
         self.nodes.extend(nodes.map(|(node, state)| (node.to_string(), format!("{state:?}"))));
         truncate(&mut self.nodes, limits.nodes, &mut self.dropped.nodes);
         self.add_edges(&learned.edges, limits.edges);
-        self.add_unassigned(learned, limits.unassigned);
+        self.unassigned.extend(learned.unassigned.iter().map(Unassigned::new));
+        self.join_unassigned(limits.unassigned);
     }
 
     fn add_counters(&mut self, funnel: &Funnel) {
@@ -216,6 +219,11 @@ impl LearnedState {
     fn add_edges(&mut self, edges: &[ObservedEdge], limit: usize) {
         let mut endpoints = HashMap::new();
         self.edges.extend(edges.iter().map(|edge| SavedEdge::new(edge, &mut endpoints)));
+        self.join_edges(limit);
+    }
+
+    /// Sorts the edges, and joins equal ones.
+    fn join_edges(&mut self, limit: usize) {
         // The sort is stable: stored edges stay before equal new ones, which are merged into them.
         self.edges.sort_by(|one, other| one.key().cmp(&other.key()));
         self.edges.dedup_by(|edge, previous| {
@@ -230,10 +238,10 @@ impl LearnedState {
         self.dropped.edges = self.dropped.edges.saturating_add(over as u64);
     }
 
-    fn add_unassigned(&mut self, learned: &LearningResult, limit: usize) {
+    fn join_unassigned(&mut self, limit: usize) {
         let mut totals: BTreeMap<Unassigned, u64> = BTreeMap::new();
-        let new = learned.unassigned.iter().map(Unassigned::new);
-        for mut one in mem::take(&mut self.unassigned).into_iter().chain(new) {
+
+        for mut one in mem::take(&mut self.unassigned) {
             let count = mem::take(&mut one.count);
             let total = totals.entry(one).or_default();
             *total = total.saturating_add(count);

@@ -13,6 +13,7 @@ use crate::error::CommandError;
 pub(crate) fn to_manifest(policy: WorkloadNetworkPolicy) -> Resource {
     let mut object = Resource::from(WorkloadNetworkPolicy { status: None, ..policy });
     lifecycle::set_time_limit(&mut object, None);
+    object.set_annotation(netenf_api::metadata::SUSPENDED_ANNOTATION, None);
     object.set_annotation("kubectl.kubernetes.io/last-applied-configuration", None);
     let metadata = object.metadata_mut();
     (metadata.uid, metadata.resource_version) = (None, None);

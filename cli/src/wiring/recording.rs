@@ -9,7 +9,7 @@ use netenf_analysis::violation_list::all_denials;
 use netenf_api::Backend;
 use netenf_flows::{Item, Location, Record, Replay, Summary};
 use netenf_learn::label::{KeyPattern, LabelRules};
-use netenf_learn::{Compat, Config, Learner, Provider};
+use netenf_learn::{Compat, Config, Learner, Provider, Timestamp};
 use netenf_objects::{Index, Plugin};
 use netenf_proposals::backend::capabilities;
 
@@ -38,6 +38,15 @@ pub(crate) struct Recording {
     /// Labels to keep in selectors although they seem to change; a key may end with *
     #[arg(long, value_name = "KEY,...", value_delimiter = ',')]
     selector_labels: Vec<KeyPattern>,
+    #[arg(skip)]
+    period: Period,
+}
+
+/// The time whose flows count. If it ends before it begins, it is all but the time between.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Period {
+    pub(crate) since: Option<Timestamp>,
+    pub(crate) until: Option<Timestamp>,
 }
 
 /// What was read from a recording.
@@ -105,6 +114,11 @@ impl Recording {
         Arc::into_inner(index).ok_or_else(|| CommandError::failed("the objects are in use"))
     }
 
+    /// Only the flows of a period.
+    pub(crate) fn within(&self, period: Period) -> Self {
+        Self { period, ..self.clone() }
+    }
+
     /// Whether a recording is given.
     pub(crate) fn is_given(&self) -> bool {
         !self.input.files.is_empty()
@@ -167,6 +181,7 @@ backend @ (Backend::Istio | Backend::Kubernetes) => Ok(backend),
             },
             configure,
             index,
+            self.period,
         )
     }
 
@@ -189,6 +204,17 @@ backend @ (Backend::Istio | Backend::Kubernetes) => Ok(backend),
     }
 }
 
+impl Period {
+    fn contains(self, time: Timestamp) -> bool {
+        match (self.since, self.until) {
+            (Some(since), Some(until)) if until < since => time < until || since <= time,
+            (since, until) => {
+                since.is_none_or(|since| since <= time) && until.is_none_or(|until| time < until)
+            }
+        }
+    }
+}
+
 /// The backend of `--backend`, else that of the recording's provider.
 fn backend(given: Option<BackendName>, provider: Provider) -> Backend {
     match (given, provider) {
@@ -207,11 +233,18 @@ fn feed(
     backend: impl Fn(Provider) -> Result<Backend, CommandError>,
     configure: impl Fn(Backend) -> Result<Config, CommandError>,
     index: &Arc<Index>,
+    period: Period,
 ) -> Result<ReadRecording, CommandError> {
     let mut recorded = RecordedTime::default();
     let mut learner: Option<(Provider, Backend, Learner<Arc<Index>>)> = None;
     let mut bar = progress::Bar::new();
+    let mut left_out = 0;
     while let Some(item) = replay.next()? {
+        if matches!(&item.record, Record::Flow(flow) if flow.time.is_some_and(|time| !period.contains(time)))
+        {
+            left_out += 1;
+            continue;
+        }
         let provider = provider(&item.record);
         if learner.as_ref().is_none_or(|(known, ..)| *known != provider) {
             let backend = backend(provider)?;
@@ -237,6 +270,12 @@ fn feed(
         }
     }
     drop(bar);
+    if left_out > 0 {
+        crate::output::report(&format!(
+            "left out by --since and --until: {}",
+            crate::output::pluralize(left_out, "flow")
+        ));
+    }
     let summary = replay.summary().clone();
     let mut learner = match learner {
         Some((_, _, learner)) => learner,

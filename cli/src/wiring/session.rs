@@ -11,12 +11,11 @@ use netenf_learn::proposal::ObservedEdge;
 use netenf_proposals::text::shell_word;
 use netenf_store::{
     Batch, Change, Diagnostic, DirStore, Listing, MissingFolder, NewRevision, Resource,
-    ResourceKey, Revision, SavedState, Scope, Severity, Store, StoreError, UnloadedObjects, Verb,
-    Writer,
+    ResourceKey, Revision, Scope, Severity, Store, StoreError, UnloadedObjects, Verb, Writer,
 };
 use netenf_workflow::{Level, StoreView as _, UserMessage};
 
-use super::learned_state::LearnedState;
+use super::learned_state::StateFiles;
 use crate::args::{DryRun, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
@@ -30,9 +29,6 @@ mod recent_use;
 mod traffic;
 
 pub(crate) use learn::{LearnOptions, LearnResult, LearnTotals, ObjectChange};
-
-/// Name of the file in the folder that holds the learned state.
-const STATE: &str = "learned";
 
 /// The store, opened for one command.
 #[derive(Default)]
@@ -186,8 +182,18 @@ impl Session {
         if let Some(OpenStore::Cluster(store)) = &self.store { Some(store) } else { None }
     }
 
-    fn blob(&self) -> Result<Option<SavedState>, CommandError> {
-        Ok(self.store.as_ref().map_or(Ok(None), |store| store.as_store().state(STATE))?)
+    fn folder(&self) -> Option<&DirStore> {
+        if let Some(OpenStore::Folder(store)) = &self.store { Some(store) } else { None }
+    }
+
+    /// Writes a folder's state in the current version, without the `forgotten` connections.
+    pub(crate) fn rewrite_state(&self, forgotten: &[ObservedEdge]) -> Result<(), CommandError> {
+        let Some(store) = self.folder().filter(|_| self.dry_run.is_none()) else { return Ok(()) };
+        let (mut files, mut staging) = (StateFiles::read(store)?, store.stage()?);
+        files.forget(forgotten);
+        files.stage(&mut staging)?;
+        staging.apply(Batch::default())?;
+        Ok(())
     }
 
     /// The revisions of the objects with this name.
@@ -220,6 +226,12 @@ impl Session {
                 let applied = store.as_store().apply(batch)?;
                 self.reporter.send(applied.diagnostics.iter().map(problem_message));
                 self.written.borrow_mut().extend(applied.written.into_iter().map(|(key, _)| key));
+                if !batch.is_empty()
+                    && self.folder().is_some_and(StateFiles::is_outdated)
+                    && self.rewrite_state(&[]).is_err()
+                {
+                    self.reporter.send([Level::Warning.message("cannot split the folder's state by namespace; kubectl netenf learn shows why")]);
+                }
             }
             (Some(OpenStore::Cluster(store)), Some(DryRun::Server)) => store.dry_run(batch)?,
             (None, _) | (Some(_), Some(DryRun::Client | DryRun::Server)) => {}
@@ -336,16 +348,6 @@ fn problem_message(problem: &Diagnostic) -> UserMessage {
         Severity::Note => Level::Note,
     };
     level.message(format!("{problem}; {}", problem.next_step))
-}
-
-/// Parses the learned state; it is empty before the first recording.
-fn parse_state(blob: Option<&SavedState>) -> Result<LearnedState, CommandError> {
-    let Some(blob) = blob else { return Ok(LearnedState::default()) };
-    serde_json::from_str(&blob.text).map_err(|error| {
-        CommandError::failed("cannot read the folder's counters")
-            .with_cause(error)
-            .with_hint("learn again with --fresh to reset them; this keeps proposals and policies")
-    })
 }
 
 /// The name of the user from the environment, for the history.

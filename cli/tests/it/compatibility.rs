@@ -59,7 +59,7 @@ fn documents(path: &Path, text: &str) -> Vec<Value> {
     }
 }
 
-fn with_files_of(release: &str) -> Environment {
+pub(crate) fn with_files_of(release: &str) -> Environment {
     let environment = Environment::new();
     copy(&recorded(release), &environment.path("."));
     environment

@@ -230,7 +230,7 @@ fn fresh_equals_learning_once() {
 #[test]
 fn an_unchanged_state_is_not_written_again() {
     let environment = Environment::with_proposals();
-    let state = environment.path("policies/.netenf/learned.json");
+    let state = environment.path("policies/.netenf/learned/shop.jsonl");
     let learn = |flags: &str| {
         environment.run_ok(&format!("{DEMO} --dir policies {flags}"));
         state.metadata().unwrap().ino()

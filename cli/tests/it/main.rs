@@ -39,6 +39,7 @@ mod extended_rules;
 mod flows;
 mod generated_files;
 mod get;
+mod gitops;
 mod help;
 mod history;
 mod installation;

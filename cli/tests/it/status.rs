@@ -104,14 +104,16 @@ fn check_fails_on_errors_and_without_flows() {
 #[test]
 fn reports_counts_over_the_limits_of_a_folder() {
     let environment = Environment::with_proposals();
-    let state = environment.read("policies/.netenf/learned.json");
-    let mut state: serde_json::Value = serde_json::from_str(&state).unwrap();
-    state["cut"] = serde_json::json!({"edges": 3, "nodes": 1});
-    state["lost"] = u64::MAX.into();
-    state["skipped"]["Reply"] = u64::MAX.into();
-    let one = state["unplaced"][0].clone();
-    state["unplaced"] = vec![one; 22].into();
-    environment.write("policies/.netenf/learned.json", state.to_string());
+    let status: serde_json::Value =
+        environment.run_ok("status --dir policies -o json").parse().unwrap();
+    let totals = serde_json::json!({"cut": {"edges": 3, "nodes": 1}, "lost": u64::MAX, "skipped": {"Reply": u64::MAX}});
+    let mut lines = vec![serde_json::json!({"totals": totals}).to_string()];
+    for port in status["unplaced"].as_array().unwrap().len()..22 {
+        let mut item = status["unplaced"][0].clone();
+        item["port"] = port.into();
+        lines.push(serde_json::json!({"unassigned": item}).to_string());
+    }
+    environment.write("policies/.netenf/learned/other.jsonl", lines.join("\n"));
     let run = environment.run("status --check --dir policies");
     assert_eq!(run.code, 1, "{run}");
     let shown = run.stdout.lines().skip(7).filter(|line| !line.contains("cronjob"));

@@ -1,5 +1,6 @@
 //! Finds recorded traffic that monitored policies would deny.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use netenf_api::{
@@ -85,7 +86,11 @@ impl MonitoredPolicy {
     pub fn of(policy: &WorkloadNetworkPolicy) -> Option<Self> {
         let [namespace, name] = [&policy.metadata.namespace, &policy.metadata.name]
             .map(|text| text.as_deref().unwrap_or_default());
-        let mut prepared = Self::new(ResourceKind::Policy.as_str(), namespace, name, &policy.spec)?;
+        let mut spec = Cow::Borrowed(&policy.spec);
+        if policy.suspension().is_some() {
+            spec.to_mut().mode = Mode::Monitor;
+        }
+        let mut prepared = Self::new(ResourceKind::Policy.as_str(), namespace, name, &spec)?;
         if prepared.mode == Mode::Protect {
             prepared.in_force = InForce::of(policy);
         }
@@ -95,6 +100,16 @@ impl MonitoredPolicy {
     /// Prepares the rules and the evidence of a proposal or policy, as if it were in `mode`.
     pub fn in_mode(object: &Resource, mode: Mode) -> Option<Self> {
         Some(Self::of_model(object.translate()?.0, mode).with_evidence(object.evidence()))
+    }
+
+    /// Whether it applies to an end of its namespace, or may because the labels are unknown.
+    pub(crate) fn may_select(
+        &self,
+        direction: netenf_policy::Direction,
+        end: &netenf_learn::proposal::ObservedEndpoint,
+    ) -> bool {
+        self.model.rules(direction).is_some()
+            && end.labels.as_ref().is_none_or(|labels| self.model.subject.pods.matches(labels))
     }
 
     fn of_model(model: Policy, mode: Mode) -> Self {

@@ -1,5 +1,7 @@
 //! The connections that a folder or a cluster has recorded.
 
+use std::collections::BTreeMap;
+
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_api::{FlowSourceStatus, PeerRef};
 use netenf_learn::label;
@@ -11,7 +13,7 @@ use netenf_proposals::render;
 
 use crate::preflight::{DeclaredConnection, LiveSource, RecordedTime};
 
-mod evidence;
+pub(crate) mod evidence;
 
 /// Recorded connections, and the objects that they are evaluated with.
 #[derive(Debug)]
@@ -22,6 +24,8 @@ pub struct RecordedTraffic {
     pub index: Index,
     /// When flows were recorded.
     pub coverage: Coverage,
+    /// When a folder recorded the calls of each namespace.
+    pub active: BTreeMap<String, RecordedTime>,
     /// Whether no connection was dropped at a limit.
     pub is_complete: bool,
     /// The connections that the cluster's objects declare. Only a preflight reads them.
@@ -54,7 +58,15 @@ impl RecordedTraffic {
         };
         let edges = evidence::edges(objects, &index);
         index.add_seen_resolvers(&edges);
-        Self { edges, index, coverage, is_complete: true, declared: Vec::new(), source: None }
+        Self {
+            edges,
+            index,
+            coverage,
+            is_complete: true,
+            active: BTreeMap::new(),
+            declared: Vec::new(),
+            source: None,
+        }
     }
 
     /// Adds the state of the agent's source. A replay has no flows of the present.

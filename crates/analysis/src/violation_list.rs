@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use netenf_api::{AcknowledgedViolation, PeerRef, Violation};
 use netenf_learn::proposal::LearningResult;
+use netenf_learn::proposal::ObservedEndpoint;
 use netenf_objects::{Diagnostic, Index};
 use netenf_proposals::lifecycle::{ResourceKey, Stored};
 
@@ -168,4 +169,24 @@ fn sort(entries: &mut [ListedViolation<'_>]) {
             .cmp(&right.violation.sort_key())
             .then_with(|| left.policy.object.key().cmp(&right.policy.object.key()))
     });
+}
+
+/// The number of distinct connections to which none of `policies` applies.
+pub fn count_without_policy(policies: &[MonitoredPolicy], learned: &LearningResult) -> usize {
+    let mut by_namespace = BTreeMap::<&str, Vec<_>>::new();
+    for policy in policies {
+        by_namespace.entry(&policy.namespace).or_default().push(policy);
+    }
+    let has_policy = |(direction, end): (netenf_policy::Direction, &ObservedEndpoint)| {
+        let own = end.peer.namespace.as_deref().and_then(|name| by_namespace.get(name));
+        own.is_some_and(|own| own.iter().any(|policy| policy.may_select(direction, end)))
+    };
+    learned
+        .edges
+        .iter()
+        .filter(|edge| {
+            !has_policy((netenf_policy::Direction::Egress, &edge.source))
+                && !has_policy((netenf_policy::Direction::Ingress, &edge.destination))
+        })
+        .count()
 }

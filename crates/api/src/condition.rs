@@ -44,6 +44,8 @@ words! {
         NameFree = "NameFree",
         /// The policy reports violations and blocks nothing.
         Monitoring = "Monitoring",
+        /// The policy blocks nothing until its suspension ends.
+        Suspended = "Suspended",
         /// The policy blocks violations.
         Protecting = "Protecting",
         /// Not every node agent has acknowledged that it enforces the policy.

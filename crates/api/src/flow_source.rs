@@ -30,6 +30,8 @@ pub const MAX_NODES: usize = 100;
     derive = "PartialEq",
     doc = "Reports whether the agent receives flows, and what is missing. Only the agent writes it.",
     annotation("helm.sh/resource-policy", "keep"),
+    annotation("argocd.argoproj.io/sync-options", "Prune=false,Delete=false"),
+    annotation("kustomize.toolkit.fluxcd.io/prune", "disabled"),
     printcolumn(name = "Provider", type_ = "string", json_path = ".status.provider"),
     printcolumn(
         name = "Ready",

@@ -21,6 +21,16 @@ pub const REVERT_AFTER_ANNOTATION: &str = "networkenforcer.kubewarden.io/revert-
 /// confirms protect mode.
 pub const REVERT_AT_ANNOTATION: &str = "networkenforcer.kubewarden.io/revert-at";
 
+/// Annotation on a policy with a time limit: the evidence of pruned rules as JSON. At the limit the
+/// agent restores these rules, and keeps the mode.
+pub const REVERT_RULES_ANNOTATION: &str = "networkenforcer.kubewarden.io/revert-rules";
+
+/// Annotation on a policy: it is not enforced, whatever its mode. The value says since when, and why.
+pub const SUSPENDED_ANNOTATION: &str = "networkenforcer.kubewarden.io/suspended";
+
+/// Label on a native policy that the agent wrote. Unlike its owner reference, it survives a restore.
+pub const MANAGED_LABEL: &str = "networkenforcer.kubewarden.io/managed";
+
 /// Annotation on a proposal: with `true`, the command line promotes it only by name.
 pub const IGNORED_ANNOTATION: &str = "networkenforcer.kubewarden.io/ignored";
 

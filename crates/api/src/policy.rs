@@ -12,6 +12,7 @@ use crate::condition::{ConditionReason, ConditionType};
 use crate::evidence::{Gap, RuleEvidence, UncoveredPeer};
 use crate::extended::ExtendedRule;
 use crate::istio::IstioPolicySpec;
+use crate::metadata::SUSPENDED_ANNOTATION;
 use crate::reference::{Direction, TargetRef};
 use crate::schema::{atomic_selectors, without_null};
 use crate::violation::{AcknowledgedViolation, Violation};
@@ -34,6 +35,8 @@ const ENFORCER_DELAY: SignedDuration = SignedDuration::from_secs(5);
     derive = "PartialEq",
     doc = "The allowed connections of one workload in one direction; others are reported (monitor) or also blocked (protect).",
     annotation("helm.sh/resource-policy", "keep"),
+    annotation("argocd.argoproj.io/sync-options", "Prune=false,Delete=false"),
+    annotation("kustomize.toolkit.fluxcd.io/prune", "disabled"),
     selectable = ".spec.backend",
     selectable = ".spec.mode",
     printcolumn(
@@ -165,6 +168,16 @@ pub struct WorkloadNetworkPolicyStatus {
 }
 
 impl WorkloadNetworkPolicy {
+    /// Since when and why its enforcement is suspended, if it is.
+    pub fn suspension(&self) -> Option<&str> {
+        self.metadata.annotations.as_ref()?.get(SUSPENDED_ANNOTATION).map(String::as_str)
+    }
+
+    /// The mode of its spec, or monitor mode while it is suspended.
+    pub fn mode_in_force(&self) -> Mode {
+        self.suspension().map_or(self.spec.mode, |_| Mode::Monitor)
+    }
+
     /// The time from which the enforcer has this very spec; `None` until the agent has written it.
     pub fn in_force_since(&self) -> Option<Time> {
         let mut conditions = self.status.as_ref()?.conditions.iter();

@@ -28,6 +28,8 @@ use crate::schema::{atomic_selectors, without_null};
     derive = "PartialEq",
     doc = "What was learned about the connections of one workload in one direction, for a person to review and promote.",
     annotation("helm.sh/resource-policy", "keep"),
+    annotation("argocd.argoproj.io/sync-options", "Prune=false,Delete=false"),
+    annotation("kustomize.toolkit.fluxcd.io/prune", "disabled"),
     selectable = ".spec.backend",
     printcolumn(
         name = "Kind",

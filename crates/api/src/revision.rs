@@ -19,6 +19,8 @@ use crate::schema::without_null;
     namespaced,
     doc = "A revision of a proposal or policy, for kubectl netenf history and rollback. It enforces nothing.",
     annotation("helm.sh/resource-policy", "keep"),
+    annotation("argocd.argoproj.io/sync-options", "Prune=false,Delete=false"),
+    annotation("kustomize.toolkit.fluxcd.io/prune", "disabled"),
     printcolumn(name = "Revision", type_ = "integer", json_path = ".spec.revision"),
     printcolumn(name = "Verb", type_ = "string", json_path = ".spec.verb"),
     printcolumn(name = "By", type_ = "string", json_path = ".spec.author"),

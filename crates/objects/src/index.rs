@@ -56,6 +56,7 @@ mod pod_traits;
 mod policy;
 mod probe;
 mod route;
+mod schedule;
 mod service;
 mod service_endpoint;
 mod small_set;
@@ -132,6 +133,7 @@ pub struct Index {
     node_resolvers: Vec<IpAddr>,
     /// The platform's resolvers that recorded traffic shows.
     seen_resolvers: BTreeSet<IpAddr>,
+    cron_periods: BTreeMap<Workload, i64>,
     /// Which pods and nodes these plugins match by address; `None` if none enforces policies.
     address_matching: Option<AddressMatching>,
     istio: IstioObjects,

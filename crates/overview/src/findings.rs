@@ -15,6 +15,7 @@ mod denied;
 mod egress;
 mod enforcement;
 mod identities;
+mod idle;
 mod lookups;
 mod one_sided;
 mod open_port;
@@ -54,6 +55,7 @@ pub(crate) fn find<'a>(
     egress::check(&mut audit);
     lookups::check(&mut audit);
     usage::check(&mut audit);
+    idle::check(&mut audit);
     open_port::check(&mut audit);
     denied::check(&mut audit);
     audit.remove_unproven();

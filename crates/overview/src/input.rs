@@ -40,6 +40,8 @@ pub struct Input<'a> {
     pub coverage: &'a Coverage,
     /// Whether no connection was dropped at a limit.
     pub has_all_edges: bool,
+    /// What shows which rules are no longer used; `None` if that is not asked.
+    pub usage: Option<netenf_analysis::unused::Usage<'a>>,
     /// Connections that policies of others denied.
     pub denials: &'a [Violation],
     /// The connections that the objects declare.

@@ -140,6 +140,9 @@ fn next_step(
             .any(|policy| policy.tier.isolates())
     };
     let (rank, reason, command) = match resource.map(|found| (found.mode(), found)) {
+        Some((_, policy)) if policy.suspension().is_some() => {
+            (0, format!("{side} is suspended"), stored("promote", &["--resume"]))
+        }
         Some((Some(Mode::Monitor), policy)) => match policy.violations().len() {
             0 => (
                 0,

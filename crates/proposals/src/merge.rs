@@ -40,6 +40,7 @@ mod status;
 
 pub use after_promotion::merge_leftover_proposal;
 use capacity::Capacity;
+pub use last_use::LAST_USE_PRECISION;
 
 /// Merges newly learned traffic into the stored proposal; `last` is the time of the newest
 /// observation.

@@ -86,7 +86,7 @@ fn render(
     let body = body.native_spec().ok_or(RefusalReason::MatchExpressions)?;
     let kind = NativePolicyKind::of(spec.backend);
     let native = NativePolicy { kind, metadata: metadata(policy), spec: kind.normalize_spec(body) };
-    Ok(match (spec.mode, kind, dry_run) {
+    Ok(match (policy.mode_in_force(), kind, dry_run) {
         (Mode::Protect, _, _) => Some(native),
         (Mode::Monitor, NativePolicyKind::AuthorizationPolicy, DryRunSupport::Honoured) => {
             Some(native.dry_run())
@@ -194,6 +194,12 @@ impl NativePolicy {
             controller: Some(true),
             block_owner_deletion: Some(true),
         });
+        if owner.is_some() {
+            self.metadata
+                .labels
+                .get_or_insert_default()
+                .insert(metadata::MANAGED_LABEL.to_owned(), "true".to_owned());
+        }
         self.metadata.owner_references = owner.map(|owner| vec![owner]);
         self
     }

@@ -56,6 +56,7 @@ impl EventKind {
             | ConditionReason::AlreadyExists
             | ConditionReason::NoRules
             | ConditionReason::Reverted
+            | ConditionReason::Suspended
             | ConditionReason::LearnedLate
             | ConditionReason::StaleRules
             | ConditionReason::DeniesObserved

@@ -93,7 +93,7 @@ pub fn reconcile_policy(state: &PolicyState<'_>) -> Vec<Step> {
         }
         _ => None,
     };
-    let write = native_policy::write_step(&desired, stored, state.policy.spec.mode);
+    let write = native_policy::write_step(&desired, stored, state.policy.mode_in_force());
     let conditions = status::conditions(state, &desired, stored, write.is_none());
     let status = state.status_steps(&conditions);
     if state.refusal.is_some() && !status.is_empty() {
@@ -166,12 +166,11 @@ impl PolicyState<'_> {
 
     /// Why the policy must not be enforced: it would deny traffic of other namespaces too.
     fn problem_of_reach(&self) -> Option<String> {
-        let reach = self.reach.filter(|_| self.policy.spec.mode == Mode::Protect)?;
+        let reach = self.reach.filter(|_| self.policy.mode_in_force() == Mode::Protect)?;
         (!reach.is_contained()).then(|| format!("{}: {}", reach.describe(), reach.next_step()))
     }
 
-    /// Finds the native policy. One that belongs to a deleted policy of the same name is foreign
-    /// until the garbage collector removes it.
+    /// Finds the native policy.
     fn stored(&self) -> StoredObject<'_> {
         self.find(self.native)
     }
@@ -181,7 +180,11 @@ impl PolicyState<'_> {
         let uid = self.policy.metadata.uid.as_ref();
         let mut owners = native.metadata.owner_references.iter().flatten();
         let is_own = owners.any(|owner| owner.controller == Some(true) && Some(&owner.uid) == uid);
-        if is_own { StoredObject::Own(native) } else { StoredObject::Foreign }
+        if is_own || native_policy::is_restored(native) {
+            StoredObject::Own(native)
+        } else {
+            StoredObject::Foreign
+        }
     }
 
     fn kind(&self) -> &'static str {
@@ -193,7 +196,12 @@ impl PolicyState<'_> {
         let Some(Step::Replace(ManagedObject::Native(written))) = write else { return None };
         let status = self.policy.status.as_ref()?;
         let is_seen = status.observed_generation == self.policy.metadata.generation;
-        if !is_seen || !self.native.is_some_and(|native| native_policy::is_drift(native, written)) {
+        let is_adoption =
+            self.native.is_some_and(|native| native.metadata.owner_references.is_none());
+        if !is_seen
+            || is_adoption
+            || !self.native.is_some_and(|native| native_policy::is_drift(native, written))
+        {
             return None;
         }
         let message = format!(
@@ -210,13 +218,13 @@ impl PolicyState<'_> {
         let status = policy.status.get_or_insert_default();
         status.observed_generation = generation;
         let is_own = self.policy.spec.backend == self.backend;
-        let effect = (is_own && self.policy.spec.mode == Mode::Monitor).then(|| {
+        let effect = (is_own && self.policy.mode_in_force() == Mode::Monitor).then(|| {
             self.obstacle().map_or_else(
                 || effect::of_protecting(self.policy, self.missed_pods),
                 effect::of_obstacle,
             )
         });
-        let protects = is_own && self.policy.spec.mode == Mode::Protect;
+        let protects = is_own && self.policy.mode_in_force() == Mode::Protect;
         let stale = stale::condition(self.missed_pods).filter(|_| protects);
         let mut kept = known.conditions.clone();
         kept.retain(|condition| stale.is_some() || !stale::is_stale(condition));

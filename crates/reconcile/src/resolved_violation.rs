@@ -24,8 +24,9 @@ use netenf_proposals::render::{learned_direction, port_protocol};
 pub fn clear_allowed_violations(policy: &WorkloadNetworkPolicy, index: &Index) -> Vec<Step> {
     // The enforcer then still has the rules of an earlier spec.
     let has_conditions = policy.status.as_ref().is_some_and(|status| !status.conditions.is_empty());
-    let is_held_back =
-        policy.spec.mode == Mode::Protect && has_conditions && policy.in_force_since().is_none();
+    let is_held_back = policy.mode_in_force() == Mode::Protect
+        && has_conditions
+        && policy.in_force_since().is_none();
     if policy.metadata.deletion_timestamp.is_some() || !has_violations(policy) || is_held_back {
         return Vec::new();
     }

@@ -3,10 +3,10 @@
 
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use netenf_api::metadata::{REVERT_AFTER_ANNOTATION, REVERT_AT_ANNOTATION};
+use netenf_api::metadata::{REVERT_AFTER_ANNOTATION, REVERT_AT_ANNOTATION, SUSPENDED_ANNOTATION};
 use netenf_api::{ConditionReason, Mode, WorkloadNetworkPolicy};
 use netenf_objects::time::parse_duration;
-use netenf_proposals::lifecycle::{Resource, set_time_limit};
+use netenf_proposals::lifecycle::{Resource, delivered_by, restore_pruned, set_time_limit};
 use netenf_proposals::text::describe_unexpected_denials;
 
 use crate::{ManagedObject, Step};
@@ -18,16 +18,18 @@ use crate::{ManagedObject, Step};
 pub fn reconcile_revert(policy: &WorkloadNetworkPolicy, now: &Time) -> Vec<Step> {
     let annotation = |name: &str| policy.metadata.annotations.as_ref()?.get(name);
     let (after, at) = (annotation(REVERT_AFTER_ANNOTATION), annotation(REVERT_AT_ANNOTATION));
+    // Each sync restores a limit that is in Git, which must not move the deadline.
+    let is_from_git = delivered_by(&policy.metadata).is_some();
     match (policy.spec.mode, after, at) {
-        (Mode::Monitor, _, None) | (Mode::Protect, None, None) => Vec::new(),
         (Mode::Monitor, _, Some(_)) => vec![set_deadline(policy.clone(), None)],
-        (Mode::Protect, Some(after), _) => {
+        (Mode::Protect, Some(after), _) if at.is_none() || !is_from_git => {
             match parse_duration(after).and_then(|after| now.0.checked_add(after).ok()) {
                 Some(deadline) => vec![set_deadline(policy.clone(), Some(deadline))],
                 None => revert(policy, &format!("{after:?} is not a duration such as 10m")),
             }
         }
-        (Mode::Protect, None, Some(at)) => match at.parse::<Timestamp>() {
+        (_, _, None) => Vec::new(),
+        (Mode::Protect, _, Some(at)) => match at.parse::<Timestamp>() {
             Ok(deadline) if now.0 < deadline => {
                 unexpected_denials(policy).map(|cause| revert(policy, &cause)).unwrap_or_default()
             }
@@ -47,16 +49,37 @@ fn unexpected_denials(policy: &WorkloadNetworkPolicy) -> Option<String> {
 
 fn set_deadline(policy: WorkloadNetworkPolicy, deadline: Option<Timestamp>) -> Step {
     let mut policy = Resource::from(policy);
-    set_time_limit(&mut policy, None);
+    policy.set_annotation(REVERT_AFTER_ANNOTATION, None);
+    if deadline.is_none() {
+        set_time_limit(&mut policy, None);
+    }
     policy.set_annotation(REVERT_AT_ANNOTATION, deadline.map(|time| time.to_string()));
     Step::Replace(ManagedObject::CustomResource(policy))
 }
 
 fn revert(policy: &WorkloadNetworkPolicy, cause: &str) -> Vec<Step> {
+    if let Some(mut restored) = restore_pruned(&policy.clone().into()) {
+        let event = Step::event(
+            restored.key(),
+            ConditionReason::Reverted,
+            &format!("restored the pruned rules: {cause}"),
+        );
+        let spec = Step::Replace(ManagedObject::CustomResource(restored.clone()));
+        restored.metadata_mut().resource_version = None;
+        return vec![spec, Step::ReplaceStatus(restored), event];
+    }
     let message = format!("returned to monitor mode: {cause}");
     let event = Step::event(crate::policy::policy_key(policy), ConditionReason::Reverted, &message);
     let mut policy = policy.clone();
     policy.spec.mode = Mode::Monitor;
+    if delivered_by(&policy.metadata).is_some() {
+        policy
+            .metadata
+            .annotations
+            .get_or_insert_default()
+            .entry(SUSPENDED_ANNOTATION.to_owned())
+            .or_insert_with(|| format!("because {cause}"));
+    }
     vec![set_deadline(policy, None), event]
 }
 

@@ -51,7 +51,7 @@ fn is_in_force(policy: &WorkloadNetworkPolicy) -> bool {
     status.observed_generation >= policy.metadata.generation
         && has(ConditionType::Ready, "True")
         && !policy.waits_for_nodes()
-        && (policy.spec.mode == Mode::Monitor || !has(ConditionType::Enforced, "False"))
+        && (policy.mode_in_force() == Mode::Monitor || !has(ConditionType::Enforced, "False"))
 }
 
 #[cfg(test)]

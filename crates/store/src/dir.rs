@@ -5,6 +5,7 @@
 //! <dir>/<namespace>/<name>.policy.yaml
 //! <dir>/.netenf/lock                         held by the command that writes
 //! <dir>/.netenf/<state>.json
+//! <dir>/.netenf/<state>/<part>.jsonl
 //! <dir>/.netenf/history/<namespace>/<name>/<revision>.yaml
 //! ```
 //!
@@ -31,6 +32,7 @@ mod regular_file;
 mod source;
 mod split;
 mod staging;
+mod state_part;
 mod walk;
 mod write;
 mod write_target;

@@ -13,6 +13,7 @@ mod acknowledge;
 mod allow;
 mod confirm;
 mod decide;
+mod default_deny;
 mod demote;
 mod identifier;
 mod ignore;
@@ -20,9 +21,11 @@ mod learning;
 mod message;
 mod plan;
 mod promote;
+mod prune;
 mod relearn;
 mod rollback;
 mod store_view;
+mod suspend;
 
 pub use acknowledge::{AcknowledgeRequest, acknowledge};
 pub use allow::{AllowBy, allow};
@@ -34,9 +37,11 @@ pub use learning::Learning;
 pub use message::{Level, RequestError, UserMessage, commands_for, field_warnings};
 pub use plan::{ObjectResult, Plan};
 pub use promote::{PromoteRequest, promote};
+pub use prune::{PruneRequest, prune};
 pub use relearn::relearn;
 pub use rollback::rollback;
 pub use store_view::StoreView;
+pub use suspend::{resume, suspend, warn_still_isolated};
 
 #[cfg(test)]
 mod tests;

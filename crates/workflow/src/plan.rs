@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use netenf_analysis::preflight::{Check, CheckResult};
-use netenf_proposals::lifecycle::{Change, NewRevision, Resource, ResourceKey, Stored, Verb};
+use netenf_proposals::lifecycle::{
+    Change, NewRevision, Resource, ResourceKey, Stored, Verb, delivered_by,
+};
 use netenf_proposals::text::pluralize;
 
 use crate::message::{Level, UserMessage, commands_for};
@@ -15,7 +17,7 @@ use crate::store_view::StoreView;
 pub struct Plan {
     /// What was noticed about the objects before their preflight.
     pub notes: Vec<UserMessage>,
-    /// The preflight of each object. If a check fails, the plan has no operations.
+    /// The preflight of each object. An object with a failed check is not changed.
     pub checks: Vec<(ResourceKey, Vec<Check>)>,
     /// What the user should know before the change, including the objects that are refused.
     pub warnings: Vec<UserMessage>,
@@ -70,6 +72,22 @@ impl Plan {
         (!keys.is_empty()).then(|| Level::Error.message(text))
     }
 
+    /// An error for each check that failed, with its objects.
+    pub fn failures_by_cause(&self) -> Vec<UserMessage> {
+        let mut causes = BTreeMap::<_, Vec<String>>::new();
+        for (key, check) in self.failed_checks() {
+            causes.entry(check.name).or_default().push(format!("{}/{}", key.namespace, key.name));
+        }
+        let error = |(name, keys): (_, Vec<String>)| {
+            Level::Error.message(format!(
+                "the check {name} failed for {}: {}",
+                pluralize(keys.len(), "object"),
+                netenf_learn::wording::list_some(keys, 5)
+            ))
+        };
+        causes.into_iter().map(error).collect()
+    }
+
     /// Whether some or all of the request is refused.
     pub fn has_errors(&self) -> bool {
         let mut messages = self.warnings.iter().chain(&self.follow_ups);
@@ -86,6 +104,9 @@ impl Plan {
         verb: Verb,
         summary: impl Into<String>,
     ) {
+        if store.is_cluster() {
+            self.warnings.extend(warn_of_sync(&stored.object, &object));
+        }
         self.record(store, object.clone(), verb, summary);
         self.operations.push(stored.replace(object));
     }
@@ -112,4 +133,25 @@ impl Plan {
             self.follow_ups.extend(texts.map(|text| Level::Info.message(text)));
         }
     }
+}
+
+/// Says what to change in Git, if a tool would undo the change of a spec.
+fn warn_of_sync(before: &Resource, after: &Resource) -> Option<UserMessage> {
+    let tool = delivered_by(before.metadata()).filter(|_| !before.has_same_spec(after))?;
+    let key = before.key();
+    let command = |verb| commands_for(verb, std::slice::from_ref(&key)).concat();
+    let change = match after.mode() {
+        _ if before.kind() != after.kind() => "remove its manifest".to_owned(),
+        Some(mode) if before.body() == after.body() => format!("set spec.mode to {mode}"),
+        Some(_) => format!("copy the spec from {}", command("export --form wnp")),
+        None => format!("copy the spec from {}", command("get -o yaml")),
+    };
+    let warning = Level::Warning
+        .message(format!("{tool} manages the {key}, and its next sync undoes this"))
+        .with_hint(format!("in Git, {change}"));
+    Some(if after.mode() < before.mode() {
+        warning.with_hint(format!("until then: {}", command("demote --suspend")))
+    } else {
+        warning
+    })
 }

@@ -18,12 +18,14 @@ use netenf_proposals::lifecycle::{
 use netenf_proposals::text::pluralize;
 use netenf_proposals::text::shell_word;
 
+use crate::default_deny;
 use crate::message::{Level, RequestError, UserMessage, field_warnings};
 use crate::plan::{Plan, UndoCommands};
 use crate::store_view::StoreView;
 
 /// How to promote, and what the user accepts.
 #[derive(Debug, Clone, Default, PartialEq)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command")]
 pub struct PromoteRequest {
     /// The mode of the policies.
     pub mode: Mode,
@@ -46,6 +48,12 @@ pub struct PromoteRequest {
     /// The objects as the user saw them in the review. Accepted checks do not cover violations that
     /// came later.
     pub reviewed: Vec<Resource>,
+    /// Whether the objects that pass are protected although others fail.
+    pub skips_failed: bool,
+    /// Whether policies that protect already get a preflight too.
+    pub rechecks: bool,
+    /// Whether namespaces that are protected throughout get a default-deny. Otherwise it is offered.
+    pub adds_default_deny: bool,
 }
 
 /// The policy that an object becomes, and its preflight.
@@ -59,7 +67,8 @@ struct Promotion<'a> {
 
 /// Promotes the `selected` objects. `read_traffic` is only called if there is a preflight.
 ///
-/// One refused object prevents all changes to protect mode; changes to monitor mode are still made.
+/// One refused object prevents all changes to protect mode, unless the request skips it. Changes
+/// to monitor mode are still made.
 pub fn promote<S: StoreView>(
     store: &S,
     selected: &[&Stored],
@@ -88,16 +97,23 @@ pub fn promote<S: StoreView>(
         }
     }
     let protects = request.mode == Mode::Protect;
-    if protects && !promotions.is_empty() {
+    let traffic = (protects && (!promotions.is_empty() || request.adds_default_deny))
+        .then(read_traffic)
+        .transpose()?;
+    if let Some(traffic) = &traffic {
         request.reviewed.iter().try_for_each(|seen| refuse_new_violations(store, seen))?;
-        plan.notes.extend(request.run_preflight(store, &read_traffic()?, &mut promotions));
+        request.check_until_stable(store, traffic, &mut promotions, &mut plan);
     }
     for promotion in &mut promotions {
         plan.checks.push((promotion.object.key(), std::mem::take(&mut promotion.checks)));
     }
     plan.warnings.extend(refusals);
-    if !(protects && plan.has_errors()) {
+    if request.skips_failed || !(protects && plan.has_errors()) {
+        promotions.retain(|promotion| promotion.object.mode() != Some(Mode::Protect));
         request.add_operations(store, promotions, &mut plan);
+        if let Some(traffic) = traffic.as_ref().filter(|_| request.revert_after.is_none()) {
+            default_deny::plan(store, selected, (request, traffic), &mut plan);
+        }
     }
     Ok(plan)
 }
@@ -124,6 +140,12 @@ impl PromoteRequest {
             (Mode::Monitor, Mode::Monitor) => {
                 Some("is already in monitor mode; --protect makes it deny connections")
             }
+            (Mode::Protect, Mode::Protect) if self.rechecks && !default_deny::is_one(object) => {
+                None
+            }
+            (Mode::Protect, _) if object.suspension().is_some() => {
+                Some("is suspended; kubectl netenf promote --resume enforces it again")
+            }
             (Mode::Protect, Mode::Protect) => Some("is already in protect mode"),
             (Mode::Protect, Mode::Monitor) => {
                 Some("is already in protect mode; kubectl netenf demote returns it to monitor mode")
@@ -149,6 +171,7 @@ impl PromoteRequest {
             Resource::Policy(policy) => lifecycle::set_mode(policy, self.mode, deny_all),
         };
         let (policy, checks) = match promoted(DenyAll::Refuse) {
+            _ if object.mode() == Some(Mode::Protect) => (promoted(DenyAll::Accept)?, Vec::new()),
             Err(refusal) if *refusal.reason == RefusalReason::NoRules => {
                 (promoted(DenyAll::Accept)?, vec![self.no_rules()])
             }
@@ -188,20 +211,47 @@ impl PromoteRequest {
         }
     }
 
-    /// Runs the preflight of all policies, and returns its warnings. They are promoted together or
-    /// not at all, so they are evaluated together.
-    fn run_preflight(
+    /// Adds the preflight to `promotions`, and moves the skipped ones to the plan. One policy may allow what
+    /// another lacks, so the rest is checked again without them.
+    fn check_until_stable(
         &self,
         store: &impl StoreView,
         traffic: &RecordedTraffic,
-        promotions: &mut [Promotion<'_>],
-    ) -> Vec<UserMessage> {
+        promotions: &mut Vec<Promotion<'_>>,
+        plan: &mut Plan,
+    ) {
+        loop {
+            let pairs: Vec<_> =
+                promotions.iter().map(|promotion| (&promotion.object, &promotion.policy)).collect();
+            let (found, warnings) = self.run_preflight((store, store.objects()), traffic, &pairs);
+            for (promotion, checks) in promotions.iter_mut().zip(found) {
+                promotion.checks.retain(|check| check.name == CheckName::Rules);
+                promotion.checks.splice(0..0, checks);
+            }
+            let count = promotions.len();
+            let failed = promotions.extract_if(.., |promotion| {
+                self.skips_failed
+                    && promotion.checks.iter().any(|check| check.result == CheckResult::Fail)
+            });
+            plan.checks.extend(failed.map(|promotion| (promotion.object.key(), promotion.checks)));
+            if promotions.len() == count {
+                return plan.notes.extend(warnings);
+            }
+        }
+    }
+
+    /// The checks of each object and the policy that it becomes, and warnings. They are evaluated together,
+    /// beside `stored`.
+    pub(crate) fn run_preflight(
+        &self,
+        (store, stored): (&impl StoreView, &[Stored]),
+        traffic: &RecordedTraffic,
+        pairs: &[(&Resource, &Resource)],
+    ) -> (Vec<Vec<Check>>, Vec<UserMessage>) {
         let RecordedTraffic { edges, index, .. } = traffic;
         let (workloads, cluster) = (RecordedWorkloads::new(edges), ClusterChecks::new(index));
-        let policies: Vec<Resource> =
-            promotions.iter().map(|promotion| promotion.policy.clone()).collect();
-        let policies: Vec<&Resource> = policies.iter().collect();
-        let (denied, conflicts) = find_denied(store.objects(), &policies, traffic);
+        let policies: Vec<&Resource> = pairs.iter().map(|(_, policy)| *policy).collect();
+        let (denied, conflicts) = find_denied(stored, &policies, traffic);
         let mut denied_by: BTreeMap<(String, String), Vec<DeniedTraffic>> = BTreeMap::new();
         for traffic in denied {
             denied_by.entry(traffic.policy.clone()).or_default().push(traffic);
@@ -209,8 +259,9 @@ impl PromoteRequest {
         let dns = index.dns();
         let object_flags = self.object_flags.iter().map(|word| format!(" {}", shell_word(word)));
         let other_flags: String = object_flags.chain([store.flags()]).collect();
-        let outlook = Outlook::new(store.objects(), &policies, index, (edges, &traffic.declared));
-        for Promotion { object, policy, checks, .. } in promotions {
+        let outlook = Outlook::new(stored, &policies, index, (edges, &traffic.declared));
+        let mut checks = Vec::new();
+        for &(object, policy) in pairs {
             let key = policy.key();
             let denied = denied_by.remove(&(key.namespace, key.name)).unwrap_or_default();
             let reach = find_reach(index, policy, edges);
@@ -235,9 +286,9 @@ impl PromoteRequest {
             found.extend(preflight::find_blind_spots(index, object, traffic.source.as_ref()));
             found.extend(outlook.checks(object, &denied));
             preflight::accept_failures(&mut found, &self.requirements);
-            checks.splice(0..0, found);
+            checks.push(found);
         }
-        UserMessage::of_diagnostics(conflicts.iter())
+        (checks, UserMessage::of_diagnostics(conflicts.iter()))
     }
 
     fn add_operations(

@@ -152,6 +152,11 @@ impl Executor<'_> {
             loop {
                 match readiness::of(&applied.object) {
                     Readiness::Ready => break,
+                    // Cilium's condition has no generation, so it may still be about the last spec.
+                    Readiness::Failed(_)
+                        if applied.object["metadata"]["generation"].as_i64() > Some(1)
+                            && applied.object["status"]["observedGeneration"].is_null()
+                            && started.elapsed() < QUIET_TIME => {}
                     Readiness::Failed(cause) => {
                         return Err(CommandError::negative(format!(
                             "{name} is not in force: {cause}"
@@ -169,7 +174,7 @@ impl Executor<'_> {
                     )));
                 }
                 applier.refresh(&mut applied)?;
-                if readiness::of(&applied.object) == Readiness::Pending {
+                if readiness::of(&applied.object) != Readiness::Ready {
                     sleep(POLL_INTERVAL);
                 }
             }

@@ -11,7 +11,11 @@ use crate::wiring::policies::overview::{Declaring, Inventory};
 
 /// Returns the audit, and whether all objects were read.
 pub(super) fn audit(global: &GlobalArgs, args: &Args) -> Result<(Overview, bool), CommandError> {
-    let read = |input: &PolicyInput| Inventory::read(input, &args.flows, global, Declaring::All);
+    let read = |input: &PolicyInput| {
+        let mut inventory = Inventory::read(input, &args.flows, global, Declaring::All)?;
+        inventory.unused_for = Some(args.unused_for);
+        Ok::<_, CommandError>(inventory)
+    };
     let environments =
         |input: &PolicyInput| input.environments(global).map_err(|error| with_command(error, args));
     let all = environments(&args.input)?;

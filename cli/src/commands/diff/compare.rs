@@ -1,6 +1,6 @@
 //! Compares the rules and the state of two objects.
 
-use netenf_proposals::lifecycle::{AllowedPeer, RuleWithEvidence, rules_with_evidence};
+use netenf_proposals::lifecycle::{AllowedPeer, RuleWithEvidence, State, rules_with_evidence};
 use netenf_proposals::text::{PeerNames, port_text};
 use netenf_store::Resource;
 
@@ -48,7 +48,7 @@ pub(super) fn compare_state(old: Option<&Resource>, new: Option<&Resource>) -> O
 }
 
 fn state(object: &Resource) -> String {
-    object.as_policy().map_or("proposal".to_owned(), |policy| policy.spec.mode.to_string())
+    object.as_policy().map_or("proposal".to_owned(), |_| State::of(object).as_str().to_owned())
 }
 
 fn rules(object: Option<&Resource>) -> Vec<RuleWithEvidence<'_>> {

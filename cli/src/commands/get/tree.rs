@@ -140,7 +140,7 @@ impl TreeNode {
 
 /// The object that enforces a policy in protect mode, with what the agent reports about it.
 fn native_policy(object: &Resource) -> Option<TreeNode> {
-    (object.mode() == Some(Mode::Protect)).then(|| {
+    (object.mode_in_force() == Some(Mode::Protect)).then(|| {
         let kind = NativePolicyKind::of(object.backend()).as_str().to_lowercase();
         let reason = object
             .condition(ConditionType::Enforced.as_str())

@@ -16,7 +16,7 @@ struct Group<'a> {
     policies: Vec<String>,
 }
 
-pub(super) fn text(checks: &[(ResourceKey, Vec<Check>)]) -> String {
+pub(crate) fn text(checks: &[(ResourceKey, Vec<Check>)]) -> String {
     let has_namespaces = checks.iter().any(|(key, _)| key.namespace != checks[0].0.namespace);
     let (mut passed, mut groups) = (0, Vec::<Group<'_>>::new());
     for (key, check) in

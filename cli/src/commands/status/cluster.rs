@@ -7,7 +7,7 @@ use netenf_client::{ClientError, Connection, version_skew};
 use netenf_store::Resource;
 use serde_json::{Value, json};
 
-use super::{Args, SHOWN, objects, report_problems, unexpected_denials};
+use super::{Args, SHOWN, objects, report_problems, suspensions, unexpected_denials};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, JsonFormat, escaped, print};
@@ -113,9 +113,17 @@ impl Status<'_> {
         unexpected_denials(self.session.as_ref()?, self.namespace)
     }
 
+    fn suspensions(&self) -> Option<String> {
+        suspensions(self.session.as_ref()?, self.namespace)
+    }
+
     /// The problems for which `--check` fails.
     fn problems(&self) -> Vec<String> {
-        self.unexpected_denials().into_iter().chain(find_problems(&self.agent)).collect()
+        self.unexpected_denials()
+            .into_iter()
+            .chain(self.suspensions())
+            .chain(find_problems(&self.agent))
+            .collect()
     }
 
     fn enforcer(&self) -> Option<&str> {
@@ -159,6 +167,9 @@ impl Status<'_> {
         ];
         if let Some(platform) = self.platform() {
             lines.insert(0, format!("platform    {platform}"));
+        }
+        if let Some(text) = self.suspensions() {
+            lines.insert(0, format!("SUSPENDED   {text}"));
         }
         if let Some(denials) = self.unexpected_denials() {
             lines.insert(0, format!("DEGRADED    {denials}"));

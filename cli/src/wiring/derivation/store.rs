@@ -171,6 +171,29 @@ pub(crate) fn application_files(root: &Path, namespace: &str) -> Result<Vec<Stri
     Ok(names.filter(|name| name.starts_with(APPLICATION) && name.ends_with(ENDING)).collect())
 }
 
+/// The texts of a folder's native policies in one namespace or in all, by their paths in it.
+pub(crate) fn native_files(
+    root: &Path,
+    namespace: Option<&str>,
+) -> Result<BTreeMap<String, String>, CommandError> {
+    let mut files = BTreeMap::new();
+    let names = PlainFolder::new(root)?.names()?.into_iter();
+    for name in
+        names.filter(|name| namespace.is_none_or(|own| own == name) && root.join(name).is_dir())
+    {
+        let folder = PlainFolder::new(root.join(&name))?;
+        for file in folder.names()?.into_iter().filter(|file| file.ends_with(ENDING)) {
+            let text = folder
+                .read(&file)
+                .ok()
+                .flatten()
+                .filter(|text| text.starts_with(HEADER.trim_end()));
+            files.extend(text.map(|text| (format!("{name}/{file}"), text)));
+        }
+    }
+    Ok(files)
+}
+
 fn is_of_other_application(derivation: &Derivation<'_>, namespace: &str, file: &str) -> bool {
     let Some(rest) =
         file.strip_prefix(APPLICATION).filter(|_| derivation.options.scope == Scope::Application)

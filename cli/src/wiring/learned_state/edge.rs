@@ -53,12 +53,7 @@ pub(super) fn read_edges<'de, D: Deserializer<'de>>(edges: D) -> Result<Vec<Save
         fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Vec<SavedEdge>, A::Error> {
             let (mut edges, mut known) = (Vec::new(), HashSet::new());
             while let Some(mut edge) = items.next_element::<SavedEdge>()? {
-                for endpoint in [&mut edge.source, &mut edge.destination] {
-                    match known.get(endpoint) {
-                        Some(shared) => *endpoint = Arc::clone(shared),
-                        None => drop(known.insert(Arc::clone(endpoint))),
-                    }
-                }
+                edge.share_endpoints(&mut known);
                 edges.push(edge);
             }
             Ok(edges)
@@ -90,6 +85,16 @@ impl SavedEdge {
             observations: edge.observations,
             first: edge.first.and_then(api_time),
             last: edge.last.and_then(api_time),
+        }
+    }
+
+    /// Replaces its endpoints by equal ones among `known`, and adds the others there.
+    pub(super) fn share_endpoints(&mut self, known: &mut HashSet<Arc<SavedEndpoint>>) {
+        for endpoint in [&mut self.source, &mut self.destination] {
+            match known.get(endpoint) {
+                Some(shared) => *endpoint = Arc::clone(shared),
+                None => drop(known.insert(Arc::clone(endpoint))),
+            }
         }
     }
 

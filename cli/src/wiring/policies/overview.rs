@@ -11,6 +11,7 @@ use std::sync::Arc;
 use netenf_analysis::query::{ApplicablePolicies, PolicyScope};
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::suggestion::similar_names;
+use netenf_analysis::unused::Usage;
 use netenf_api::{Mode, Violation};
 use netenf_derive::declared::{Declarations, Declared};
 use netenf_learn::ClusterLookup as _;
@@ -50,6 +51,8 @@ pub(crate) struct Inventory {
     pub(crate) global: GlobalArgs,
     /// The traffic; its objects are in `sources`.
     pub(crate) traffic: RecordedTraffic,
+    /// The recorded seconds after which a rule is reported as unused.
+    pub(crate) unused_for: Option<i64>,
     input: PolicyInput,
     sources: Sources,
     denials: Vec<Violation>,
@@ -143,6 +146,7 @@ impl Inventory {
                 diagnostics,
                 is_incomplete,
             },
+            unused_for: None,
             input: input.clone(),
             traffic,
             denials,
@@ -213,6 +217,14 @@ impl Inventory {
             edges: &self.traffic.edges,
             coverage: &self.traffic.coverage,
             has_all_edges: self.traffic.is_complete,
+            usage: self.unused_for.filter(|_| self.traffic.is_complete).map(|limit| Usage {
+                index: &loaded.index,
+                edges: &self.traffic.edges,
+                coverage: &self.traffic.coverage,
+                active: &self.traffic.active,
+                declared: &self.declared.connections,
+                limit,
+            }),
             denials: &self.denials,
             declared: &self.declared.connections,
             store_flags: match self.global.folder() {
@@ -358,7 +370,7 @@ fn repeated(policies: &[Object]) -> BTreeSet<String> {
 fn monitoring(loaded: &LoadedPolicies) -> Vec<Arc<Policy>> {
     let mut ours = ApplicablePolicies::default();
     for resource in
-        loaded.resources.iter().filter(|resource| resource.mode() == Some(Mode::Monitor))
+        loaded.resources.iter().filter(|resource| resource.mode_in_force() == Some(Mode::Monitor))
     {
         ours.add(resource);
     }

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use netenf_api::metadata::REVERT_AT_ANNOTATION;
+use netenf_api::metadata::{REVERT_AT_ANNOTATION, REVERT_RULES_ANNOTATION};
 use netenf_api::{ConditionReason, ConditionType, Mode, WorkloadNetworkPolicy};
 use netenf_client::{Answer, ClusterStore};
 use netenf_proposals::native_policy::NativePolicyKind;
@@ -113,7 +113,7 @@ fn waits_for_nodes(object: &Resource) -> bool {
 /// Whether the policy was demoted, and its native policy may still exist.
 fn is_still_enforced(object: &Resource) -> bool {
     let enforced = object.condition(ConditionType::Enforced.as_str());
-    object.mode() == Some(Mode::Monitor) && enforced.is_some_and(|it| it.status != "False")
+    object.mode_in_force() == Some(Mode::Monitor) && enforced.is_some_and(|it| it.status != "False")
 }
 
 fn report_answer(object: &Resource, reporter: &Reporter) -> Result<(), CommandError> {
@@ -137,7 +137,10 @@ fn report_answer(object: &Resource, reporter: &Reporter) -> Result<(), CommandEr
     }
     if let Some(time) = object.annotation(REVERT_AT_ANNOTATION) {
         let command = commands_for("confirm", &[object.key()]).concat();
-        let text = format!("it returns to monitor mode at {time} unless you run {command}");
+        let effect = object
+            .annotation(REVERT_RULES_ANNOTATION)
+            .map_or("returns to monitor mode", |_| "gets its rules back");
+        let text = format!("it {effect} at {time} unless you run {command}");
         reporter.send([Level::Info.message(text)]);
     }
     Ok(())

@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use netenf_proposals::lifecycle::ResourceKind;
-use netenf_store::{Batch, ResourceKey, Staging, StoreError, Stored, Version};
+use netenf_store::{Batch, ResourceKey, Staging, StoreError, Stored};
 
-use super::{OpenStore, STATE, Session};
-use crate::wiring::learned_state::LearnedState;
+use super::{OpenStore, Session};
+use crate::error::CommandError;
+use crate::wiring::learned_state::StateFiles;
 
 /// Reads objects and writes their changes to temporary files, so that they need not all be in
 /// memory. The folder does not change until all changes are known.
@@ -47,16 +48,13 @@ impl<'a> FolderChanges<'a> {
         self.staging.as_mut().filter(|_| self.session.dry_run.is_none()).map_or(Ok(()), change)
     }
 
-    /// Makes all changes together with the new state, which replaces the version `expected`.
-    pub(super) fn apply(
-        self,
-        state: &LearnedState,
-        expected: Option<&Version>,
-    ) -> Result<(), StoreError> {
+    /// Makes all changes together with the new state.
+    pub(super) fn apply(self, state: &StateFiles) -> Result<(), CommandError> {
         let Some(mut staging) = self.staging.filter(|_| self.session.dry_run.is_none()) else {
             return Ok(());
         };
-        staging.add_state(STATE, expected, |writer| Ok(serde_json::to_writer(writer, state)?))?;
-        staging.apply(Batch::default()).map(drop)
+        state.stage(&mut staging)?;
+        staging.apply(Batch::default())?;
+        Ok(())
     }
 }

@@ -17,13 +17,16 @@ use netenf_proposals::merge;
 use netenf_store::{ResourceKey, Verb};
 use netenf_workflow::Learning;
 
+use super::Session;
 use super::folder_changes::FolderChanges;
-use super::{Session, parse_state};
 use crate::error::CommandError;
+use crate::wiring::learned_state::{LearnedState, StateFiles};
 
 /// How a recording is merged into the folder.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug)]
 pub(crate) struct LearnOptions {
+    /// The only namespace that is learned.
+    pub(crate) namespace: Option<String>,
     /// Whether to forget the counters and the evidence of earlier recordings.
     pub(crate) fresh: bool,
     /// The most entries of an object.
@@ -115,22 +118,15 @@ impl Session {
         drop(policies);
         let flows = PromotedFlows { proposals: promoted, violations, last };
         Self::update_policies(flows, options, &mut changes, &mut result)?;
-        let stored = self.blob()?;
-        let mut state = parse_state(stored.as_ref().filter(|_| !options.fresh))?;
-        if options.fresh
-            && let Ok(earlier) = parse_state(stored.as_ref())
-        {
-            // The recordings are forgotten, and the cluster is still the same.
-            state.keep_enforcement(earlier);
-        }
-        state.add_enforcement(index);
-        let expected = stored.map(|blob| blob.version);
-        result.earlier_window = state.first.clone().zip(state.last.clone());
-        result.is_first = state.is_empty();
+        let read = if options.fresh { StateFiles::fresh } else { StateFiles::read };
+        let mut files = self.folder().map(read).transpose()?.unwrap_or_default();
+        (result.earlier_window, result.is_first) = (files.window(), files.is_empty());
+        let mut state = LearnedState::default();
         state.add(&learned, recorded);
         state.add_attempts(&learned, index);
         state.add_denials(denials);
-        changes.apply(&state, expected.as_ref())?;
+        files.add(state, options.namespace.as_deref(), index);
+        changes.apply(&files)?;
         Ok((learned, result))
     }
 

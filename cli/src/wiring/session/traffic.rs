@@ -13,18 +13,18 @@ use netenf_objects::Index;
 use netenf_store::ResourceKey;
 use netenf_workflow::{Level, UserMessage};
 
-use super::{Session, parse_state};
+use super::Session;
 use crate::args::GlobalArgs;
 use crate::error::CommandError;
 use crate::wiring::StateArgs;
 use crate::wiring::agent_status::warn_unseen_denials;
 use crate::wiring::cluster_state::{ClusterObjects, read_index};
-use crate::wiring::learned_state::LearnedState;
+use crate::wiring::learned_state::{LearnedState, StateFiles};
 
 impl Session {
     /// What the folder keeps of its recordings. It is empty for a cluster.
     pub(crate) fn state(&self) -> Result<LearnedState, CommandError> {
-        parse_state(self.blob()?.as_ref())
+        Ok(self.folder().map(StateFiles::read).transpose()?.unwrap_or_default().into_state())
     }
 
     pub(super) fn read_edges(&self) -> Result<Vec<ObservedEdge>, CommandError> {

@@ -1,7 +1,9 @@
 //! Finds another policy that opens a protected pod to everyone.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use netenf_learn::ClusterLookup as _;
 use netenf_objects::Index;
 use netenf_policy::{Action, Direction, Endpoint, Policy, PolicyObject, Protocol, Transport};
 
@@ -47,4 +49,31 @@ fn has_wide_rule(policy: &Policy, direction: Direction, (protocol, port): (Proto
         rule.action != Action::Deny
             && rule.transports(&[]).contains(Transport::Port(protocol, port))
     })
+}
+
+/// The other policies that isolate pods of `ours` in the same direction.
+pub fn isolating_beside(index: &Index, ours: &[Arc<Policy>]) -> BTreeSet<PolicyObject> {
+    let own: BTreeSet<_> = ours.iter().map(|policy| &policy.object).collect();
+    let mut others = index.policies_with(ours);
+    others
+        .retain(|other| other.tier.isolates() && !other.is_staged && !own.contains(&other.object));
+    let mut found = BTreeSet::new();
+    for policy in ours {
+        let workloads = index.selected_by(&policy.object.key().0.into(), &policy.subject.pods);
+        let pods: Vec<_> =
+            workloads.iter().filter_map(|workload| index.endpoints_of(workload)?.pop()).collect();
+        let shares_side = |other: &Policy| {
+            other.tier.layer == policy.tier.layer
+                && Direction::BOTH
+                    .into_iter()
+                    .any(|side| policy.rules(side).and(other.rules(side)).is_some())
+        };
+        found.extend(
+            others
+                .iter()
+                .filter(|other| shares_side(other) && pods.iter().any(|pod| other.selects(pod)))
+                .map(|other| other.object.whole()),
+        );
+    }
+    found
 }

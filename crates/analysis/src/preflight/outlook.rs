@@ -73,10 +73,15 @@ impl<'a> Outlook<'a> {
         let model = |object: &Resource| Some(Arc::new(object.translate()?.0));
         let new: Vec<Arc<Policy>> = promoted.iter().copied().filter_map(model).collect();
         let objects = stored.iter().map(|stored| &stored.object);
-        let protecting = objects.filter(|object| object.mode() == Some(Mode::Protect));
-        let ours: Vec<Arc<Policy>> = protecting.filter_map(model).chain(new.clone()).collect();
-        let all = index.policies_with(&ours);
+        let protecting = objects.filter(|object| object.mode_in_force() == Some(Mode::Protect));
         let is_new: HashSet<_> = new.iter().map(|policy| &policy.object).collect();
+        let ours: Vec<Arc<Policy>> = protecting
+            .filter_map(model)
+            .filter(|policy| !is_new.contains(&policy.object))
+            .chain(new.clone())
+            .collect();
+        let all = index.policies_with(&ours);
+
         let others = all.iter().filter(|policy| !is_new.contains(&policy.object));
         let context = QueryContext::new(index, &all);
         let sides = Direction::BOTH.map(|direction| Side::new(direction, context, &all));

@@ -84,7 +84,8 @@ fn without_pods(index: &Index, object: &Resource, policy: &Policy) -> Vec<String
         let (namespace, selector) = (Arc::from(set.only_namespace()?), &set.pods);
         // The objects may be of other namespaces only.
         index.workload_labels(&namespace).next()?;
-        if selector.is_empty()
+        // A selector that only excludes is for pods to come.
+        if selector.matches(&Labels::default())
             || index.pod_labels(&namespace).any(|(_, labels)| selector.matches(labels))
         {
             return None;

@@ -43,7 +43,7 @@ pub fn applicable_policies(ours: &[Resource], scope: PolicyScope) -> ApplicableP
         .map(|key| (key.namespace, key.name))
         .collect();
     let applies = |object: &&Resource| match object.as_policy() {
-        Some(policy) => assume_protect || policy.spec.mode == Mode::Protect,
+        Some(policy) => assume_protect || policy.mode_in_force() == Mode::Protect,
         None => {
             let key = object.key();
             assume_protect && !policies.contains(&(key.namespace, key.name))

@@ -19,6 +19,7 @@ use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::render;
 
+use crate::fit::workload_of as workload;
 use crate::preflight::RecordedTime;
 
 /// Connections between the workload of an object and one peer.
@@ -58,9 +59,10 @@ pub(super) fn edges(stored: &[Stored], index: &Index) -> Vec<ObservedEdge> {
     let mut edges = BTreeMap::new();
     for (_, edge) in all {
         let key = (identity(&edge.source), identity(&edge.destination), edge.protocol, edge.port);
-        let count = edge.count;
+        let (count, last) = (edge.count, edge.last);
         let known = edges.entry(key).or_insert(edge);
         known.count = known.count.max(count);
+        known.last = known.last.max(last);
     }
     edges.into_values().collect()
 }
@@ -186,7 +188,7 @@ fn selectors(object: &Resource) -> impl Iterator<Item = (Workload, &LabelSelecto
     peers.chain(workload(&subject(object)).zip(object.selector()))
 }
 
-fn subject(object: &Resource) -> PeerRef {
+pub(crate) fn subject(object: &Resource) -> PeerRef {
     let target = object.target_ref();
     PeerRef {
         kind: target.map(|target| target.workload_kind().to_owned()),
@@ -194,10 +196,6 @@ fn subject(object: &Resource) -> PeerRef {
         name: target.map(|target| target.name.clone()),
         ..PeerRef::default()
     }
-}
-
-fn workload(peer: &PeerRef) -> Option<Workload> {
-    Some(Workload::new(peer.namespace.as_deref()?, peer.kind.as_deref()?, peer.name.as_deref()?))
 }
 
 /// An endpoint without what only one side knows about it.

@@ -74,7 +74,11 @@ fn the_kinds_are_namespaced_and_have_a_status_subresource(
         definition["metadata"],
         json!({
             "name": format!("{plural}.networkenforcer.kubewarden.io"),
-            "annotations": {"helm.sh/resource-policy": "keep"},
+            "annotations": {
+                "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
+                "helm.sh/resource-policy": "keep",
+                "kustomize.toolkit.fluxcd.io/prune": "disabled",
+            },
         })
     );
     assert_eq!(spec["group"], netenf_api::GROUP);

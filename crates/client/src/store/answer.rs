@@ -1,7 +1,7 @@
 //! Finds out whether the agent has acted on a change.
 
-use netenf_api::Mode;
-use netenf_api::metadata::{DECISIONS_ANNOTATION, REVERT_AFTER_ANNOTATION};
+use netenf_api::metadata::{DECISIONS_ANNOTATION, REVERT_AFTER_ANNOTATION, REVERT_AT_ANNOTATION};
+use netenf_api::{ConditionReason, ConditionType, Mode};
 use netenf_proposals::lifecycle::is_leftover;
 use netenf_store::{Resource, ResourceKey, ResourceKind};
 
@@ -46,8 +46,14 @@ fn is_pending(object: &Resource, proposal: Option<&Resource>) -> bool {
     has(DECISIONS_ANNOTATION)
         || object.as_policy().is_some_and(|policy| {
             let observed = policy.status.as_ref().and_then(|status| status.observed_generation);
+            let is_suspended = object
+                .condition(ConditionType::Enforced.as_str())
+                .is_some_and(|enforced| enforced.reason == ConditionReason::Suspended.as_str());
             observed < policy.metadata.generation
-                || (policy.spec.mode == Mode::Protect && has(REVERT_AFTER_ANNOTATION))
+                || is_suspended != policy.suspension().is_some()
+                || (policy.spec.mode == Mode::Protect
+                    && has(REVERT_AFTER_ANNOTATION)
+                    && !has(REVERT_AT_ANNOTATION))
                 || proposal
                     .and_then(Resource::as_proposal)
                     .is_some_and(|it| is_leftover(it, policy))

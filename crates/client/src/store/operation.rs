@@ -59,9 +59,10 @@ pub(super) fn plan(
 pub(super) fn is_applicable(before: &Resource, after: &Resource, current: &Resource) -> bool {
     let protects = |object: &Resource| object.mode() == Some(Mode::Protect);
     let starts_to_deny = protects(after) && !protects(before);
+    let only_suspends = before.suspension().is_none() && after.suspension().is_some();
     let copies_violations = before.as_policy().is_some() && after.as_proposal().is_some();
     current.metadata().uid == before.metadata().uid
-        && current.has_same_spec(before)
+        && (current.has_same_spec(before) || only_suspends)
         && (!copies_violations || unresolved(current) == unresolved(before))
         && (!starts_to_deny || unresolved(current).is_subset(&unresolved(before)))
 }

@@ -19,6 +19,9 @@ use crate::resource::{self, send};
 /// The name under which the API server records the fields that users write.
 const FIELD_MANAGER: &str = "kubectl-netenf";
 
+/// The same for a suspension. Flux removes the fields of managers whose names begin with `kubectl`.
+const SUSPENSION_MANAGER: &str = "netenf-suspend";
+
 /// How often a write is tried while the agent keeps writing counts.
 const ATTEMPTS: usize = 10;
 
@@ -35,6 +38,9 @@ impl Writer<'_> {
     pub(super) fn write(self, operation: &Operation) -> Result<Version, StoreError> {
         self.check_agent(operation)?;
         let written = match operation {
+            Operation::Create(object @ Resource::Policy(policy)) if policy.status.is_none() => {
+                self.create(object)?
+            }
             Operation::Create(object) => {
                 self.create(object).and_then(|_| self.write_status(object))?
             }
@@ -69,7 +75,11 @@ impl Writer<'_> {
             rebase(before, after, &current, &mut document);
             self.mark_decisions(&current, &mut document);
             let body = document.to_string().into_bytes();
-            let request = requests(&key).replace(&key.name, &self.parameters(), body);
+            let mut parameters = self.parameters();
+            if before.suspension() != after.suspension() {
+                parameters.field_manager = Some(SUSPENSION_MANAGER.to_owned());
+            }
+            let request = requests(&key).replace(&key.name, &parameters, body);
             match send(self.connection, &format!("change the {key}"), request) {
                 Err(error) if error.code() == Some(409) => {}
                 other => return Ok(check_stored(after, other?)?),

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use netenf_api::GROUP;
-use netenf_api::metadata::{COMPANION_SUFFIX, EXPORTED_LABEL};
+use netenf_api::metadata::{COMPANION_SUFFIX, EXPORTED_LABEL, MANAGED_LABEL};
 use netenf_policy::{Layer, Namespaces, Policy, PolicyObject};
 use serde::Deserialize as _;
 use serde_json::Value;
@@ -149,7 +149,7 @@ pub fn is_written_by_us(document: &Value) -> bool {
 }
 
 /// Whether the `WorkloadNetworkPolicy` of the same name controls the object, or the object has the
-/// label of an export.
+/// label of an export, or was restored without its owner.
 pub(super) fn is_marked_as_ours(metadata: &ObjectMeta) -> bool {
     let is_controlled = controller(metadata).is_some_and(|owner| {
         owner.api_version.split('/').next() == Some(GROUP)
@@ -160,7 +160,11 @@ pub(super) fn is_marked_as_ours(metadata: &ObjectMeta) -> bool {
             )
     });
     let labels = metadata.labels.as_ref();
-    is_controlled || labels.is_some_and(|labels| labels.contains_key(EXPORTED_LABEL))
+    is_controlled
+        || labels.is_some_and(|labels| {
+            labels.contains_key(EXPORTED_LABEL)
+                || (labels.contains_key(MANAGED_LABEL) && controller(metadata).is_none())
+        })
 }
 
 /// Whether the policy has a name as learning gives it, `KIND-NAME-DIRECTION`, and isolates only that

@@ -69,6 +69,11 @@ impl Index {
                 self.add(&kind, &it.metadata, None, &it.spec.unwrap_or_default().template);
             }
             Object::CronJob(it) => {
+                let own = workload(&kind, &key(&it.metadata));
+                match it.spec.as_ref().and_then(super::schedule::period) {
+                    Some(period) => self.cron_periods.insert(own, period),
+                    None => self.cron_periods.remove(&own),
+                };
                 let job = it.spec.unwrap_or_default().job_template.spec.unwrap_or_default();
                 self.add(&kind, &it.metadata, None, &job.template);
             }
@@ -184,6 +189,7 @@ impl Index {
     fn drop_entry(&mut self, kind: &Kind, key: &ObjectKey) -> Workload {
         let workload = workload(kind, key);
         self.unregister_object(kind, key);
+        self.cron_periods.remove(&workload);
         self.workloads.remove(&workload);
         self.rebuild_inferred(&workload);
         workload

@@ -56,6 +56,19 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     {
         let key = resource.key();
         let object = PolicyObject::namespaced("WorkloadNetworkPolicy", &key.namespace, &key.name);
+        if let Some(suspension) =
+            resource.suspension().filter(|_| input.reports(Some(&key.namespace)))
+        {
+            let fix = crate::command::command(
+                &["promote", "--resume", &key.name, "-n", &key.namespace],
+                &[&input.store_flags],
+            );
+            audit.add(
+                (Check::NotEnforced, Severity::High),
+                &object,
+                (format!("it was suspended {suspension}"), fix),
+            );
+        }
         let support =
             cluster.index.extended_support().filter(|_| input.reports(Some(&key.namespace)));
         let ignored =

@@ -31,6 +31,9 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     let mut unchecked = BTreeSet::new();
     for policy in audit.policies() {
         match judge_subject(cluster, policy) {
+            // A selector that only excludes is for pods to come.
+            _ if !policy.subject.pods.is_empty()
+                && policy.subject.pods.matches(&netenf_policy::Labels::default()) => {}
             Outcome::Selects => {}
             Outcome::Unchecked => drop(unchecked.insert(policy.subject.clone())),
             Outcome::Empty(fix) => {

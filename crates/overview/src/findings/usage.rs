@@ -71,7 +71,9 @@ pub(super) fn check(audit: &mut Audit<'_>) {
         }
         let links: Vec<&Link<'_>> = traffic.using(rule).filter(|link| link.is_seen()).collect();
         if !links.is_empty() {
-            check_width(audit, rule, &links, window);
+            if !super::idle::check_rule(audit, rule) {
+                check_width(audit, rule, &links, window);
+            }
         } else if !audit.has_finding(rule) {
             let message = format!("no connection used it in {window}");
             let is_denied =

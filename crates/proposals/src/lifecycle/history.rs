@@ -32,6 +32,8 @@ pub enum Verb {
     Allow,
     /// A rule was removed.
     Refuse,
+    /// Unused rules were removed.
+    Prune,
     /// An uncovered item was accepted.
     Accept,
     /// A violation was acknowledged, or that was undone.

@@ -35,7 +35,7 @@ pub(crate) fn is_same_peer(one: &PeerRef, other: &PeerRef) -> bool {
 
 /// Whether the peer of a rule is the same as `peer`, a network that contains all of its
 /// addresses, or a name, pattern or entity that stands for it.
-pub(crate) fn is_same_or_wider(rule: &PeerRef, peer: &PeerRef) -> bool {
+pub fn is_same_or_wider(rule: &PeerRef, peer: &PeerRef) -> bool {
     let (ranges, addresses) = (address_blocks(rule), address_blocks(peer));
     let contains = |address| ranges.iter().any(|range: &IpNet| range.contains(address));
     let has_same_name = (&rule.namespace, &rule.name) == (&peer.namespace, &peer.name);

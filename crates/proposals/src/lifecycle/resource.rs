@@ -250,6 +250,16 @@ impl Resource {
         self.as_policy().map(|policy| policy.spec.mode)
     }
 
+    /// The same, but monitor mode while it is suspended.
+    pub fn mode_in_force(&self) -> Option<Mode> {
+        self.as_policy().map(WorkloadNetworkPolicy::mode_in_force)
+    }
+
+    /// Since when and why a policy is suspended, if it is.
+    pub fn suspension(&self) -> Option<&str> {
+        self.as_policy()?.suspension()
+    }
+
     /// The active violations of a policy.
     pub fn violations(&self) -> &[Violation] {
         let status = self.as_policy().and_then(|policy| policy.status.as_ref());

@@ -1,6 +1,8 @@
 //! Protect mode for a limited time: the agent returns to monitor mode unless a person confirms.
 
-use netenf_api::metadata::{REVERT_AFTER_ANNOTATION, REVERT_AT_ANNOTATION};
+use netenf_api::metadata::{
+    REVERT_AFTER_ANNOTATION, REVERT_AT_ANNOTATION, REVERT_RULES_ANNOTATION,
+};
 
 use super::resource::Resource;
 
@@ -8,6 +10,7 @@ use super::resource::Resource;
 /// at which it enforces the policy.
 pub fn set_time_limit(policy: &mut Resource, seconds: Option<i64>) {
     policy.set_annotation(REVERT_AT_ANNOTATION, None);
+    policy.set_annotation(REVERT_RULES_ANNOTATION, None);
     policy.set_annotation(REVERT_AFTER_ANNOTATION, seconds.map(|seconds| format!("{seconds}s")));
 }
 

@@ -16,24 +16,28 @@ pub enum State {
     Ignored,
     /// A policy.
     Promoted(Mode),
+    /// A policy that is not enforced until a person resumes it.
+    Suspended,
 }
 
 // === impl State ===
 
 impl State {
     /// All states.
-    pub const ALL: [Self; 5] = [
+    pub const ALL: [Self; 6] = [
         Self::Learning,
         Self::Stable,
         Self::Ignored,
         Self::Promoted(Mode::Monitor),
         Self::Promoted(Mode::Protect),
+        Self::Suspended,
     ];
 
     /// The state of `object`.
     pub fn of(object: &Resource) -> Self {
         let stable = object.condition(STABLE);
         match object.mode() {
+            Some(_) if object.suspension().is_some() => Self::Suspended,
             Some(mode) => Self::Promoted(mode),
             None if object.is_ignored() => Self::Ignored,
             None if stable.is_some_and(|it| it.status == "True") => Self::Stable,
@@ -47,6 +51,7 @@ impl State {
             Self::Learning => "learning",
             Self::Stable => "stable",
             Self::Ignored => "ignored",
+            Self::Suspended => "suspended",
             Self::Promoted(mode) => mode.as_str(),
         }
     }

@@ -10,7 +10,7 @@ use crate::lifecycle::peer::is_same_or_wider;
 use crate::render;
 
 /// How old the last use may get, in seconds. Every change is a write of the policy.
-const PRECISION: i64 = 3_600;
+pub const LAST_USE_PRECISION: i64 = 3_600;
 
 /// Updates `lastSeen` of all rules as soon as that of one is an hour behind. `allowed` are the
 /// connections of `fresh` that learning has no rule for, and that a person allowed.
@@ -35,7 +35,7 @@ pub(super) fn update(rules: &mut [RuleEvidence], fresh: &Proposal, allowed: &[Un
         last_use(rule).is_some_and(|last| {
             rule.last_seen
                 .as_ref()
-                .is_none_or(|known| last.as_second() - known.0.as_second() >= PRECISION)
+                .is_none_or(|known| last.as_second() - known.0.as_second() >= LAST_USE_PRECISION)
         })
     };
     if rules.iter().any(is_behind) {

@@ -82,7 +82,7 @@ impl PolicyState<'_> {
         native_policy::write_step(
             &desired,
             self.find(self.extended.companion),
-            self.policy.spec.mode,
+            self.policy.mode_in_force(),
         )
     }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use netenf_api::{Mode, metadata};
+use netenf_proposals::lifecycle::ResourceKind;
 
 use super::{DesiredObject, StoredObject};
 use crate::{ManagedObject, Step};
@@ -35,6 +36,17 @@ pub(super) fn write_step(
         ) => (mode == Mode::Monitor || own.is_dry_run()).then(|| deleted(own)),
         (_, StoredObject::Absent | StoredObject::Foreign) => None,
     }
+}
+
+/// Whether the agent wrote the object, and nothing but a policy controls it. A restore from a backup
+/// removes owner references, or leaves them with the UID of the deleted policy.
+pub(super) fn is_restored(native: &NativePolicy) -> bool {
+    let ObjectMeta { labels, owner_references, deletion_timestamp, .. } = &native.metadata;
+    let mut controllers =
+        owner_references.iter().flatten().filter(|owner| owner.controller == Some(true));
+    labels.as_ref().is_some_and(|labels| labels.contains_key(metadata::MANAGED_LABEL))
+        && deletion_timestamp.is_none()
+        && controllers.all(|owner| owner.kind == ResourceKind::Policy.as_str())
 }
 
 fn deleted(own: &NativePolicy) -> Step {
@@ -80,7 +92,7 @@ fn metadata(stored: &NativePolicy, desired: &ObjectMeta) -> ObjectMeta {
     let owners = desired.owner_references.iter().flatten();
     let is_ours = |uid: &str| owners.clone().any(|owner| owner.uid == uid);
     let mut all = metadata.owner_references.take().unwrap_or_default();
-    all.retain(|owner| !is_ours(&owner.uid));
+    all.retain(|owner| !is_ours(&owner.uid) && owner.controller != Some(true));
     all.splice(0..0, owners.clone().cloned());
     metadata.owner_references = Some(all);
     metadata

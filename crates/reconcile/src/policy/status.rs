@@ -80,7 +80,16 @@ fn enforced(
     is_written: bool,
 ) -> ConditionUpdate {
     let kind = state.kind();
-    let (status, reason, message) = match (desired, state.policy.spec.mode) {
+    let (status, reason, message) = match (desired, state.policy.mode_in_force()) {
+        _ if state.policy.suspension().is_some() && (is_written || state.refusal.is_none()) => (
+            ConditionStatus::False,
+            ConditionReason::Suspended,
+            format!(
+                "suspended {}; {}",
+                state.policy.suspension().unwrap_or_default(),
+                monitoring(state, desired)
+            ),
+        ),
         (DesiredObject::OtherBackend, mode) => match (stored, mode) {
             (StoredObject::Own(_), Mode::Protect) => {
                 (ConditionStatus::Unknown, ConditionReason::OtherBackend, other_backend(state))
@@ -138,6 +147,9 @@ fn monitoring(state: &PolicyState<'_>, desired: &DesiredObject) -> String {
     };
     let kind = state.kind();
     let native = match desired {
+        _ if state.stored() == StoredObject::Foreign => {
+            format!("a {kind} of this name belongs to others, and stays in force")
+        }
         DesiredObject::Object(_) => {
             format!(
                 "the {kind} is a dry run, which every istiod and ztunnel of the cluster supports"

@@ -4,7 +4,7 @@
 //! 2. Check that no target changed since it was read.
 //! 3. Rename the temporary files of the history, and then those of new and changed objects.
 //! 4. Remove the files of deleted objects.
-//! 5. Rename the temporary files of the state.
+//! 5. Rename the temporary files of the state, those of its parts first.
 //!
 //! If the process is killed, every file has either its old or its new content, and no object is
 //! lost: a promoted object may exist as proposal and policy, but never as neither. If a step fails,
@@ -162,7 +162,10 @@ impl<'a> Writer<'a> {
             objects.into_iter().partition(|staged| staged.after.is_some());
         self.commit(written)?;
         self.commit(removed)?;
-        self.commit(blobs)
+        let (whole, parts) =
+            blobs.into_iter().partition(|staged| folder(&staged.target) == self.state);
+        self.commit(parts)?;
+        self.commit(whole)
     }
 
     /// Writes the new text of each file to a temporary file. Only one text is in memory at a time.

@@ -142,6 +142,19 @@ impl Staging<'_> {
         Ok(())
     }
 
+    /// Writes a part of a state to a temporary file, or without `text` plans its removal. All parts are on
+    /// the disk before the state's own file changes, so that file can say whether they count.
+    pub fn set_state_part(
+        &mut self,
+        state: &str,
+        part: &str,
+        text: Option<String>,
+    ) -> Result<(), StoreError> {
+        self.store.check_locked()?;
+        self.plan.blobs.extend(self.store.plan_part(state, part, text)?);
+        self.writer.add(&mut self.plan)
+    }
+
     /// Makes all changes, including those of `batch`, or none if one of them fails.
     pub fn apply(mut self, mut batch: Batch) -> Result<Applied, StoreError> {
         self.store.check_locked()?;

@@ -246,3 +246,24 @@ fn writer_that_crashes() {
     store.set_hook(before_step(fatal, || std::process::abort()));
     store.apply(&batch).unwrap();
 }
+
+/// What is on the disk before a step is what a crash at that step leaves.
+#[test]
+fn a_state_changes_only_after_all_of_its_parts() {
+    let folder = folder();
+    let (mut store, root) = (folder.lock(), folder.join(".netenf"));
+    store.set_hook(Arc::new(move |step, _| {
+        let exists = ["learned.json", "learned/a.jsonl", "learned/b.jsonl"]
+            .map(|name| root.join(name).exists());
+        assert!(!exists[0] || exists == [true; 3], "{step:?}");
+        Ok(())
+    }));
+    let mut staging = store.stage().unwrap();
+    staging.add_state("learned", None, |writer| writer.write_all(b"{}")).unwrap();
+    for part in ["a", "b"] {
+        staging.set_state_part("learned", part, Some("{}".to_owned())).unwrap();
+    }
+    assert!(staging.set_state_part("learned", "../a", None).is_err());
+    staging.apply(Batch::default()).unwrap();
+    assert_eq!(store.state_parts("learned").unwrap(), ["a", "b"]);
+}

@@ -1,0 +1,135 @@
+//! Exports policies for another environment, and names what does not fit there.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use netenf_analysis::fit::{Misfit, find_misfits, private_addresses};
+use netenf_api::{Backend, WorkloadNetworkPolicy};
+use netenf_learn::name::{is_label, is_namespace_name};
+use netenf_objects::Index;
+use netenf_proposals::lifecycle::{Mapping, bind_to_cluster, make_relative};
+use netenf_proposals::text::shell_word;
+use netenf_store::{Resource, ResourceKey};
+
+use crate::error::{CommandError, Exit};
+use crate::output::{self, escaped, report};
+
+/// The flags for another environment.
+#[derive(Debug, clap::Args)]
+#[group(conflicts_with_all = ["into", "dns_proxy"])]
+pub(super) struct PortableArgs {
+    /// Write policies that can move to another namespace, with the DNS and API server of --cluster-state; exit
+    /// with 1 if a selector matches nothing there
+    #[arg(long)]
+    portable: bool,
+    /// Rename a namespace; implies --portable (repeatable)
+    #[arg(long, value_name = "OLD=NEW", value_delimiter = ',', value_parser = |text: &str| pair(text, is_namespace_name))]
+    map_namespace: Vec<(String, String)>,
+    /// Replace a value of all labels, or of one; implies --portable (repeatable)
+    #[arg(long, value_name = "[KEY:]OLD=NEW", value_delimiter = ',', value_parser = |text: &str| pair(text, |value| is_label("key", value)))]
+    map_label: Vec<(String, String)>,
+}
+
+/// Adapts one policy after the other, and collects what does not fit.
+pub(super) struct Target<'a> {
+    index: &'a Index,
+    is_portable: bool,
+    pub(super) mapping: Mapping,
+    /// Each warning, with its policies.
+    warnings: BTreeMap<String, Vec<String>>,
+    keys: BTreeSet<ResourceKey>,
+    has_misfit: bool,
+}
+
+impl<'a> Target<'a> {
+    pub(super) fn new(args: &PortableArgs, index: &'a Index) -> Self {
+        let [namespaces, labels] = [&args.map_namespace, &args.map_label]
+            .map(|pairs| pairs.iter().cloned().collect::<BTreeMap<_, _>>());
+        let is_portable = args.portable || !namespaces.is_empty() || !labels.is_empty();
+        Self {
+            index,
+            is_portable,
+            mapping: Mapping { namespaces, labels },
+            warnings: BTreeMap::new(),
+            keys: BTreeSet::new(),
+            has_misfit: false,
+        }
+    }
+
+    pub(super) fn adapt(
+        &mut self,
+        policy: WorkloadNetworkPolicy,
+    ) -> Result<Resource, CommandError> {
+        let (mut object, mut warnings) = (Resource::from(policy), Vec::new());
+        if self.is_portable {
+            object = self
+                .mapping
+                .apply(&object)
+                .map_err(|error| CommandError::failed(error.to_string()))?;
+            if !self.keys.insert(object.key()) && !self.mapping.namespaces.is_empty() {
+                return Err(CommandError::usage(format!(
+                    "two objects would become the {}",
+                    object.key()
+                ))
+                .with_hint("select one namespace with -n"));
+            }
+            let unbound = bind_to_cluster(&mut object, self.index).into_iter();
+            warnings.extend(unbound.map(|name| format!("the rules for {name} stay as they are, since they were edited or --cluster-state does not show the target's")));
+            warnings.extend(private_addresses(&object).iter().map(|block| {
+                format!("the private address {block} stays; check that it is right for the target")
+            }));
+            if object.backend() == Backend::Istio && self.mapping.namespaces.is_empty() {
+                warnings.push(
+                    "principals name their namespace, so moving them needs --map-namespace"
+                        .to_owned(),
+                );
+            }
+            make_relative(&mut object);
+        }
+        let mut misfits =
+            if self.index.is_empty() { BTreeSet::new() } else { find_misfits(self.index, &object) };
+        // In the cluster of the recording, the preflight has named the workloads that are gone.
+        misfits.retain(|misfit| self.is_portable || !matches!(misfit, Misfit::Pods(..)));
+        self.has_misfit |= !misfits.is_empty();
+        for warning in misfits.iter().map(describe).chain(warnings) {
+            self.warnings
+                .entry(warning)
+                .or_default()
+                .push(output::policy_name(&object.key(), true));
+        }
+        Ok(object)
+    }
+
+    /// Prints the warnings.
+    pub(super) fn finish(self) -> Exit {
+        for (warning, policies) in self.warnings {
+            report(&escaped(&format!(
+                "warning: {warning}\n  in {}",
+                output::list_some(policies, 3)
+            )));
+        }
+        if self.is_portable && self.has_misfit { Exit::Negative } else { Exit::Done }
+    }
+}
+
+fn describe(misfit: &Misfit) -> String {
+    match misfit {
+        Misfit::Namespace(name) => format!(
+            "the objects have no namespace {name}; rename it with --map-namespace {name}=NEW"
+        ),
+        Misfit::Label { key, old, new } => format!(
+            "a workload has {key}={new} there; add --map-label {}",
+            shell_word(&format!("{key}:{old}={new}"))
+        ),
+        Misfit::Pods(namespace, labels) => {
+            format!("no workload in {namespace} has {labels}; replace a value with --map-label")
+        }
+    }
+}
+
+fn pair(text: &str, is_valid: fn(&str) -> bool) -> Result<(String, String), &'static str> {
+    let (old, new) = text
+        .split_once('=')
+        .filter(|(old, new)| !old.is_empty() && !new.is_empty() && is_valid(new))
+        .ok_or("write the old and a valid new name, such as shop-staging=shop-prod")?;
+    Ok((old.to_owned(), new.to_owned()))
+}

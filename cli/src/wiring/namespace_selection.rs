@@ -1,0 +1,59 @@
+//! Selects namespaces by their labels.
+
+use netenf_objects::Index;
+
+use netenf_policy::Selector;
+use netenf_proposals::label_selector;
+use netenf_store::Stored;
+
+use crate::args::GlobalArgs;
+use crate::error::CommandError;
+
+/// The flag that selects namespaces.
+#[derive(Debug, clap::Args)]
+pub(crate) struct NamespaceSelection {
+    /// Select all objects in the namespaces with these labels, such as team=shop
+    #[arg(long, value_name = "SELECTOR", conflicts_with = "names", value_parser = label_selector::parse)]
+    namespace_selector: Option<Selector>,
+}
+
+impl NamespaceSelection {
+    pub(crate) fn is_given(&self) -> bool {
+        self.namespace_selector.is_some()
+    }
+
+    /// The global flags with a store. With a selector, the namespace of the context does not count.
+    pub(crate) fn with_store(&self, global: &GlobalArgs) -> Result<GlobalArgs, CommandError> {
+        let all_namespaces =
+            global.all_namespaces || (self.is_given() && global.selected_namespace().is_none());
+        GlobalArgs { all_namespaces, ..global.clone() }.with_store()
+    }
+
+    /// Keeps the objects of the selected namespaces. Fails if none is left.
+    pub(crate) fn retain(
+        &self,
+        objects: &mut Vec<&Stored>,
+        index: &Index,
+    ) -> Result<(), CommandError> {
+        let Some(selector) = &self.namespace_selector else { return Ok(()) };
+        if !objects.is_empty()
+            && !objects.iter().any(|stored| index.has_namespace(&stored.object.key().namespace))
+        {
+            return Err(CommandError::usage("--namespace-selector needs the Namespaces")
+                .with_hint(
+                    "add the output of kubectl get namespaces -o yaml with --cluster-state",
+                ));
+        }
+        objects.retain(|stored| {
+            let name = stored.object.key().namespace;
+            index.has_namespace(&name) && selector.matches(&index.namespace_labels(&name))
+        });
+        if objects.is_empty() {
+            return Err(CommandError::negative(
+                "no namespace with these labels has a selected object",
+            )
+            .with_hint("kubectl get namespaces --show-labels shows the labels"));
+        }
+        Ok(())
+    }
+}

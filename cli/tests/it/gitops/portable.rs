@@ -1,0 +1,113 @@
+//! Policies that are learned in staging and protect production.
+
+use rstest::rstest;
+
+use super::{PROTECT, STAGING, edit, expect, protected};
+
+const EXPORT: &str = "export --dir policies -A -f prod.yaml";
+const NAMESPACES: &str = "--map-namespace shop-staging=shop-prod,pay-staging=pay-prod";
+const LABELS: &str = "--map-label app.kubernetes.io/instance:shop-staging=shop-prod";
+
+#[test]
+fn what_does_not_fit_is_named() {
+    let environment = &protected();
+    expect(
+        environment,
+        "violations --dir policies --input-file prod.jsonl --cluster-state prod.yaml --exit-code",
+        1,
+        "no policy applied to any flow",
+    );
+    expect(environment, EXPORT, 0, "--map-namespace pay-staging=NEW");
+    expect(environment, &format!("{EXPORT} {NAMESPACES}"), 1, LABELS);
+    expect(environment, &format!("{EXPORT} {NAMESPACES} {LABELS}"), 0, "10.20.0.9/32 stays");
+    expect(environment, "export --dir policies --portable", 0, "rules for DNS stay");
+}
+
+#[rstest]
+fn mapped_policies_work_in_the_target(
+    #[values("native", "wnp")] form: &str,
+    #[values("calico-node", "cilium")] plugin: &str,
+) {
+    let environment = &protected();
+    edit(environment, "prod.yaml", "k8s-app: kube-dns", "k8s-app: coredns");
+    edit(environment, "prod.yaml", "calico-node", plugin);
+    let export = environment.run_ok(&format!("{EXPORT} {NAMESPACES} {LABELS} --form {form}"));
+    assert!(!export.contains("staging") && !export.contains("kube-dns"), "{export}");
+    environment.write("export.yaml", export);
+    for (client, server, code) in [
+        ("web", "service/api:8080", 0),
+        ("api", "pay-prod/service/pay:8443", 0),
+        ("api", "172.17.0.2:443", 0),
+        ("web", "kube-system/service/kube-dns:53", 0),
+        ("api", "172.16.0.2:443", 1),
+        ("web", "pay-prod/service/pay:8443", 1),
+    ] {
+        expect(
+            environment,
+            &format!(
+                "check -f prod.yaml -f export.yaml -n shop-prod --from deploy/{client} --to {server}"
+            ),
+            code,
+            "",
+        );
+    }
+}
+
+#[test]
+#[ignore = "needs kubectl"]
+fn portable_policies_survive_the_namespace_of_kustomize() {
+    let environment = &protected();
+    environment
+        .run_ok(&format!("export --dir policies -n shop-staging {LABELS} --output-dir base"));
+    environment.write("prod/kustomization.yaml", "{namespace: shop-prod, resources: [../base]}");
+    let kubectl = netenf_testkit::binary::peer_program("kubectl");
+    environment.write(
+        "moved.yaml",
+        environment
+            .run_command(&mut environment.command_with(&kubectl, &["kustomize", "prod"]), b"")
+            .stdout,
+    );
+    for (port, code) in [(8080, 0), (8081, 1)] {
+        expect(
+            environment,
+            &format!(
+                "check -f prod.yaml -f moved.yaml -n shop-prod --from deploy/web --to deploy/api:{port}"
+            ),
+            code,
+            "",
+        );
+    }
+}
+
+#[test]
+fn the_preflight_runs_again_for_policies_that_protect() {
+    let environment = &protected();
+    let before = environment.files("policies");
+    expect(environment, &format!("{PROTECT} --all -A {STAGING} --recheck"), 0, "PREFLIGHT");
+    edit(environment, "staging.yaml", "172.16.0.2", "172.17.0.2");
+    expect(environment, &format!("{PROTECT} --all -A {STAGING} --dry-run"), 1, "172.17.0.2/32");
+    assert!(environment.files("policies") == before);
+}
+
+#[test]
+fn a_derived_change_shows_its_other_end_and_its_default_deny() {
+    let (environment, old) = (&protected(), protected());
+    environment
+        .run("derive -f staging-next.yaml --namespaces shop-staging,pay-staging --dir policies");
+    expect(
+        environment,
+        &format!("diff -A --dir policies -f {}", old.path("policies").display()),
+        1,
+        "default-deny.networkpolicy.yaml is new",
+    );
+    expect(environment, "export -A --dir policies", 0, "default-deny.networkpolicy.yaml");
+    let id = |name: &str| {
+        environment.run_ok(&format!("get {name} --dir policies -o jsonpath={{..uncovered[0].id}}"))
+    };
+    expect(
+        environment,
+        &format!("allow {} --dir policies", id("deployment-web-egress")),
+        0,
+        &format!("allow {}", id("deployment-pay-ingress").trim()),
+    );
+}

@@ -1,0 +1,103 @@
+//! Finds what of a policy does not fit the objects of another environment.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use netenf_api::PeerRef;
+use netenf_learn::{ClusterLookup as _, Workload};
+use netenf_objects::Index;
+use netenf_objects::translation;
+use netenf_policy::{Labels, Peer, PodSet};
+use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::lifecycle::peer::{address_blocks, private_blocks};
+
+/// A namespace or selector that matches nothing.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Misfit {
+    /// The namespace does not exist.
+    Namespace(String),
+    /// The workload has another value for a label.
+    Label {
+        /// The key of the label.
+        key: String,
+        /// The value in the policy.
+        old: String,
+        /// The value of the workload.
+        new: String,
+    },
+    /// No workload of this namespace has these labels.
+    Pods(String, String),
+}
+
+/// What the selectors of `object` miss. Namespaces of which `index` shows no workload are not judged.
+pub fn find_misfits(index: &Index, object: &Resource) -> BTreeSet<Misfit> {
+    let Some((policy, _)) = object.translate() else { return BTreeSet::new() };
+    let peers = policy
+        .all_peers()
+        .filter_map(|peer| if let Peer::Pods(pods) = peer { Some(pods) } else { None });
+    let mut misfits: BTreeSet<_> =
+        peers.chain([&policy.subject]).filter_map(|pods| of_pods(index, object, pods)).collect();
+    let of_rules =
+        object.evidence().iter().filter(|entry| !entry.refused).filter_map(|entry| {
+            entry.peer.namespace.clone().filter(|_| entry.peer.identity.is_some())
+        });
+    misfits.extend(of_rules.filter(|name| lacks_namespace(index, name)).map(Misfit::Namespace));
+    misfits
+}
+
+/// The private addresses for which `object` has rules. Another environment often has others.
+pub fn private_addresses(object: &Resource) -> BTreeSet<ipnet::IpNet> {
+    let blocks = object
+        .evidence()
+        .iter()
+        .filter(|entry| !entry.refused && entry.selector.is_none())
+        .flat_map(|entry| address_blocks(&entry.peer));
+    blocks
+        .filter(|block| {
+            matches!(block, ipnet::IpNet::V6(block) if block.addr().is_unique_local())
+                || private_blocks().iter().any(|private| private.contains(block))
+        })
+        .collect()
+}
+
+/// Whether the objects list the namespaces of a whole cluster, and this one is not among them.
+pub(crate) fn lacks_namespace(index: &Index, name: &str) -> bool {
+    index.has_namespace("kube-system") && !index.has_namespace(name) && !index.has_objects_in(name)
+}
+
+pub(crate) fn workload_of(peer: &PeerRef) -> Option<Workload> {
+    Some(Workload::new(peer.namespace.as_deref()?, peer.kind.as_deref()?, peer.name.as_deref()?))
+}
+
+fn of_pods(index: &Index, object: &Resource, pods: &PodSet) -> Option<Misfit> {
+    let namespace = Arc::<str>::from(pods.only_namespace()?);
+    if lacks_namespace(index, &namespace) {
+        return Some(Misfit::Namespace(namespace.to_string()));
+    }
+    index.workload_labels(&namespace).next()?;
+    if pods.pods.matches(&Labels::default())
+        || !index.selected_by(&namespace, &pods.pods).is_empty()
+    {
+        return None;
+    }
+    let own = object
+        .target_ref()
+        .map(|target| Workload::new(namespace.clone(), target.workload_kind(), &*target.name));
+    let peers =
+        object.evidence().iter().map(|entry| (workload_of(&entry.peer), entry.selector.as_ref()));
+    let meant = peers.chain([(own, object.selector())]).find_map(|(workload, selector)| {
+        workload.filter(|_| selector.is_some_and(|own| translation::selector(own).0 == pods.pods))
+    });
+    // These do not exist between two runs.
+    if meant.as_ref().is_some_and(|workload| ["Job", "Pod"].contains(&&*workload.kind)) {
+        return None;
+    }
+    let labels = meant.and_then(|workload| index.labels(&workload)).unwrap_or_default();
+    let other = pods.pods.labels.iter().find_map(|(key, old)| {
+        let new = labels.value(key).filter(|new| *new != old)?;
+        Some(Misfit::Label { key: key.to_owned(), old: old.to_owned(), new: new.to_owned() })
+    });
+    let pairs: Vec<_> =
+        pods.pods.labels.iter().map(|(key, value)| format!("{key}={value}")).collect();
+    other.or(Some(Misfit::Pods(namespace.to_string(), pairs.join(","))))
+}

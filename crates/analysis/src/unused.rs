@@ -1,0 +1,360 @@
+//! Finds the rules that are no longer needed. Only time in which a connection would have been recorded
+//! counts as unused.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use netenf_api::{Gap, PeerRef, Protocol, Provenance, RuleEvidence};
+use netenf_learn::proposal::ObservedEdge;
+use netenf_learn::{ClusterLookup as _, PeerType, Workload, cluster_dns};
+use netenf_objects::object::Kind;
+use netenf_objects::time::api_time;
+use netenf_objects::{Index, translation};
+use netenf_proposals::lifecycle::peer::is_same_or_wider;
+use netenf_proposals::lifecycle::{Resource, prune};
+use netenf_proposals::merge::LAST_USE_PRECISION;
+use netenf_proposals::text::format_duration;
+use netenf_proposals::{render, text};
+
+use crate::endpoint::EndpointPattern;
+use crate::fit::{lacks_namespace, workload_of};
+use crate::monitor::DeniedTraffic;
+use crate::preflight::{DeclaredConnection, RecordedTime};
+use crate::recorded_traffic::Coverage;
+use crate::recorded_traffic::evidence::subject;
+
+/// The kinds whose objects exist for as long as they are needed.
+const LASTING: [Kind; 4] = [Kind::Deployment, Kind::StatefulSet, Kind::DaemonSet, Kind::CronJob];
+
+/// What shows whether a rule is in use.
+#[derive(Debug, Clone, Copy)]
+pub struct Usage<'a> {
+    /// The cluster's objects.
+    pub index: &'a Index,
+    /// The recorded connections.
+    pub edges: &'a [ObservedEdge],
+    /// When they were recorded.
+    pub coverage: &'a Coverage,
+    /// When a folder recorded the calls of each namespace.
+    pub active: &'a BTreeMap<String, RecordedTime>,
+    /// The connections that the objects declare.
+    pub declared: &'a [DeclaredConnection],
+    /// The recorded seconds after which a rule is unused.
+    pub limit: i64,
+}
+
+/// A connection that is no longer made.
+#[derive(Debug)]
+pub struct Unused<'a> {
+    /// Client, server and port.
+    pub name: String,
+    /// Its rules, at one end or at both.
+    pub rules: Vec<(&'a Resource, &'a RuleEvidence)>,
+    /// The second of its last use.
+    last_use: i64,
+    /// Why it counts as unused.
+    pub cause: Cause,
+    /// Why its rules stay all the same.
+    pub keep: Option<Keep>,
+}
+
+/// Why a connection counts as unused.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Cause {
+    /// It was not made in this many recorded seconds.
+    Idle(i64),
+    /// One end no longer exists.
+    Gone,
+}
+
+/// Why an unused rule stays.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Keep {
+    /// A manifest declares the connection.
+    Declared,
+    /// A person added or changed the rule.
+    Manual,
+    /// It is for a job that may run less often.
+    Job,
+    /// Flows are missing for too much of the time.
+    Gaps,
+}
+
+/// Client and server by their names, the protocol and the port.
+type Key = ([PeerRef; 2], Protocol, Option<u16>);
+
+/// The part of `recorded` in which the calls of each namespace were recorded. A recording that is limited to
+/// one namespace also has calls from others into it, so these show nothing.
+pub fn activity(edges: &[ObservedEdge], recorded: &RecordedTime) -> BTreeMap<String, RecordedTime> {
+    let mut spans = BTreeMap::<&str, Vec<(i64, i64)>>::new();
+    for edge in edges {
+        let [client, server] =
+            [&edge.source, &edge.destination].map(|end| end.peer.namespace.as_deref());
+        let is_between_teams = client.zip(server).is_some_and(|(client, server)| {
+            client != server && !cluster_dns::is_usual_namespace(server)
+        });
+        if let Some(namespace) = client.or(server).filter(|_| !is_between_teams) {
+            spans.entry(namespace).or_default().extend(second(edge.first).zip(second(edge.last)));
+        }
+    }
+    let clipped = |spans: Vec<(i64, i64)>| {
+        let seen: RecordedTime = spans.into_iter().collect();
+        seen.periods()
+            .iter()
+            .flat_map(|span| {
+                recorded.periods().iter().map(|period| (period.0.max(span.0), period.1.min(span.1)))
+            })
+            .collect()
+    };
+    spans.into_iter().map(|(name, spans)| (name.to_owned(), clipped(spans))).collect()
+}
+
+/// The second in which a connection was last recorded.
+fn last_use(edge: &ObservedEdge) -> Option<i64> {
+    second(edge.last)
+}
+
+impl Usage<'_> {
+    /// The unused connections among the rules of `objects`. Infrastructure is always needed, and of a rule
+    /// without evidence nothing is known.
+    pub fn find<'r>(&self, objects: impl IntoIterator<Item = &'r Resource>) -> Vec<Unused<'r>> {
+        let mut connections = BTreeMap::<Key, (Vec<_>, Option<i64>)>::new();
+        for object in objects {
+            let (Some(direction), own) = (object.direction(), subject(object)) else { continue };
+            for rule in object.evidence().iter().filter(|rule| !rule.refused) {
+                let ends = render::learned_direction(direction).subject_and_peer(&own, &rule.peer);
+                let (rules, last) =
+                    connections.entry(key(ends.into(), rule.protocol, rule.port)).or_default();
+                rules.push((object, rule));
+                *last = (*last).max(rule.last_seen.as_ref().map(|time| time.0.as_second()));
+            }
+        }
+        if connections.is_empty() {
+            return Vec::new();
+        }
+        for edge in self.edges {
+            if let Some((_, last)) = connections.get_mut(&key_of(edge)) {
+                *last = (*last).max(last_use(edge));
+            }
+        }
+        let listed: BTreeSet<_> =
+            LASTING.into_iter().filter(|kind| self.index.has_kind(kind)).collect();
+        let declared: BTreeSet<Key> = self.declared.iter().filter_map(declared_key).collect();
+        let found = connections.into_iter().filter_map(|(key, (rules, last))| {
+            let mut unused = self.judge(&key, rules, last?, &listed)?;
+            if declared.contains(&key) {
+                unused.keep = Some(Keep::Declared);
+            }
+            Some(unused)
+        });
+        found.collect()
+    }
+
+    /// The recorded seconds since a folder's connection was last made, if that makes it unused.
+    pub fn idle_time(&self, edge: &ObservedEdge) -> Option<i64> {
+        let namespace =
+            edge.source.peer.namespace.as_deref().or(edge.destination.peer.namespace.as_deref())?;
+        let idle = self.active.get(namespace)?.since(last_use(edge)?);
+        (idle >= self.limit && !self.has_rare_job(&key_of(edge).0)).then_some(idle)
+    }
+
+    fn judge<'r>(
+        &self,
+        (ends, protocol, port): &Key,
+        rules: Vec<(&'r Resource, &'r RuleEvidence)>,
+        last_use: i64,
+        listed: &BTreeSet<Kind>,
+    ) -> Option<Unused<'r>> {
+        let any = |holds: fn(&RuleEvidence) -> bool| rules.iter().any(|(_, rule)| holds(rule));
+        if any(|rule| {
+            rule.provenance == Provenance::Infrastructure
+                || matches!(PeerType::from(&rule.peer.kind), PeerType::Dns | PeerType::ApiServer)
+        }) {
+            return None;
+        }
+        let (idle, without_gaps) = rules
+            .iter()
+            .map(|(object, _)| self.times_since(last_use, ends, object))
+            .reduce(|one, other| (one.0.min(other.0), one.1.min(other.1)))?;
+        let is_gone = rules.iter().any(|(object, rule)| self.is_gone(object, rule, listed));
+        let cause = if is_gone {
+            Cause::Gone
+        } else {
+            (idle >= self.limit.max(1)).then_some(Cause::Idle(idle))?
+        };
+        let reasons = [
+            (
+                Keep::Declared,
+                any(|rule| {
+                    !rule.declared_by.is_empty()
+                        || matches!(rule.provenance, Provenance::Declared | Provenance::Hint)
+                }),
+            ),
+            (
+                Keep::Manual,
+                any(|rule| rule.provenance == Provenance::Manual)
+                    || rules.iter().any(|(object, rule)| prune(object, &[rule], None).is_none()),
+            ),
+            (Keep::Job, !is_gone && self.has_rare_job(ends)),
+            (Keep::Gaps, !is_gone && without_gaps < self.limit),
+        ];
+        let keep = reasons.into_iter().find_map(|(keep, holds)| holds.then_some(keep));
+        let name = format!(
+            "{} -> {} {}",
+            text::peer(&ends[0]),
+            text::peer(&ends[1]),
+            text::port_name(*port, rules[0].1.end_port, *protocol)
+        );
+        Some(Unused { name, rules, last_use, cause, keep })
+    }
+
+    /// The recorded seconds since `last`, with and without the times in which flows of the object are missing.
+    fn times_since(
+        &self,
+        last: i64,
+        [client, server]: &[PeerRef; 2],
+        object: &Resource,
+    ) -> (i64, i64) {
+        let recorded = match self.coverage {
+            Coverage::AgentUntil(_) => &self.coverage.time_of(object),
+            Coverage::Recordings(_) => {
+                let Some(time) = client
+                    .namespace
+                    .iter()
+                    .chain(&server.namespace)
+                    .find_map(|name| self.active.get(name))
+                else {
+                    return (0, 0);
+                };
+                time
+            }
+        };
+        let span = |gap: &Gap| {
+            (
+                gap.since.as_ref().map_or(last, |time| time.0.as_second().max(last)),
+                gap.until.as_ref().map_or(i64::MAX, |time| time.0.as_second()),
+            )
+        };
+        let gaps: RecordedTime = object.gaps().iter().map(span).collect();
+        let missing: i64 = gaps
+            .periods()
+            .iter()
+            .map(|(since, until)| recorded.since(*since) - recorded.since(*until))
+            .sum();
+        (recorded.since(last), recorded.since(last) - missing)
+    }
+
+    /// Whether the objects show the workload of the rule, would show its peer, and do not.
+    fn is_gone(&self, object: &Resource, rule: &RuleEvidence, listed: &BTreeSet<Kind>) -> bool {
+        let index = self.index;
+        let Some(peer) = workload_of(&rule.peer).filter(|peer| !index.has_workload(peer)) else {
+            return false;
+        };
+        let is_listed = listed.iter().any(|kind| *kind.name() == *peer.kind)
+            && (index.workload_labels(&peer.namespace).next().is_some()
+                || lacks_namespace(index, &peer.namespace));
+        let has_successor = || {
+            rule.selector.as_ref().is_none_or(|own| {
+                !index.selected_by(&peer.namespace, &translation::selector(own).0).is_empty()
+            })
+        };
+        is_listed
+            && index.nodes().next().is_some()
+            && !has_successor()
+            && workload_of(&subject(object)).is_some_and(|own| index.has_workload(&own))
+    }
+
+    fn has_rare_job(&self, ends: &[PeerRef; 2]) -> bool {
+        let workloads = ends.iter().filter_map(workload_of).flat_map(|end| {
+            if &*end.kind == "ServiceAccount" {
+                self.index.jobs_of_account(&end.namespace, &end.name)
+            } else {
+                vec![end]
+            }
+        });
+        let is_job = |workload: &Workload| ["CronJob", "Job"].contains(&&*workload.kind);
+        workloads
+            .filter(is_job)
+            .any(|job| self.index.period_of(&job).is_none_or(|period| period >= self.limit))
+    }
+}
+
+impl Unused<'_> {
+    /// Whether the traffic is this connection, and no later than its last use.
+    pub fn includes(&self, denied: &DeniedTraffic) -> bool {
+        let (edge, peer) = (&denied.edge, render::peer(denied.peer()));
+        let is_for = |rule: &RuleEvidence| {
+            (rule.port..=rule.end_port.or(rule.port)).contains(&Some(edge.port))
+                && rule.protocol == render::protocol(edge.protocol)
+                && (is_same_or_wider(&rule.peer, &peer)
+                    || (peer.identity.is_some() && peer.identity == rule.peer.identity))
+        };
+        last_use(edge).is_some_and(|last| last <= self.last_use + LAST_USE_PRECISION)
+            && self.rules.iter().any(|(_, rule)| is_for(rule))
+    }
+}
+
+impl fmt::Display for Cause {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Idle(seconds) => {
+                write!(formatter, "unused for {} of recorded traffic", format_duration(*seconds))
+            }
+            Self::Gone => formatter.write_str("one end no longer exists"),
+        }
+    }
+}
+
+impl fmt::Display for Keep {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(match self {
+            Self::Declared => "a manifest declares it",
+            Self::Manual => "a person added or changed it",
+            Self::Job => "its job may run less often",
+            Self::Gaps => "flows are missing in that time",
+        })
+    }
+}
+
+fn second(time: Option<netenf_learn::Timestamp>) -> Option<i64> {
+    Some(api_time(time?)?.0.as_second())
+}
+
+/// Leaves out what only one end knows about a peer.
+fn key(ends: [&PeerRef; 2], protocol: Protocol, port: Option<u16>) -> Key {
+    let short = |peer: &PeerRef| PeerRef {
+        kind: peer.kind.clone(),
+        namespace: peer.namespace.clone(),
+        name: peer.name.clone(),
+        address: peer.address.clone().filter(|_| peer.name.is_none()),
+        ..PeerRef::default()
+    };
+    (ends.map(short), protocol, port)
+}
+
+fn key_of(edge: &ObservedEdge) -> Key {
+    key(
+        [&render::peer(&edge.source.peer), &render::peer(&edge.destination.peer)],
+        render::protocol(edge.protocol),
+        Some(edge.port),
+    )
+}
+
+fn declared_key(declared: &DeclaredConnection) -> Option<Key> {
+    let external = || PeerRef { kind: Some("External".to_owned()), ..PeerRef::default() };
+    let peer = |end: &EndpointPattern| match end.clone() {
+        EndpointPattern::Workload { namespace, kind, name } => {
+            Some(PeerRef { kind: Some(kind), namespace, name: Some(name), ..PeerRef::default() })
+        }
+        EndpointPattern::DomainName(name) => Some(PeerRef { name: Some(name), ..external() }),
+        EndpointPattern::IpBlock(block) => {
+            Some(PeerRef { address: Some(block.addr().to_string()), ..external() })
+        }
+        _ => None,
+    };
+    Some((
+        [peer(&declared.client)?, peer(&declared.server)?],
+        render::protocol(declared.transport.0),
+        Some(declared.transport.1),
+    ))
+}

@@ -1,0 +1,216 @@
+//! Removes unused rules at both ends of their connections.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use netenf_analysis::denied_traffic::find_denied;
+use netenf_analysis::preflight::{Check, CheckName, CheckResult, Requirements};
+use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_analysis::unused::{Unused, Usage};
+use netenf_api::Mode;
+use netenf_learn::proposal::ObservedEdge;
+use netenf_proposals::lifecycle::{self, Resource, ResourceKey, Stored, Verb};
+use netenf_proposals::text::{format_duration, pluralize};
+
+use crate::message::{Level, RequestError};
+use crate::plan::Plan;
+use crate::promote::PromoteRequest;
+use crate::store_view::StoreView;
+
+/// What to prune.
+#[derive(Debug, Clone)]
+pub struct PruneRequest {
+    /// The recorded seconds after which a rule is unused.
+    pub unused_for: i64,
+    /// The seconds after which the agent restores the rules of policies in protect mode.
+    pub revert_after: Option<i64>,
+    /// The checks of the preflight that may fail.
+    pub accept: Vec<CheckName>,
+}
+
+/// An object without its unused rules.
+struct Pruned<'a> {
+    stored: &'a Stored,
+    object: Resource,
+    connections: Vec<&'a Unused<'a>>,
+}
+
+/// Removes the unused rules of `selected`, and those at the other ends. Also returns the recorded
+/// connections of these rules, which a folder must forget.
+pub fn prune(
+    store: &impl StoreView,
+    selected: &[&Stored],
+    request: &PruneRequest,
+    mut traffic: RecordedTraffic,
+) -> Result<(Plan, Vec<ObservedEdge>), RequestError> {
+    if !traffic.is_complete || traffic.index.is_empty() {
+        return Err(if traffic.is_complete {
+            RequestError::new(
+                "only the cluster's objects show which connections are declared",
+                "add --cluster-state",
+            )
+        } else {
+            RequestError::new(
+                "the folder is full, so it does not show which rules are unused",
+                "use one folder for fewer namespaces",
+            )
+        });
+    }
+    let mut plan = Plan::default();
+    let unused = find(store, selected, request, &traffic, &mut plan);
+    let changes = remove(store, &unused, request)?;
+    if changes.is_empty() {
+        plan.notes.push(Level::Info.message(format!(
+            "nothing to prune after {} of recorded traffic; --unused-for sets another time",
+            format_duration(request.unused_for)
+        )));
+        return Ok((plan, Vec::new()));
+    }
+    let forgotten = take_edges(store, &changes, &mut traffic);
+    plan.checks = preflight(store, &changes, request, &traffic);
+    if plan.has_errors() {
+        return Ok((plan, Vec::new()));
+    }
+    for Pruned { stored, object, connections } in changes {
+        let (key, summary) =
+            (object.key(), format!("pruned ({})", pluralize(connections.len(), "rule")));
+        if !lifecycle::has_rules(&object) {
+            plan.warnings.push(Level::Warning.message(format!(
+                "{key} has no rule left, so in protect mode it denies everything"
+            )));
+        }
+        plan.add_result(key, &summary);
+        plan.replace(store, stored, object, Verb::Prune, summary);
+    }
+    if !store.is_dry_run() {
+        plan.follow_ups.push(Level::Info.message(format!(
+            "undo each with kubectl netenf rollback NAME -n NAMESPACE{}",
+            store.flags()
+        )));
+    }
+    Ok((plan, forgotten))
+}
+
+/// The unused connections of `selected` whose rules can go. The plan gets a note for these and the others.
+fn find<'a>(
+    store: &'a impl StoreView,
+    selected: &[&Stored],
+    request: &PruneRequest,
+    traffic: &RecordedTraffic,
+    plan: &mut Plan,
+) -> Vec<Unused<'a>> {
+    let RecordedTraffic { index, edges, coverage, active, declared, .. } = traffic;
+    let usage = Usage { index, edges, coverage, active, declared, limit: request.unused_for };
+    let selected: BTreeSet<_> = selected.iter().map(|stored| stored.object.key()).collect();
+    let mut found = usage.find(store.objects().iter().map(|stored| &stored.object));
+    found.retain(|unused| unused.rules.iter().any(|(object, _)| selected.contains(&object.key())));
+    found.retain(|Unused { name, cause, keep, .. }| {
+        plan.notes.push(Level::Info.message(match keep {
+            Some(keep) => format!("keep    {name}: {cause}, but {keep}"),
+            None => format!("remove  {name}: {cause}"),
+        }));
+        keep.is_none()
+    });
+    found
+}
+
+fn remove<'a>(
+    store: &'a impl StoreView,
+    unused: &'a [Unused<'a>],
+    request: &PruneRequest,
+) -> Result<Vec<Pruned<'a>>, RequestError> {
+    let mut by_object = BTreeMap::<ResourceKey, (Vec<_>, Vec<_>)>::new();
+    for connection in unused {
+        for (object, rule) in &connection.rules {
+            by_object.entry(object.key()).or_default().extend([(*rule, connection)]);
+        }
+    }
+    let mut changes = Vec::new();
+    for (key, (rules, connections)) in by_object {
+        let Some(stored) = store.find(&key) else { continue };
+        if lifecycle::has_time_limit(&stored.object) {
+            return Err(RequestError::new(
+                format!("the last change of the {key} is not confirmed"),
+                "run kubectl netenf confirm first",
+            ));
+        }
+        let limit = request.revert_after.filter(|_| stored.object.mode() == Some(Mode::Protect));
+        let object = lifecycle::prune(&stored.object, &rules, limit).ok_or_else(|| {
+            RequestError::new(
+                format!("the unused rules of the {key} overlap"),
+                "remove them in kubectl netenf review",
+            )
+        })?;
+        changes.push(Pruned { stored, object, connections });
+    }
+    Ok(changes)
+}
+
+/// Takes the old connections of the removed rules out of the traffic. All others must stay allowed.
+fn take_edges(
+    store: &impl StoreView,
+    changes: &[Pruned<'_>],
+    traffic: &mut RecordedTraffic,
+) -> Vec<ObservedEdge> {
+    let by_name: BTreeMap<_, _> = changes
+        .iter()
+        .map(|change| {
+            let key = change.object.key();
+            ((key.namespace, key.name), &change.connections)
+        })
+        .collect();
+    let (denied, _) = find_denied(
+        store.objects(),
+        &changes.iter().map(|change| &change.object).collect::<Vec<_>>(),
+        traffic,
+    );
+    let key = |edge: &ObservedEdge| {
+        (edge.source.clone(), edge.destination.clone(), edge.protocol, edge.port)
+    };
+    let old = denied
+        .iter()
+        .filter(|denied| by_name[&denied.policy].iter().any(|unused| unused.includes(denied)));
+    let old: BTreeSet<_> = old.map(|denied| key(&denied.edge)).collect();
+    traffic.edges.extract_if(.., |edge| old.contains(&key(edge))).collect()
+}
+
+/// The checks of a promotion, without the failures and warnings that the objects have today too.
+fn preflight(
+    store: &impl StoreView,
+    changes: &[Pruned<'_>],
+    request: &PruneRequest,
+    traffic: &RecordedTraffic,
+) -> Vec<(ResourceKey, Vec<Check>)> {
+    let promotion = PromoteRequest {
+        requirements: Requirements { accept: request.accept.clone(), ..Requirements::default() },
+        ..PromoteRequest::default()
+    };
+    let run = |stored: &[Stored]| {
+        let objects =
+            changes.iter().filter_map(|change| Stored::find(stored, &change.object.key()));
+        promotion
+            .run_preflight(
+                (store, stored),
+                traffic,
+                &objects.map(|own| (&own.object, &own.object)).collect::<Vec<_>>(),
+            )
+            .0
+    };
+    let new: BTreeMap<_, _> =
+        changes.iter().map(|change| (change.object.key(), &change.object)).collect();
+    let mut pruned = store.objects().to_vec();
+    for stored in &mut pruned {
+        if let Some(object) = new.get(&stored.object.key()) {
+            stored.object.clone_from(object);
+        }
+    }
+    let checks = run(store.objects()).into_iter().zip(run(&pruned)).map(|(before, mut after)| {
+        after.retain(|check| match check.name {
+            CheckName::Window | CheckName::Quiet | CheckName::Stale | CheckName::Unseen => false,
+            // A source that is silent, or misses open connections, makes rules look unused.
+            CheckName::Source | CheckName::Restart => true,
+            _ => check.result == CheckResult::Pass || !before.contains(check),
+        });
+        after
+    });
+    new.into_keys().zip(checks).collect()
+}
