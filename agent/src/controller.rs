@@ -79,8 +79,7 @@ impl Controller {
         changes: mpsc::Receiver<Change>,
         (index, enforcement): (Arc<RwLock<Index>>, Arc<Enforcement>),
         (cache, queue): (SharedObjectCache, Arc<Queue<ObjectKey>>),
-        leadership: Leadership,
-        metrics: Metrics,
+        (leadership, metrics): (Leadership, Metrics),
     ) -> Self {
         let pending_kinds = watch::Sender::new(Kind::all().collect());
         let changed_namespaces = BTreeSet::new();
@@ -168,7 +167,7 @@ impl Controller {
                 tracing::debug!(%kind, objects = names.iter().len(), "a kind was listed");
                 match kind.object_name() {
                     Some(name) => {
-                        self.index_mut().remove_unlisted_named((&kind.into(), name), &names, time)
+                        self.index_mut().remove_unlisted_named((&kind.into(), name), &names, time);
                     }
                     None => self.index_mut().remove_unlisted(&kind.into(), &names, time),
                 }

@@ -42,11 +42,10 @@ fn a_suspension_survives_a_sync() {
     shop.run("create deployment web --image=web");
     let spec = json!({"podSelector": {}, "policyTypes": ["Egress"]});
     shop.apply(&json!({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "closed"}, "spec": spec}));
-    run(
-        plane,
-        "demote --suspend --namespace-selector kubernetes.io/metadata.name=shop",
-        &["still isolated", "shop/closed"],
-    );
+    let suspend = "demote --suspend --namespace-selector kubernetes.io/metadata.name=shop";
+    Background::start(plane.admin().plugin(suspend)).ends(1, &["stays in force", "shop/closed"]);
+    shop.run("delete networkpolicy closed");
+    run(plane, suspend, &["suspended"]);
     assert_eq!(shop.get(NATIVE), None);
     assert!(
         shop.run(&format!("get {POLICY} -o jsonpath={{..manager}}")).contains("netenf-suspend")

@@ -32,8 +32,7 @@ fn controller() -> Controller {
         mpsc::channel(1).1,
         (index, Arc::new(enforcement)),
         (SharedObjectCache::default(), Arc::new(Queue::new(Limits::default(), metrics))),
-        Leadership::without_election(),
-        crate::policy_metrics::Metrics::default(),
+        (Leadership::without_election(), crate::policy_metrics::Metrics::default()),
     )
 }
 

@@ -124,19 +124,22 @@ impl Reconciler {
         cluster: &ClusterState,
     ) -> Vec<Step> {
         let policy = cache.policies.get(key);
+        // Blocking must end even if the API server refuses the steps after these.
+        let end_blocking = || {
+            let monitoring = policy.filter(|policy| policy.mode_in_force() == Mode::Monitor);
+            let steps = monitoring
+                .into_iter()
+                .flat_map(|policy| self.plan_enforcement(cache, (key, policy), cluster, None));
+            steps.filter(|step| matches!(step, Step::Delete(_) | Step::Replace(_)))
+        };
         let revert = policy.map(|policy| reconcile::reconcile_revert(policy, &now_in_seconds()));
         if let Some(steps) = revert.filter(|steps| !steps.is_empty()) {
-            return steps;
+            return end_blocking().chain(steps).collect();
         }
         let Some(object) = with_decisions(proposal).or_else(|| with_decisions(policy)) else {
             return Vec::new();
         };
-        // Blocking must end even if the API server refuses the decisions.
-        let monitoring = policy.filter(|policy| policy.mode_in_force() == Mode::Monitor);
-        let steps =
-            monitoring.map(|policy| self.plan_enforcement(cache, (key, policy), cluster, None));
-        let mut steps = steps.unwrap_or_default();
-        steps.retain(|step| matches!(step, Step::Delete(_) | Step::Replace(_)));
+        let mut steps: Vec<_> = end_blocking().collect();
         let refusal = self.refusals().get(key).cloned();
         steps.extend(reconcile::reconcile_decisions(&object, refusal.as_deref()));
         steps

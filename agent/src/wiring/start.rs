@@ -86,8 +86,7 @@ pub(super) fn start(
         watches.changes,
         (Arc::clone(&shared.index), Arc::clone(&shared.enforcement)),
         (shared.cache.clone(), Arc::clone(&shared.queue)),
-        leadership.clone(),
-        metrics.policies,
+        (leadership.clone(), metrics.policies),
     );
     let pending_kinds = controller.pending_kinds();
 

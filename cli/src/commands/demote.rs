@@ -24,7 +24,8 @@ use crate::wiring::session::Session;
 
   # Show what would change for all policies of a namespace
   kubectl netenf demote --all -n shop --dir policies --dry-run")]
-#[command(group = StateArgs::requiring("namespace_selector"))]
+#[command(group = clap::ArgGroup::new("reading").multiple(true).args(["suspend", "namespace_selector"]))]
+#[command(group = StateArgs::requiring("reading"))]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
@@ -59,18 +60,13 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let session = Session::open_for_change(global, "demote", args.dry_run.mode)?;
     let mut found =
         args.selection.find_for_change(&session, global, args.all || args.namespaces.is_given())?;
-    if args.namespaces.is_given() {
-        args.namespaces.retain(&mut found, &session.index(&args.state, global)?)?;
-    }
-    if args.suspend {
-        let exit = session.await_agent(
-            global,
-            session.execute(global, netenf_workflow::suspend(&session, &found)?)?,
-        )?;
-        // Reading a large cluster takes long, so it comes last.
-        let index = session.index(&StateArgs::default(), global)?;
-        global.reporter.send(netenf_workflow::warn_still_isolated(&index, &found));
-        return Ok(exit);
+    if args.suspend || args.namespaces.is_given() {
+        let index = session.index(&args.state, global)?;
+        args.namespaces.retain(&mut found, &index)?;
+        if args.suspend {
+            let plan = netenf_workflow::suspend(&session, &found, &index)?;
+            return session.await_agent(global, session.execute(global, plan)?);
+        }
     }
     let target = args.to.map(|target| match target {
         Target::Monitor => DemotionTarget::Monitor,

@@ -143,7 +143,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         let policy = args.policy(&stored.object);
         if let Some(suspension) = stored.object.suspension() {
             report(&escaped(&format!(
-                "warning: the {} was suspended {suspension}",
+                "warning: the {} was suspended {suspension}; a manifest does not carry that",
                 stored.object.key()
             )));
         }
@@ -187,7 +187,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     match (&args.into, &args.output_dir) {
         (Some(path), _) => into::update(path, &added)?,
         (None, Some(path)) => {
-            folder::update(path, &files, &args.removal_scope(global, &selected, &target.mapping))?
+            folder::update(path, &files, &args.removal_scope(global, &selected, &target.mapping))?;
         }
         (None, None) => {
             report_earlier_dry_runs(&skipped);

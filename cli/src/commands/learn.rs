@@ -155,7 +155,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         index.add_seen_resolvers(&session.state()?.edges());
     }
     let configured = |config| args.config(global, config, &index);
-    let ReadRecording { mut learner, summary, recorded } =
+    let ReadRecording { mut learner, summary, recorded, times } =
         recording.learn(session.as_ref(), &index, configured)?;
     args.check_workloads(global, &learner)?;
     learner.close_connections();
@@ -170,7 +170,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
                 returns_proposals: args.output == Some(Format::Yaml),
             };
             let (outcome, learned) =
-                session.learn(proposals, policies, &recorded, &index, &options)?;
+                session.learn(proposals, policies, (&recorded, times), &index, &options)?;
             print(&args.changes_text(&outcome, &learned, namespaced)?)?;
             (outcome, learned.totals, learned.earlier_window, learned.is_first)
         }

@@ -133,7 +133,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     if args.all_checks || args.output.is_some() {
         preflight_table::print_preflight(&plan, request.mode, args.output)?;
     } else {
-        output::print(&preflight_summary::text(&plan.checks))?;
+        output::print(&preflight_summary::text(&plan.checks, "; --all-checks lists them"))?;
     }
     let hint = "each FAIL comes with what to do; without --protect the policy only monitors";
     if args.skip_failed || request.rechecks {

@@ -120,7 +120,6 @@ impl LearnedState {
         recorded.periods().iter().for_each(|period| all.add_period(*period));
         self.recorded = all.periods().to_vec();
         self.add_within(learned, LIMITS);
-        self.add_active(&learned.edges, recorded);
     }
 
     /// Adds denials by policies of others. A repeated one adds to the count of its entry.

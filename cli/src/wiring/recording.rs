@@ -5,6 +5,7 @@ use std::sync::Arc;
 use clap::ValueEnum;
 use netenf_analysis::denied_traffic::monitored_policies;
 use netenf_analysis::preflight::RecordedTime;
+use netenf_analysis::unused::FlowTimes;
 use netenf_analysis::violation_list::all_denials;
 use netenf_api::Backend;
 use netenf_flows::{Item, Location, Record, Replay, Summary};
@@ -55,6 +56,7 @@ pub(crate) struct ReadRecording {
     pub(crate) summary: Summary,
     /// The time in which its flows were observed.
     pub(crate) recorded: RecordedTime,
+    pub(crate) times: FlowTimes,
 }
 
 /// Values of `--backend`.
@@ -93,7 +95,7 @@ impl Recording {
         let (recording, index) =
             (Self { input: input.clone(), ..Self::default() }, Arc::new(index));
         if recording.is_given() {
-            let ReadRecording { mut learner, summary, recorded } =
+            let ReadRecording { mut learner, summary, recorded, times } =
                 recording.learn(None, &index, Ok)?;
             learner.close_connections();
             let mut learned = learner.result();
@@ -110,6 +112,7 @@ impl Recording {
                 learned.denials.iter().filter(is_unlisted).map(|denial| denial.count).sum();
             notes.extend((unlisted > 0).then(|| format!("left out: denied flows without a port ({unlisted}); kubectl netenf flows --verdict denied lists them")));
             state.add(&learned, &recorded);
+            state.extend_active(times.into_activity(&learned.edges, &index));
         }
         Arc::into_inner(index).ok_or_else(|| CommandError::failed("the objects are in use"))
     }
@@ -238,7 +241,7 @@ fn feed(
     let mut recorded = RecordedTime::default();
     let mut learner: Option<(Provider, Backend, Learner<Arc<Index>>)> = None;
     let mut bar = progress::Bar::new();
-    let mut left_out = 0;
+    let (mut times, mut left_out) = (FlowTimes::default(), 0);
     while let Some(item) = replay.next()? {
         if matches!(&item.record, Record::Flow(flow) if flow.time.is_some_and(|time| !period.contains(time)))
         {
@@ -263,7 +266,9 @@ fn feed(
         if let Record::Flow(observation) = &item.record
             && let Some(time) = observation.time
         {
-            recorded.add_flow(time.0.div_euclid(1_000_000_000));
+            let second = time.0.div_euclid(1_000_000_000);
+            recorded.add_flow(second);
+            times.add(observation, second);
         }
         if bar.is_due() {
             bar.show(replay.progress());
@@ -285,7 +290,7 @@ fn feed(
         learner.add_error();
     }
     recording_report::report_unreadable(&summary);
-    Ok(ReadRecording { learner, summary, recorded })
+    Ok(ReadRecording { learner, summary, recorded, times })
 }
 
 /// Fails for a flow with nothing but addresses if no objects say whose they are. Skipping it would

@@ -66,6 +66,7 @@ fn completes_for_kubectl() {
     demote	Take a policy one step back: from protect to monitor, or from monitor to a proposal
     violations	List connections that policies deny, or would deny in protect mode
     ack	Acknowledge violations, so that they are no longer reported
+    prune	Remove rules that are unused, or whose peer no longer exists
     export	Export policies as Kubernetes objects to apply
     history	Show the changes of proposals and policies
     rollback	Restore an earlier revision of a proposal or policy

@@ -177,6 +177,8 @@ fn lists_the_changes_in_a_folder() {
     .netenf/history/shop/deployment-web-ingress/1.yaml
     .netenf/history/shop/statefulset-db-ingress/1.yaml
     .netenf/learned.json
+    .netenf/learned/monitoring.jsonl
+    .netenf/learned/shop.jsonl
     .netenf/lock
     monitoring/statefulset-prometheus-egress.proposal.yaml
     shop/deployment-api-egress.proposal.yaml

@@ -358,3 +358,12 @@ fn a_resolver_counts_for_all_recordings(
     let run = platform.protect();
     assert_eq!(run.code, 0, "{run}");
 }
+
+#[test]
+fn nothing_is_suspended_where_pods_without_a_policy_are_denied() {
+    let platform = Platform::new("eks-strict");
+    platform.learn("flows/node.jsonl");
+    platform.protect();
+    let run = platform.run("demote --suspend --all -A --dir learned");
+    assert!(run.code == 1 && run.stdout.is_empty() && run.stderr.contains("strict-mode"), "{run}");
+}

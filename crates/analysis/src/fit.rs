@@ -8,8 +8,10 @@ use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_objects::translation;
 use netenf_policy::{Labels, Peer, PodSet};
-use netenf_proposals::lifecycle::Resource;
-use netenf_proposals::lifecycle::peer::{address_blocks, private_blocks};
+use netenf_proposals::lifecycle::peer::private_blocks;
+use netenf_proposals::lifecycle::{AllowedPeer, Resource, has_rules, rules_with_evidence};
+
+use crate::query::qualified_name;
 
 /// A namespace or selector that matches nothing.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,6 +29,10 @@ pub enum Misfit {
     },
     /// No workload of this namespace has these labels.
     Pods(String, String),
+    /// No workload runs as the service account of this principal.
+    Principal(String),
+    /// A policy for future workloads selects this one, which exists.
+    Isolated(String),
 }
 
 /// What the selectors of `object` miss. Namespaces of which `index` shows no workload are not judged.
@@ -37,21 +43,46 @@ pub fn find_misfits(index: &Index, object: &Resource) -> BTreeSet<Misfit> {
         .filter_map(|peer| if let Peer::Pods(pods) = peer { Some(pods) } else { None });
     let mut misfits: BTreeSet<_> =
         peers.chain([&policy.subject]).filter_map(|pods| of_pods(index, object, pods)).collect();
-    let of_rules =
-        object.evidence().iter().filter(|entry| !entry.refused).filter_map(|entry| {
-            entry.peer.namespace.clone().filter(|_| entry.peer.identity.is_some())
-        });
-    misfits.extend(of_rules.filter(|name| lacks_namespace(index, name)).map(Misfit::Namespace));
+    for rule in rules_with_evidence(object) {
+        if let AllowedPeer::Principal(principal) = rule.peer {
+            misfits.extend(of_principal(index, &principal));
+        }
+    }
+    let pods = &policy.subject.pods;
+    if !has_rules(object) && !pods.is_empty() && pods.matches(&Labels::default()) {
+        let existing = index.selected_by(&object.key().namespace.into(), pods);
+        misfits.extend(existing.iter().map(qualified_name).map(Misfit::Isolated));
+    }
     misfits
 }
 
-/// The private addresses for which `object` has rules. Another environment often has others.
-pub fn private_addresses(object: &Resource) -> BTreeSet<ipnet::IpNet> {
-    let blocks = object
-        .evidence()
-        .iter()
-        .filter(|entry| !entry.refused && entry.selector.is_none())
-        .flat_map(|entry| address_blocks(&entry.peer));
+fn of_principal(index: &Index, principal: &str) -> Option<Misfit> {
+    let (namespace, account) = principal.split_once("/ns/")?.1.split_once("/sa/")?;
+    if lacks_namespace(index, namespace) {
+        return Some(Misfit::Namespace(namespace.to_owned()));
+    }
+    index.workload_labels(&namespace.into()).next()?;
+    (!account.contains('*') && index.users_of_account(&namespace.into(), account).is_empty())
+        .then(|| Misfit::Principal(principal.to_owned()))
+}
+
+/// The private addresses for which `object` has rules, besides those of the cluster's DNS and API server.
+/// Another environment often has others.
+pub fn private_addresses(index: &Index, object: &Resource) -> BTreeSet<ipnet::IpNet> {
+    let platform = index.platform();
+    let known = [
+        index.api_server_with_tunnels(),
+        platform.api_service,
+        platform.resolvers,
+        index.dns().map(|dns| dns.caches).unwrap_or_default(),
+    ]
+    .concat();
+    let Some((policy, _)) = object.translate() else { return BTreeSet::new() };
+    let blocks = policy
+        .all_peers()
+        .flat_map(|peer| if let Peer::Networks { blocks, .. } = peer { &blocks[..] } else { &[] })
+        .copied()
+        .filter(|block| !known.contains(&block.addr()));
     blocks
         .filter(|block| {
             matches!(block, ipnet::IpNet::V6(block) if block.addr().is_unique_local())

@@ -6,7 +6,7 @@ use std::fmt;
 
 use netenf_api::{Gap, PeerRef, Protocol, Provenance, RuleEvidence};
 use netenf_learn::proposal::ObservedEdge;
-use netenf_learn::{ClusterLookup as _, PeerType, Workload, cluster_dns};
+use netenf_learn::{ClusterLookup as _, PeerType, Workload};
 use netenf_objects::object::Kind;
 use netenf_objects::time::api_time;
 use netenf_objects::{Index, translation};
@@ -22,6 +22,13 @@ use crate::monitor::DeniedTraffic;
 use crate::preflight::{DeclaredConnection, RecordedTime};
 use crate::recorded_traffic::Coverage;
 use crate::recorded_traffic::evidence::subject;
+
+mod activity;
+
+pub use activity::{FlowTimes, activity};
+
+/// How long a rule stays after its peer is gone, in recorded seconds. It may be installed again.
+const GRACE: i64 = 86_400;
 
 /// The kinds whose objects exist for as long as they are needed.
 const LASTING: [Kind; 4] = [Kind::Deployment, Kind::StatefulSet, Kind::DaemonSet, Kind::CronJob];
@@ -78,36 +85,16 @@ pub enum Keep {
     Job,
     /// Flows are missing for too much of the time.
     Gaps,
+    /// It was made shortly before its peer went.
+    Recent,
+    /// The rule also allows another workload.
+    Shared,
+    /// No other call of the client was recorded either, so the recording may lack it.
+    Unseen,
 }
 
 /// Client and server by their names, the protocol and the port.
 type Key = ([PeerRef; 2], Protocol, Option<u16>);
-
-/// The part of `recorded` in which the calls of each namespace were recorded. A recording that is limited to
-/// one namespace also has calls from others into it, so these show nothing.
-pub fn activity(edges: &[ObservedEdge], recorded: &RecordedTime) -> BTreeMap<String, RecordedTime> {
-    let mut spans = BTreeMap::<&str, Vec<(i64, i64)>>::new();
-    for edge in edges {
-        let [client, server] =
-            [&edge.source, &edge.destination].map(|end| end.peer.namespace.as_deref());
-        let is_between_teams = client.zip(server).is_some_and(|(client, server)| {
-            client != server && !cluster_dns::is_usual_namespace(server)
-        });
-        if let Some(namespace) = client.or(server).filter(|_| !is_between_teams) {
-            spans.entry(namespace).or_default().extend(second(edge.first).zip(second(edge.last)));
-        }
-    }
-    let clipped = |spans: Vec<(i64, i64)>| {
-        let seen: RecordedTime = spans.into_iter().collect();
-        seen.periods()
-            .iter()
-            .flat_map(|span| {
-                recorded.periods().iter().map(|period| (period.0.max(span.0), period.1.min(span.1)))
-            })
-            .collect()
-    };
-    spans.into_iter().map(|(name, spans)| (name.to_owned(), clipped(spans))).collect()
-}
 
 /// The second in which a connection was last recorded.
 fn last_use(edge: &ObservedEdge) -> Option<i64> {
@@ -132,10 +119,15 @@ impl Usage<'_> {
         if connections.is_empty() {
             return Vec::new();
         }
+        let mut last_calls = BTreeMap::new();
         for edge in self.edges {
-            if let Some((_, last)) = connections.get_mut(&key_of(edge)) {
+            let key = key_of(edge);
+            if let Some((_, last)) = connections.get_mut(&key) {
                 *last = (*last).max(last_use(edge));
             }
+            let ([client, _], ..) = key;
+            let last: &mut Option<i64> = last_calls.entry(client).or_default();
+            *last = (*last).max(last_use(edge));
         }
         let listed: BTreeSet<_> =
             LASTING.into_iter().filter(|kind| self.index.has_kind(kind)).collect();
@@ -145,9 +137,59 @@ impl Usage<'_> {
             if declared.contains(&key) {
                 unused.keep = Some(Keep::Declared);
             }
-            Some(unused)
+            Some((key, unused))
+        });
+        let found: Vec<_> = found.collect();
+        let removable: BTreeSet<Key> = found
+            .iter()
+            .filter(|(_, unused)| unused.keep.is_none())
+            .map(|(key, _)| key.clone())
+            .collect();
+        let found = found.into_iter().map(|(key, mut unused)| {
+            let is_shared =
+                self.siblings(&key, &unused).iter().any(|other| !removable.contains(other));
+            let is_unseen =
+                self.is_unseen(&key.0, &unused, last_calls.get(&key.0[0]).copied().flatten());
+            unused.keep = unused
+                .keep
+                .or(is_shared.then_some(Keep::Shared))
+                .or(is_unseen.then_some(Keep::Unseen));
+            unused
         });
         found.collect()
+    }
+
+    /// The same connection of each workload that one of its selectors matches.
+    fn siblings(&self, key: &Key, unused: &Unused<'_>) -> Vec<Key> {
+        let mut siblings = Vec::new();
+        for (object, rule) in &unused.rules {
+            let own = usize::from(object.direction() == Some(netenf_api::Direction::Ingress));
+            for (end, selector) in [(own, object.selector()), (1 - own, rule.selector.as_ref())] {
+                let Some((namespace, selector)) = key.0[end].namespace.as_deref().zip(selector)
+                else {
+                    continue;
+                };
+                for workload in
+                    self.index.selected_by(&namespace.into(), &translation::selector(selector).0)
+                {
+                    let peer = &mut siblings.push_mut(key.clone()).0[end];
+                    (peer.kind, peer.name) =
+                        (Some(workload.kind.to_string()), Some(workload.name.to_string()));
+                }
+            }
+        }
+        siblings
+    }
+
+    /// Whether the recordings of a folder show the client for too little of the unused time.
+    fn is_unseen(&self, ends: &[PeerRef; 2], unused: &Unused<'_>, last_call: Option<i64>) -> bool {
+        let (Cause::Idle(idle), Coverage::Recordings(_), Some(_)) =
+            (unused.cause, self.coverage, &ends[0].namespace)
+        else {
+            return false;
+        };
+        idle - self.times_since(last_call.unwrap_or(unused.last_use), ends, unused.rules[0].0).0
+            < self.limit
     }
 
     /// The recorded seconds since a folder's connection was last made, if that makes it unused.
@@ -196,6 +238,13 @@ impl Usage<'_> {
                     || rules.iter().any(|(object, rule)| prune(object, &[rule], None).is_none()),
             ),
             (Keep::Job, !is_gone && self.has_rare_job(ends)),
+            (
+                Keep::Recent,
+                is_gone
+                    && rules.iter().any(|(object, _)| {
+                        self.coverage.time_of(object).since(last_use) < self.limit.min(GRACE)
+                    }),
+            ),
             (Keep::Gaps, !is_gone && without_gaps < self.limit),
         ];
         let keep = reasons.into_iter().find_map(|(keep, holds)| holds.then_some(keep));
@@ -267,7 +316,7 @@ impl Usage<'_> {
     fn has_rare_job(&self, ends: &[PeerRef; 2]) -> bool {
         let workloads = ends.iter().filter_map(workload_of).flat_map(|end| {
             if &*end.kind == "ServiceAccount" {
-                self.index.jobs_of_account(&end.namespace, &end.name)
+                self.index.users_of_account(&end.namespace, &end.name)
             } else {
                 vec![end]
             }
@@ -312,6 +361,9 @@ impl fmt::Display for Keep {
             Self::Manual => "a person added or changed it",
             Self::Job => "its job may run less often",
             Self::Gaps => "flows are missing in that time",
+            Self::Recent => "it was used within the last recorded day",
+            Self::Shared => "its rule also allows another workload",
+            Self::Unseen => "no other call of its client was recorded either",
         })
     }
 }
@@ -350,7 +402,12 @@ fn declared_key(declared: &DeclaredConnection) -> Option<Key> {
         EndpointPattern::IpBlock(block) => {
             Some(PeerRef { address: Some(block.addr().to_string()), ..external() })
         }
-        _ => None,
+        EndpointPattern::Pod { .. }
+        | EndpointPattern::Namespace(_)
+        | EndpointPattern::Node(_)
+        | EndpointPattern::AnyNode
+        | EndpointPattern::ApiServer
+        | EndpointPattern::World => None,
     };
     Some((
         [peer(&declared.client)?, peer(&declared.server)?],

@@ -34,6 +34,7 @@ mod selector;
 mod unsupported;
 
 pub use authorization_policy::authorization_policy;
+pub use platform::STRICT;
 
 pub use cidr::parse_cidr;
 pub use cilium::CILIUM_SETTINGS;

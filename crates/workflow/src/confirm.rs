@@ -39,6 +39,9 @@ pub fn confirm(store: &impl StoreView, selected: &[&Stored]) -> Result<Plan, Req
                 }
                 let mut policy = stored.object.clone();
                 lifecycle::set_time_limit(&mut policy, None);
+                if let Some(tool) = lifecycle::delivered_by(policy.metadata()) {
+                    plan.warnings.push(Level::Warning.message(format!("{tool} manages the {key}; if Git has its annotation revert-after, remove that, or the limit starts again")));
+                }
                 plan.replace(store, stored, policy, Verb::Promote, "confirmed protect");
                 plan.add_result(key, "confirmed (protect)");
             }
@@ -48,6 +51,11 @@ pub fn confirm(store: &impl StoreView, selected: &[&Stored]) -> Result<Plan, Req
             }
             None => {}
         }
+    }
+    if plan.operations.is_empty() {
+        plan.follow_ups.push(Level::Note.message(
+            "nothing was confirmed; if the limit of a prune has passed, its rules are back",
+        ));
     }
     Ok(plan)
 }

@@ -18,12 +18,12 @@ use netenf_learn::ClusterLookup as _;
 use netenf_learn::wording::list_some;
 use netenf_objects::{Index, translation};
 use netenf_policy::{Operator, Requirement, Selector};
-use netenf_proposals::lifecycle::{Change, Resource, ResourceKey, Stored, Verb};
+use netenf_proposals::lifecycle::{Change, Resource, ResourceKey, Stored, Verb, has_rules};
 use netenf_proposals::render;
 
 use crate::message::Level;
 use crate::plan::Plan;
-use crate::promote::PromoteRequest;
+
 use crate::store_view::StoreView;
 
 const POLICIES: [(&str, Direction); 2] =
@@ -37,22 +37,24 @@ const NAME_LABELS: [&str; 3] = ["app.kubernetes.io/component", "app", "app.kuber
 enum Obstacle {
     #[error("the objects show none of its workloads")]
     NoWorkloads,
-    #[error("{0} is not protected by a NetworkPolicy of netenf that selects a label")]
+    #[error("{0} is not protected; promote it first, a job after learn --subjects all")]
     Open(String),
     #[error("it would deny recorded connections of pods that do not run now")]
     Traffic,
 }
 
 /// Whether the object is one of these policies.
-pub(crate) fn is_one(object: &Resource) -> bool {
-    POLICIES.iter().any(|(name, _)| object.metadata().name.as_deref() == Some(name))
+pub(crate) fn is_default_deny(object: &Resource) -> bool {
+    !has_rules(object)
+        && POLICIES.iter().any(|(name, _)| object.metadata().name.as_deref() == Some(name))
 }
 
 /// Adds the default-deny of the namespaces of `selected` to a promotion, or offers it.
 pub(crate) fn plan(
     store: &impl StoreView,
     selected: &[&Stored],
-    (request, traffic): (&PromoteRequest, &RecordedTraffic),
+    traffic: &RecordedTraffic,
+    is_requested: bool,
     plan: &mut Plan,
 ) {
     let mut namespaces: BTreeMap<String, BTreeMap<String, &Resource>> =
@@ -62,7 +64,7 @@ pub(crate) fn plan(
         .iter()
         .map(|stored| &stored.object)
         .chain(plan.objects())
-        .filter(|object| !is_one(object))
+        .filter(|object| !is_default_deny(object))
     {
         let key = object.key();
         if let Some(own) = namespaces.get_mut(&key.namespace) {
@@ -73,7 +75,7 @@ pub(crate) fn plan(
     for (namespace, objects) in namespaces {
         match other_pods(&traffic.index, &namespace, &objects) {
             Ok(pods) => {
-                policies.extend(POLICIES.map(|kind| policy(store, &namespace, kind, &pods)))
+                policies.extend(POLICIES.map(|kind| policy(store, &namespace, kind, &pods)));
             }
             Err(obstacle) => drop(obstacles.insert(namespace, obstacle)),
         }
@@ -81,7 +83,7 @@ pub(crate) fn plan(
     policies.retain(|policy| {
         store.find(&policy.key()).is_none_or(|stored| !stored.object.has_same_spec(policy))
     });
-    if !request.adds_default_deny {
+    if !is_requested {
         return offer(&traffic.index, &policies, plan);
     }
     let (denied, _) = find_denied(store.objects(), &policies.iter().collect::<Vec<_>>(), traffic);
@@ -90,16 +92,16 @@ pub(crate) fn plan(
         policies.into_iter().filter(|policy| !obstacles.contains_key(&policy.key().namespace))
     {
         let key = policy.key();
-        plan.operations.retain(|change| {
-            change.object().is_none_or(|other| !is_one(other) || other.key() != key)
-        });
         if let Some(stored) = store.find(&key) {
             plan.replace(store, stored, policy, Verb::Promote, "default-deny");
         } else {
             plan.record(store, policy.clone(), Verb::Promote, "default-deny");
             plan.operations.push(Change::Create(policy));
         }
-        plan.add_result(key, "denies the traffic of new workloads");
+        plan.add_result(
+            key,
+            "denies the traffic of new workloads, and leaves the present ones as they are",
+        );
     }
     plan.warnings.extend(obstacles.iter().map(|(namespace, cause)| {
         Level::Error.message(format!("no default-deny for {namespace}: {cause}"))
@@ -115,7 +117,7 @@ fn offer(index: &Index, policies: &[Resource], plan: &mut Plan) {
         namespaces.remove(closing.object.key().0);
     }
     if !namespaces.is_empty() && !plan.operations.is_empty() {
-        plan.follow_ups.push(Level::Note.message(format!("all workloads of {} are protected; repeat the command with --default-deny so that new ones are not open", list_some(namespaces, 3))));
+        plan.follow_ups.push(Level::Note.message(format!("each workload of {} has a policy in protect mode; repeat the command with --default-deny so that new ones are not open", list_some(namespaces, 3))));
     }
 }
 
@@ -127,7 +129,8 @@ fn other_pods(
 ) -> Result<LabelSelector, Obstacle> {
     let selector = |object: &&Resource| {
         let protects = object.mode_in_force() == Some(Mode::Protect)
-            && object.backend() == Backend::Kubernetes;
+            && object.backend() == Backend::Kubernetes
+            && POLICIES.iter().all(|(name, _)| object.key().name != *name);
         let selector = object.selector().map(|own| translation::selector(own).0);
         selector
             .filter(|own| protects && !own.labels.is_empty())

@@ -100,7 +100,7 @@ fn promotion(policy: &Resource) -> &'static str {
 }
 
 /// Warns about policies in protect mode that deny connections which only the `demoted` ones allowed.
-pub(crate) fn warn_newly_denied<S: StoreView>(
+fn warn_newly_denied<S: StoreView>(
     store: &S,
     demoted: &BTreeSet<&ResourceKey>,
     plan: &mut Plan,

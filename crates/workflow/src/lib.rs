@@ -41,7 +41,7 @@ pub use prune::{PruneRequest, prune};
 pub use relearn::relearn;
 pub use rollback::rollback;
 pub use store_view::StoreView;
-pub use suspend::{resume, suspend, warn_still_isolated};
+pub use suspend::{resume, suspend};
 
 #[cfg(test)]
 mod tests;

@@ -11,6 +11,7 @@ use netenf_analysis::preflight::{
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::root_policy::find_reach;
 use netenf_api::Mode;
+use netenf_api::metadata::SUSPENDED_ANNOTATION;
 use netenf_learn::ClusterLookup as _;
 use netenf_proposals::lifecycle::{
     self, DenyAll, Refusal, RefusalReason, Resource, Selection, Stored, Verb, is_id_match,
@@ -112,7 +113,7 @@ pub fn promote<S: StoreView>(
         promotions.retain(|promotion| promotion.object.mode() != Some(Mode::Protect));
         request.add_operations(store, promotions, &mut plan);
         if let Some(traffic) = traffic.as_ref().filter(|_| request.revert_after.is_none()) {
-            default_deny::plan(store, selected, (request, traffic), &mut plan);
+            default_deny::plan(store, selected, traffic, request.adds_default_deny, &mut plan);
         }
     }
     Ok(plan)
@@ -136,13 +137,14 @@ impl PromoteRequest {
         if object.is_ignored() && !self.is_by_name {
             return Some("is ignored; name it to promote it");
         }
+        if default_deny::is_default_deny(object) {
+            return Some("is the default-deny, which --default-deny updates");
+        }
         match (object.mode()?, self.mode) {
             (Mode::Monitor, Mode::Monitor) => {
                 Some("is already in monitor mode; --protect makes it deny connections")
             }
-            (Mode::Protect, Mode::Protect) if self.rechecks && !default_deny::is_one(object) => {
-                None
-            }
+            (Mode::Protect, Mode::Protect) if self.rechecks => None,
             (Mode::Protect, _) if object.suspension().is_some() => {
                 Some("is suspended; kubectl netenf promote --resume enforces it again")
             }
@@ -178,6 +180,9 @@ impl PromoteRequest {
             other => (other?, Vec::new()),
         };
         let mut policy = Resource::from(policy);
+        if object.mode() == Some(Mode::Monitor) {
+            policy.set_annotation(SUSPENDED_ANNOTATION, None);
+        }
         if self.revert_after.is_some() {
             lifecycle::set_time_limit(&mut policy, self.revert_after);
         }
@@ -285,6 +290,11 @@ impl PromoteRequest {
             found.extend(cluster.run(object));
             found.extend(preflight::find_blind_spots(index, object, traffic.source.as_ref()));
             found.extend(outlook.checks(object, &denied));
+            // These say whether it is time to begin.
+            found.retain(|check| {
+                object.mode() != Some(Mode::Protect)
+                    || ![CheckName::Window, CheckName::Quiet].contains(&check.name)
+            });
             preflight::accept_failures(&mut found, &self.requirements);
             checks.push(found);
         }

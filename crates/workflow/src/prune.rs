@@ -5,14 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use netenf_analysis::denied_traffic::find_denied;
 use netenf_analysis::preflight::{Check, CheckName, CheckResult, Requirements};
 use netenf_analysis::recorded_traffic::RecordedTraffic;
-use netenf_analysis::unused::{Unused, Usage};
+use netenf_analysis::unused::{Keep, Unused, Usage};
 use netenf_api::Mode;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_proposals::lifecycle::{self, Resource, ResourceKey, Stored, Verb};
 use netenf_proposals::text::{format_duration, pluralize};
 
 use crate::message::{Level, RequestError};
-use crate::plan::Plan;
+use crate::plan::{Plan, UndoCommands};
 use crate::promote::PromoteRequest;
 use crate::store_view::StoreView;
 
@@ -59,9 +59,17 @@ pub fn prune(
     let unused = find(store, selected, request, &traffic, &mut plan);
     let changes = remove(store, &unused, request)?;
     if changes.is_empty() {
+        let recorded = selected.iter().filter_map(|stored| {
+            if store.is_cluster() {
+                traffic.time_of(&stored.object).window()
+            } else {
+                traffic.active.get(&stored.object.key().namespace)?.window()
+            }
+        });
+        let [recorded, limit] =
+            [recorded.max().unwrap_or(0), request.unused_for].map(format_duration);
         plan.notes.push(Level::Info.message(format!(
-            "nothing to prune after {} of recorded traffic; --unused-for sets another time",
-            format_duration(request.unused_for)
+            "nothing to prune: {recorded} of traffic are recorded, and --unused-for is {limit}"
         )));
         return Ok((plan, Vec::new()));
     }
@@ -78,14 +86,9 @@ pub fn prune(
                 "{key} has no rule left, so in protect mode it denies everything"
             )));
         }
+        plan.add_undo(store, &UndoCommands::from([("rollback", vec![key.clone()])]));
         plan.add_result(key, &summary);
         plan.replace(store, stored, object, Verb::Prune, summary);
-    }
-    if !store.is_dry_run() {
-        plan.follow_ups.push(Level::Info.message(format!(
-            "undo each with kubectl netenf rollback NAME -n NAMESPACE{}",
-            store.flags()
-        )));
     }
     Ok((plan, forgotten))
 }
@@ -104,7 +107,12 @@ fn find<'a>(
     let mut found = usage.find(store.objects().iter().map(|stored| &stored.object));
     found.retain(|unused| unused.rules.iter().any(|(object, _)| selected.contains(&object.key())));
     found.retain(|Unused { name, cause, keep, .. }| {
+        let keep = keep
+            .filter(|keep| *keep != Keep::Unseen || !request.accept.contains(&CheckName::Unseen));
         plan.notes.push(Level::Info.message(match keep {
+            Some(keep @ Keep::Unseen) => {
+                format!("keep    {name}: {cause}, but {keep}; --accept unseen removes it")
+            }
             Some(keep) => format!("keep    {name}: {cause}, but {keep}"),
             None => format!("remove  {name}: {cause}"),
         }));

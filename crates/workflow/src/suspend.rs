@@ -1,26 +1,43 @@
 //! Suspends the enforcement of policies. No spec changes, so a sync from Git does not undo it.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use netenf_analysis::connection::bypass;
 use netenf_api::Mode;
 use netenf_api::metadata::SUSPENDED_ANNOTATION;
-use netenf_learn::wording::list_some;
+use netenf_policy::PolicyObject;
+
 use netenf_objects::Index;
-use netenf_proposals::lifecycle::{State, Stored};
+use netenf_proposals::lifecycle::{ResourceKey, State, Stored};
 use netenf_proposals::text::pluralize;
 
-use crate::demote::warn_newly_denied;
-use crate::message::{Level, RequestError, UserMessage};
+use crate::message::{Level, RequestError};
 use crate::plan::{Plan, UndoCommands};
 use crate::store_view::StoreView;
 
-/// Suspends the `selected` policies, also those in monitor mode, which a sync may promote.
-pub fn suspend<S: StoreView>(store: &S, selected: &[&Stored]) -> Result<Plan, S::Error> {
+/// Suspends the `selected` policies, also those in monitor mode, which a sync may promote. One whose pods
+/// would stay isolated is refused, since that would deny more than before.
+pub fn suspend(
+    store: &impl StoreView,
+    selected: &[&Stored],
+    index: &Index,
+) -> Result<Plan, RequestError> {
+    let isolated = still_isolated(store, selected, index);
     let author = store.author().map(|name| format!(" by {name}")).unwrap_or_default();
     let (mut plan, mut keys) = (Plan::default(), Vec::new());
     for stored in selected.iter().filter(|stored| stored.object.as_policy().is_some()) {
         let mut policy = stored.object.clone();
+        if let Some(other) = isolated.get(&policy.key()) {
+            let text = format!(
+                "{} stays in force, because without its rules {other} would cut its pods off",
+                policy.key()
+            );
+            plan.follow_ups.push(Level::Error.message(text).with_hint(
+                "suspend or remove that first, or apply a policy that allows these pods everything",
+            ));
+            continue;
+        }
         plan.add_result(policy.key(), "suspended");
         if policy.suspension().is_none() {
             keys.push(policy.key());
@@ -31,23 +48,15 @@ pub fn suspend<S: StoreView>(store: &S, selected: &[&Stored]) -> Result<Plan, S:
             plan.operations.push(stored.replace(policy));
         }
     }
-    if plan.results.is_empty() {
+    if plan.results.is_empty() && isolated.is_empty() {
         return Err(RequestError::new(
             "no policy is selected",
             "kubectl netenf get -A lists the policies",
-        )
-        .into());
-    }
-    // Traffic that cannot be read must not keep connections blocked.
-    if warn_newly_denied(store, &keys.iter().collect(), &mut plan).is_err() {
-        plan.warnings.push(
-            Level::Warning
-                .message("cannot read the recorded traffic, so other policies were not checked"),
-        );
+        ));
     }
     if !store.is_cluster() {
         plan.follow_ups.push(
-            Level::Note.message("export now leaves them out; delete their objects in the cluster"),
+            Level::Note.message("this changes only the folder; delete the exported NetworkPolicies in the cluster, or suspend there"),
         );
     }
     plan.add_undo(store, &UndoCommands::from([("promote --resume", keys)]));
@@ -79,18 +88,23 @@ pub fn resume(selected: &[&Stored]) -> Result<Plan, RequestError> {
     Ok(plan)
 }
 
-/// Warns about other policies that isolate the pods of `suspended`, which no longer allow anything.
-pub fn warn_still_isolated(index: &Index, suspended: &[&Stored]) -> Option<UserMessage> {
-    let ours: Vec<_> = suspended
+/// The selected policies whose pods another policy isolates too, each with that policy.
+fn still_isolated(
+    store: &impl StoreView,
+    selected: &[&Stored],
+    index: &Index,
+) -> BTreeMap<ResourceKey, PolicyObject> {
+    let key = |object: &PolicyObject| ResourceKey::policy(object.key().0, &*object.name);
+    let selected: BTreeSet<_> = selected.iter().map(|stored| stored.object.key()).collect();
+    let in_force = store
+        .objects()
         .iter()
-        .filter(|stored| stored.object.mode() == Some(Mode::Protect))
+        .filter(|stored| stored.object.mode_in_force() == Some(Mode::Protect));
+    let (ending, staying): (Vec<_>, Vec<_>) = in_force
         .filter_map(|stored| Some(Arc::new(stored.object.translate()?.0)))
-        .collect();
-    let others = bypass::isolating_beside(index, &ours);
-    let text = format!(
-        "these pods are still isolated, now without the suspended rules, by {}",
-        list_some(&others, 5)
-    );
-    (!others.is_empty())
-        .then(|| Level::Warning.message(text).with_hint("suspend or delete these policies too"))
+        .partition(|policy| selected.contains(&key(&policy.object)));
+    bypass::still_isolated(index, &ending, &staying)
+        .into_iter()
+        .map(|(own, other)| (key(&own), other))
+        .collect()
 }

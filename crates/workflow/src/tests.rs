@@ -233,7 +233,9 @@ fn skipping_monitor_mode_is_risky_on_a_cluster(
     let store = MemoryStore { is_cluster, ..MemoryStore::with([proposal()]) };
     let plan =
         store.promote(&PromoteRequest { accepts_skipping_monitor, ..protect_anyway() }).unwrap();
-    assert_eq!((plan.skips_monitor_mode, plan.warnings.len()), (is_risky, usize::from(is_risky)));
+    // Argo CD delivered the proposal, which is a warning of its own on a cluster.
+    let warnings = usize::from(is_risky) + usize::from(is_cluster);
+    assert_eq!((plan.skips_monitor_mode, plan.warnings.len()), (is_risky, warnings));
 }
 
 #[test]
@@ -382,7 +384,11 @@ fn a_rollback_says_how_blocking_changes(
     Some(60),
     "replace protect | [confirmed protect] | confirmed (protect)"
 )]
-#[case::unlimited(Mode::Protect, None, "policy shop/web protects without a time limit")]
+#[case::unlimited(
+    Mode::Protect,
+    None,
+    "policy shop/web protects without a time limit | note: nothing was confirmed; if the limit of a prune has passed, its rules are back"
+)]
 #[case::reverted(
     Mode::Monitor,
     None,

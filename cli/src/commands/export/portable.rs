@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use netenf_analysis::fit::{Misfit, find_misfits, private_addresses};
 use netenf_api::{Backend, WorkloadNetworkPolicy};
 use netenf_learn::name::{is_label, is_namespace_name};
+use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_proposals::lifecycle::{Mapping, bind_to_cluster, make_relative};
 use netenf_proposals::text::shell_word;
@@ -48,7 +49,7 @@ impl<'a> Target<'a> {
         Self {
             index,
             is_portable,
-            mapping: Mapping { namespaces, labels },
+            mapping: Mapping { namespaces, labels, used: BTreeSet::new() },
             warnings: BTreeMap::new(),
             keys: BTreeSet::new(),
             has_misfit: false,
@@ -73,8 +74,8 @@ impl<'a> Target<'a> {
                 .with_hint("select one namespace with -n"));
             }
             let unbound = bind_to_cluster(&mut object, self.index).into_iter();
-            warnings.extend(unbound.map(|name| format!("the rules for {name} stay as they are, since they were edited or --cluster-state does not show the target's")));
-            warnings.extend(private_addresses(&object).iter().map(|block| {
+            warnings.extend(unbound.map(|name| format!("the rules for {name} stay as they are, since they were edited, the policy has no status, or --cluster-state does not show the target's")));
+            warnings.extend(private_addresses(self.index, &object).iter().map(|block| {
                 format!("the private address {block} stays; check that it is right for the target")
             }));
             if object.backend() == Backend::Istio && self.mapping.namespaces.is_empty() {
@@ -88,7 +89,25 @@ impl<'a> Target<'a> {
         let mut misfits =
             if self.index.is_empty() { BTreeSet::new() } else { find_misfits(self.index, &object) };
         // In the cluster of the recording, the preflight has named the workloads that are gone.
-        misfits.retain(|misfit| self.is_portable || !matches!(misfit, Misfit::Pods(..)));
+        misfits.retain(|misfit| {
+            self.is_portable || matches!(misfit, Misfit::Namespace(_) | Misfit::Label { .. })
+        });
+        if self.is_portable
+            && self.mapping.namespaces.is_empty()
+            && misfits.remove(&Misfit::Namespace(object.key().namespace))
+        {
+            warnings.push("the selectors are not checked, because the objects lack the namespace; set it with kustomize or --map-namespace".to_owned());
+        }
+        let workload = object
+            .target_ref()
+            .map(|own| Workload::new(object.key().namespace, own.workload_kind(), &*own.name));
+        if self.is_portable
+            && workload.is_some_and(|own| {
+                self.index.has_objects_in(&own.namespace) && !self.index.has_workload(&own)
+            })
+        {
+            warnings.push("no workload has the name in spec.targetRef there".to_owned());
+        }
         self.has_misfit |= !misfits.is_empty();
         for warning in misfits.iter().map(describe).chain(warnings) {
             self.warnings
@@ -107,6 +126,12 @@ impl<'a> Target<'a> {
                 output::list_some(policies, 3)
             )));
         }
+        let Mapping { namespaces, labels, used } = &self.mapping;
+        for old in namespaces.keys().chain(labels.keys()).filter(|old| !used.contains(*old)) {
+            report(&escaped(&format!(
+                "warning: no exported policy has {old}, so its mapping changed nothing"
+            )));
+        }
         if self.is_portable && self.has_misfit { Exit::Negative } else { Exit::Done }
     }
 }
@@ -119,6 +144,10 @@ fn describe(misfit: &Misfit) -> String {
         Misfit::Label { key, old, new } => format!(
             "a workload has {key}={new} there; add --map-label {}",
             shell_word(&format!("{key}:{old}={new}"))
+        ),
+        Misfit::Principal(name) => format!("no workload runs as {name}; change the principal"),
+        Misfit::Isolated(name) => format!(
+            "the default-deny would cut off {name}; protect it first, or leave the policy out"
         ),
         Misfit::Pods(namespace, labels) => {
             format!("no workload in {namespace} has {labels}; replace a value with --map-label")

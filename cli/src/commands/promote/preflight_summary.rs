@@ -16,7 +16,8 @@ struct Group<'a> {
     policies: Vec<String>,
 }
 
-pub(crate) fn text(checks: &[(ResourceKey, Vec<Check>)]) -> String {
+/// `remark` follows the number of checks that pass.
+pub(crate) fn text(checks: &[(ResourceKey, Vec<Check>)], remark: &str) -> String {
     let has_namespaces = checks.iter().any(|(key, _)| key.namespace != checks[0].0.namespace);
     let (mut passed, mut groups) = (0, Vec::<Group<'_>>::new());
     for (key, check) in
@@ -36,7 +37,7 @@ pub(crate) fn text(checks: &[(ResourceKey, Vec<Check>)]) -> String {
     groups.sort_by_key(|group| {
         (order.iter().position(|result| *result == group.check.result), group.check.name)
     });
-    let mut lines: Vec<String> = passed_line(passed, checks).into_iter().collect();
+    let mut lines: Vec<String> = passed_line(passed, checks, remark).into_iter().collect();
     for (position, Group { check, policies }) in groups.iter().enumerate() {
         lines.push(heading(check.result, &check.message));
         lines.push(indented(&format!("in {}", policies.join(", "))));
@@ -59,10 +60,14 @@ fn is_alike(shown: &Check, other: &Check) -> bool {
             && (other.name, other.result, words(other)) == (shown.name, shown.result, words(shown)))
 }
 
-fn passed_line(passed: usize, checks: &[(ResourceKey, Vec<Check>)]) -> Option<String> {
+fn passed_line(
+    passed: usize,
+    checks: &[(ResourceKey, Vec<Check>)],
+    remark: &str,
+) -> Option<String> {
     let total = checks.iter().map(|(_, checks)| checks.len()).sum();
     let counts = format!("{passed} of {}", pluralize(total, "check"));
-    let line = format!("{counts}; --all-checks lists them");
+    let line = format!("{counts}{remark}");
     (passed > 0).then(|| heading(CheckResult::Pass, &line))
 }
 

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_analysis::unused::activity;
 use netenf_learn::name::is_namespace_name;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::Index;
@@ -163,7 +164,8 @@ impl StateFiles {
         store: &DirStore,
         mut whole: LearnedState,
     ) -> Result<Self, CommandError> {
-        whole.add_active(&whole.edges(), &whole.recorded.iter().copied().collect());
+        let recorded = whole.recorded.iter().copied().collect();
+        whole.active = activity(&whole.edges(), |_| Some(&recorded));
         self.parts = whole.split();
         self.changed = self.parts.keys().cloned().chain(store.state_parts(STATE)?).collect();
         Ok(self)

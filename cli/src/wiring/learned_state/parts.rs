@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::mem;
 
 use netenf_analysis::preflight::RecordedTime;
-use netenf_analysis::unused::activity;
+
 use netenf_api::PeerRef;
 use netenf_learn::name::is_namespace_name;
-use netenf_learn::proposal::ObservedEdge;
+
 use netenf_objects::time::{earlier, later};
 
 use super::{LIMITS, LearnedState, truncate};
@@ -92,12 +92,8 @@ impl LearnedState {
         truncate(&mut self.nodes, LIMITS.nodes, &mut self.dropped.nodes);
     }
 
-    /// Notes for which namespaces `edges` were recorded in this time.
-    pub(super) fn add_active(&mut self, edges: &[ObservedEdge], recorded: &RecordedTime) {
-        self.extend_active(activity(edges, recorded));
-    }
-
-    fn extend_active(&mut self, more: BTreeMap<String, RecordedTime>) {
+    /// Adds the times in which the calls of namespaces were recorded.
+    pub(crate) fn extend_active(&mut self, more: BTreeMap<String, RecordedTime>) {
         for (namespace, time) in more {
             let known = self.active.entry(namespace).or_default();
             for period in time.periods() {

@@ -15,7 +15,6 @@ const CONFLICT_MARKERS: [&str; 4] = ["<<<<<<<", "|||||||", "=======", ">>>>>>>"]
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-#[expect(clippy::large_enum_variant, reason = "only one is in memory at a time")]
 enum Record<'a> {
     /// A state with nothing but counters and times.
     Totals(LearnedState),
@@ -81,11 +80,11 @@ pub(super) fn read(location: &str, text: impl BufRead) -> Result<LearnedState, C
         match serde_json::from_str(line).map_err(|error| unreadable().with_cause(error))? {
             Record::Totals(totals) => part.append(totals),
             Record::Active(name, first, last) => {
-                part.active.entry(name.into()).or_default().add_period((first, last))
+                part.active.entry(name.into()).or_default().add_period((first, last));
             }
             Record::Node(name, state) => drop(part.nodes.insert(name.into(), state.into())),
             Record::Edge(edge) => {
-                part.edges.push_mut(edge.into_owned()).share_endpoints(&mut endpoints)
+                part.edges.push_mut(edge.into_owned()).share_endpoints(&mut endpoints);
             }
             Record::Attempt(edge) => part.attempts.push(edge.into_owned()),
             Record::Unassigned(item) => part.unassigned.push(item.into_owned()),

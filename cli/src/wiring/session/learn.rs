@@ -6,6 +6,7 @@ use std::sync::Arc;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_analysis::preflight::RecordedTime;
+use netenf_analysis::unused::FlowTimes;
 use netenf_analysis::violation_list::denials_by_others;
 use netenf_api::Violation;
 use netenf_learn::name::policy_name;
@@ -82,7 +83,7 @@ impl Session {
         &self,
         mut proposals: Proposals<'_, Arc<Index>>,
         mut policies: Vec<MonitoredPolicy>,
-        recorded: &RecordedTime,
+        (recorded, times): (&RecordedTime, FlowTimes),
         index: &Index,
         options: &LearnOptions,
     ) -> Result<(LearningResult, LearnResult), CommandError> {
@@ -123,6 +124,7 @@ impl Session {
         (result.earlier_window, result.is_first) = (files.window(), files.is_empty());
         let mut state = LearnedState::default();
         state.add(&learned, recorded);
+        state.extend_active(times.into_activity(&learned.edges, index));
         state.add_attempts(&learned, index);
         state.add_denials(denials);
         files.add(state, options.namespace.as_deref(), index);

@@ -91,6 +91,16 @@ impl Session {
         state: &StateArgs,
         global: &GlobalArgs,
     ) -> Result<RecordedTraffic, CommandError> {
+        self.declared_traffic(state, global, global.selected_namespace())
+    }
+
+    /// The same, with what the `ConfigMaps` of the namespace `declaring`, or of all, declare.
+    pub(crate) fn declared_traffic(
+        &self,
+        state: &StateArgs,
+        global: &GlobalArgs,
+        declaring: Option<&str>,
+    ) -> Result<RecordedTraffic, CommandError> {
         let cluster = self.cluster().map(ClusterStore::connection);
         let (live, namespace) =
             (cluster.filter(|_| !state.has_files()), global.selected_namespace());
@@ -98,7 +108,12 @@ impl Session {
         objects.declarations = Some(Declarations::new(namespace));
         objects.load(live, (state, &[]), namespace)?;
         if let Some(cluster) = live {
-            cluster.list_config_maps(namespace, |list| objects.declare(list))?;
+            let forbidden = cluster
+                .list_in(declaring, &[("configmaps", &["v1"])], |list| objects.declare(list))?;
+            if !forbidden.is_empty() && declaring.is_none() {
+                self.reporter.send([Level::Warning.message("you may not list all ConfigMaps, so connections that they declare are not known")]);
+                cluster.list_config_maps(namespace, |list| objects.declare(list))?;
+            }
         }
         let declared =
             objects.declarations.take().map(Declarations::into_connections).unwrap_or_default();

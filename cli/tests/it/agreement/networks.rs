@@ -193,7 +193,10 @@ fn our_policy_gets_the_verdict_of_its_export(
         },
     });
     case.environment.write("ours/shop/web.policy.yaml", policy.to_string());
-    case.environment.write("export.yaml", case.environment.run("export -A --dir ours").stdout);
+    // With its settings, an export that Cilium would refuse fails.
+    let objects = if has_proxy == "true" { "-f objects.yaml" } else { "" };
+    let export = case.environment.run(&format!("export -A --dir ours {objects}"));
+    case.environment.write("export.yaml", export.stdout);
     for policies in ["--dir ours", "-f export.yaml"] {
         assert_eq!(
             case.json(&format!("check --from shop/sts/web --to {name}:443 {policies}"))["verdict"],

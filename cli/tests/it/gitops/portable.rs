@@ -21,6 +21,12 @@ fn what_does_not_fit_is_named() {
     expect(environment, &format!("{EXPORT} {NAMESPACES}"), 1, LABELS);
     expect(environment, &format!("{EXPORT} {NAMESPACES} {LABELS}"), 0, "10.20.0.9/32 stays");
     expect(environment, "export --dir policies --portable", 0, "rules for DNS stay");
+    expect(
+        environment,
+        "export --dir policies --map-label stagng=prod",
+        0,
+        "no exported policy has stagng",
+    );
 }
 
 #[rstest]

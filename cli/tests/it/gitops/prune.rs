@@ -103,7 +103,12 @@ fn a_rule_stays_for_a_rare_job(#[case] schedule: &str, #[case] verdict: &str) {
     environment.write("job.csv", "time,client,server,port,protocol\n2026-10-01T08:00:00Z,shop-staging/cronjob/report,10.244.2.15,8080,TCP\n");
     learn(environment, "job.csv");
     learn_days(environment, 0..40, "");
-    expect(environment, PRUNE, 0, &format!("{verdict}  shop-staging/cronjob/report"));
+    expect(
+        environment,
+        &format!("{PRUNE} --accept unseen"),
+        0,
+        &format!("{verdict}  shop-staging/cronjob/report"),
+    );
 }
 
 #[test]
@@ -112,6 +117,37 @@ fn a_peer_is_gone_only_in_the_objects_of_its_own_cluster() {
     expect(environment, &PRUNE.replace("staging.yaml", "prod.yaml"), 0, "nothing to prune");
     edit(environment, "staging.yaml", "pay-staging", "other");
     expect(environment, &format!("audit --all {STAGING}"), 0, "no longer exists");
+    expect(environment, PRUNE, 0, "within the last recorded day");
+    learn_days(environment, 0..2, "");
     expect(environment, PRUNE, 0, "no longer exists");
     assert_eq!(has_rule(environment), [false; 2]);
+}
+
+/// Each of `calls` is made every so many hours, for three days.
+#[rstest]
+#[case::one_pod(&[(1, "10.244.1.10,10.244.2.15,8080")], "no other call of its client")]
+#[case::two_moments(&[(71, "10.244.2.15,10.20.0.9,5432"), (1, "10.244.2.16,192.0.2.1,443")], "nothing to prune")]
+#[case::one_server(&[(1, "10.244.2.15,10.244.2.16,8443")], "nothing to prune")]
+fn a_partial_recording_removes_nothing(#[case] calls: &[(usize, &str)], #[case] reason: &str) {
+    let environment = &protected();
+    let rows = calls.iter().flat_map(|(step, call)| {
+        (48..120)
+            .step_by(*step)
+            .map(move |hour| format!("2026-10-0{}T{:02}:00:00Z,{call},TCP", hour / 24, hour % 24))
+    });
+    environment.write(
+        "part.csv",
+        format!("time,client,server,port,protocol\n{}\n", rows.collect::<Vec<_>>().join("\n")),
+    );
+    learn(environment, "part.csv");
+    let run = expect(environment, &format!("{PRUNE} --unused-for 2d"), 0, reason);
+    assert_eq!(run.stdout, "");
+}
+
+#[test]
+fn a_rule_stays_for_a_renamed_workload() {
+    let environment = &protected();
+    learn_days(environment, 0..40, "");
+    edit(environment, "staging.yaml", "name: pay,", "name: billing,");
+    expect(environment, PRUNE, 0, "also allows another workload");
 }

@@ -1,11 +1,14 @@
-//! Finds another policy that opens a protected pod to everyone.
+//! Finds another policy that opens a protected pod to everyone, or keeps it isolated.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use netenf_learn::ClusterLookup as _;
 use netenf_objects::Index;
-use netenf_policy::{Action, Direction, Endpoint, Policy, PolicyObject, Protocol, Transport};
+use netenf_objects::translation::STRICT;
+use netenf_policy::{
+    Action, Direction, Endpoint, PodEndpoint, Policy, PolicyObject, Protocol, Transport,
+};
 
 use super::UNUSUAL_PORT;
 use crate::reachability::Reachability;
@@ -51,29 +54,45 @@ fn has_wide_rule(policy: &Policy, direction: Direction, (protocol, port): (Proto
     })
 }
 
-/// The other policies that isolate pods of `ours` in the same direction.
-pub fn isolating_beside(index: &Index, ours: &[Arc<Policy>]) -> BTreeSet<PolicyObject> {
-    let own: BTreeSet<_> = ours.iter().map(|policy| &policy.object).collect();
-    let mut others = index.policies_with(ours);
-    others
-        .retain(|other| other.tier.isolates() && !other.is_staged && !own.contains(&other.object));
-    let mut found = BTreeSet::new();
-    for policy in ours {
-        let workloads = index.selected_by(&policy.object.key().0.into(), &policy.subject.pods);
-        let pods: Vec<_> =
+/// For those of `ending` whose pods would stay isolated, a policy that isolates them. Without their rules,
+/// these pods would be denied more. `staying` are our other policies in force.
+pub fn still_isolated(
+    index: &Index,
+    ending: &[Arc<Policy>],
+    staying: &[Arc<Policy>],
+) -> BTreeMap<PolicyObject, PolicyObject> {
+    let own: BTreeSet<_> = ending.iter().map(|policy| &policy.object).collect();
+    let mut others = BTreeMap::<Option<Arc<str>>, Vec<_>>::new();
+    for other in index.policies_with(ending.iter().chain(staying)) {
+        if (other.tier.isolates() || other.tier == STRICT)
+            && !other.is_staged
+            && !own.contains(&other.object)
+        {
+            others.entry(other.subject.only_namespace().map(Arc::from)).or_default().push(other);
+        }
+    }
+    let found = ending.iter().filter_map(|policy| {
+        let namespace = policy.object.namespace.clone()?;
+        let workloads = index.selected_by(&namespace, &policy.subject.pods);
+        let mut pods: Vec<_> =
             workloads.iter().filter_map(|workload| index.endpoints_of(workload)?.pop()).collect();
+        if pods.is_empty() {
+            pods.push(Endpoint::Pod(PodEndpoint {
+                labels: policy.subject.pods.labels.clone(),
+                ..index.pod_in(&namespace)
+            }));
+        }
         let shares_side = |other: &Policy| {
             other.tier.layer == policy.tier.layer
                 && Direction::BOTH
                     .into_iter()
                     .any(|side| policy.rules(side).and(other.rules(side)).is_some())
         };
-        found.extend(
-            others
-                .iter()
-                .filter(|other| shares_side(other) && pods.iter().any(|pod| other.selects(pod)))
-                .map(|other| other.object.whole()),
-        );
-    }
-    found
+        let mut near =
+            [Some(namespace), None].into_iter().filter_map(|name| others.get(&name)).flatten();
+        let other =
+            near.find(|other| shares_side(other) && pods.iter().any(|pod| other.selects(pod)))?;
+        Some((policy.object.clone(), other.object.whole()))
+    });
+    found.collect()
 }

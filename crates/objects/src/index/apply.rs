@@ -180,7 +180,6 @@ impl Index {
         self.check_translation(kind, key);
     }
 
-    /// The keys of all objects of a kind.
     /// Like [`Self::remove_unlisted`], for a list of only the objects with this name.
     pub fn remove_unlisted_named(
         &mut self,
@@ -204,6 +203,7 @@ impl Index {
         }
     }
 
+    /// The keys of all objects of a kind.
     pub(super) fn keys_of(&self, kind: &Kind) -> BTreeSet<ObjectKey> {
         let cluster_wide = |name: &Arc<str>| (Arc::from(DEFAULT_NAMESPACE), name.clone());
         match kind {

@@ -37,6 +37,9 @@ pub struct Enforcement {
     /// The platform's kind of policies for domain names.
     #[serde(skip_serializing_if = "Option::is_none")]
     kind_for_names: Option<String>,
+    /// The minor version of Cilium.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cilium_version: Option<u32>,
 }
 
 impl Index {
@@ -126,6 +129,7 @@ impl Index {
             kind_for_names: self
                 .support_for_names()
                 .and_then(|support| Some(support.companion_kind()?.to_owned())),
+            cilium_version: self.languages.cilium_version,
             ..Enforcement::default()
         };
         let mut is_empty = true;
@@ -162,6 +166,7 @@ impl Index {
         if let Some(kind) = known.kind_for_names.as_deref().and_then(PolicyKind::named) {
             self.set_served(kind, Served::Yes);
         }
+        self.languages.cilium_version = known.cilium_version;
         // The names are few, and a process restores them once.
         let plugin = |make: fn(&'static str) -> DetectedPlugin| {
             move |name: &String| make(String::leak(name.clone()))

@@ -44,7 +44,7 @@ pub(super) struct Languages {
     pub(super) account_labels: BTreeMap<ObjectKey, Labels>,
     translation: OnceLock<Translation>,
     /// The minor version of Cilium, if its image shows it.
-    cilium_version: Option<u32>,
+    pub(super) cilium_version: Option<u32>,
     pub(super) cluster_domain: Option<Arc<str>>,
     /// The nodes on which the network plugin does not run.
     pub(super) unenforced_nodes: OnceLock<std::collections::BTreeSet<Arc<str>>>,

@@ -8,11 +8,15 @@ use super::Index;
 const DAY: i64 = 86_400;
 
 impl Index {
-    /// The Jobs and `CronJobs` that run as a service account, also while they have no pods.
-    pub fn jobs_of_account(&self, namespace: &std::sync::Arc<str>, account: &str) -> Vec<Workload> {
-        let own = self.top_workloads_in(namespace).filter(|(workload, entry)| {
-            workload.kind.ends_with("Job") && entry.account.as_deref() == Some(account)
-        });
+    /// The workloads that run as a service account, also while they have no pods.
+    pub fn users_of_account(
+        &self,
+        namespace: &std::sync::Arc<str>,
+        account: &str,
+    ) -> Vec<Workload> {
+        let own = self
+            .top_workloads_in(namespace)
+            .filter(|(_, entry)| entry.account.as_deref() == Some(account));
         own.map(|(workload, _)| workload.clone()).collect()
     }
 

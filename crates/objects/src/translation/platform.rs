@@ -24,8 +24,8 @@ type Translated = Result<(Policy, Vec<Diagnostic>), Problem>;
 /// What it allows, the other policies have to allow too.
 const FIREWALL: Tier = Tier::named(Layer::Network, 100, "EgressFirewall", DefaultAction::Pass);
 
-/// For the pods about which no policy decides.
-const STRICT: Tier = Tier::named(Layer::Network, 20_000_000, "Strict", DefaultAction::Pass);
+/// The tier of EKS's strict mode, for the pods about which no policy decides.
+pub const STRICT: Tier = Tier::named(Layer::Network, 20_000_000, "Strict", DefaultAction::Pass);
 
 const LINKERD: Tier = Tier::named(Layer::Mesh, 500, "Linkerd", DefaultAction::Pass);
 

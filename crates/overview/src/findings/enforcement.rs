@@ -11,10 +11,12 @@ use netenf_policy::{
     Action, Condition, Direction, Endpoint, Entity, Layer, MeshMode, Peer, Policy, PolicyObject,
     Protocol, Rule, Truth, WrittenAs,
 };
+use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::unenforceable_targets;
 
 use super::Audit;
 use super::selectors::{Outcome, judge_subject};
+use crate::command::command;
 use crate::input::Completeness;
 use crate::posture::{PUBLIC_IPV4, PUBLIC_IPV6, are_protected};
 use crate::report::{Check, Severity};
@@ -56,19 +58,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     {
         let key = resource.key();
         let object = PolicyObject::namespaced("WorkloadNetworkPolicy", &key.namespace, &key.name);
-        if let Some(suspension) =
-            resource.suspension().filter(|_| input.reports(Some(&key.namespace)))
-        {
-            let fix = crate::command::command(
-                &["promote", "--resume", &key.name, "-n", &key.namespace],
-                &[&input.store_flags],
-            );
-            audit.add(
-                (Check::NotEnforced, Severity::High),
-                &object,
-                (format!("it was suspended {suspension}"), fix),
-            );
-        }
+        check_suspension(audit, resource, &object);
         let support =
             cluster.index.extended_support().filter(|_| input.reports(Some(&key.namespace)));
         let ignored =
@@ -261,4 +251,16 @@ fn check_breadth(audit: &mut Audit<'_>, rule: &WrittenRule<'_>, denying: &Denial
     let message = format!("it allows every port {preposition} {peers}{rest}");
     let fix = format!("name the {fix} and ports that are needed");
     audit.add_for_rule((Check::AllowsEverything, severity), rule, (message, fix));
+}
+
+fn check_suspension(audit: &mut Audit<'_>, resource: &Resource, object: &PolicyObject) {
+    let (input, (namespace, name)) = (audit.cluster.input, object.key());
+    if let Some(suspension) = resource.suspension().filter(|_| input.reports(Some(namespace))) {
+        let fix = command(&["promote", "--resume", name, "-n", namespace], &[&input.store_flags]);
+        audit.add(
+            (Check::NotEnforced, Severity::High),
+            object,
+            (format!("it was suspended {suspension}"), fix),
+        );
+    }
 }

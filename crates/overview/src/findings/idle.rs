@@ -1,6 +1,6 @@
 //! Finds rules that were used once, and are no longer needed.
 
-use netenf_analysis::unused::{Cause, Unused};
+use netenf_analysis::unused::{Cause, Keep, Unused};
 use netenf_policy::PolicyObject;
 use netenf_proposals::lifecycle::ResourceKind;
 
@@ -24,9 +24,12 @@ pub(super) fn check(audit: &mut Audit<'_>) {
         .into_iter()
         .chain(input.object_flags(Some("--cluster-state")))
         .collect();
-    for Unused { name, cause, rules, .. } in
-        usage.find(input.context.resources).into_iter().filter(|unused| unused.keep.is_none())
+    for Unused { name, cause, rules, keep, .. } in usage
+        .find(input.context.resources)
+        .into_iter()
+        .filter(|unused| matches!(unused.keep, None | Some(Keep::Recent | Keep::Unseen)))
     {
+        let doubt = keep.map(|keep| format!(", but {keep}")).unwrap_or_default();
         let keys = rules.iter().map(|(object, _)| object.key());
         for key in keys
             .filter(|key| key.kind == ResourceKind::Policy && input.reports(Some(&key.namespace)))
@@ -36,7 +39,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
             audit.add(
                 KIND,
                 &PolicyObject::namespaced(key.kind.as_str(), &key.namespace, &key.name),
-                (format!("{name}: {cause}"), fix),
+                (format!("{name}: {cause}{doubt}"), fix),
             );
         }
     }

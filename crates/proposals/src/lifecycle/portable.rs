@@ -1,6 +1,6 @@
 //! Carries a policy to another environment: other names, and another cluster's DNS and API server.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::networking::v1::NetworkPolicyPeer;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
@@ -23,6 +23,8 @@ pub struct Mapping {
     pub namespaces: BTreeMap<String, String>,
     /// Values of labels, as `VALUE` or for one key as `KEY:VALUE`.
     pub labels: BTreeMap<String, String>,
+    /// The old names that were found.
+    pub used: BTreeSet<String>,
 }
 
 /// A peer and its port.
@@ -51,6 +53,9 @@ pub fn bind_to_cluster(object: &mut Resource, index: &Index) -> Vec<&'static str
     let mut unbound = Vec::new();
     if object.direction() != Some(Direction::Egress) {
         return unbound;
+    }
+    if object.evidence().is_empty() && super::body::has_rules(object) {
+        return vec!["DNS and the API server"];
     }
     if object.evidence().iter().any(is_for_dns) {
         let servers = dns_servers(index);
@@ -101,13 +106,13 @@ impl Mapping {
     }
 
     /// The object with the new names, also in its evidence.
-    pub fn apply(&self, object: &Resource) -> serde_json::Result<Resource> {
+    pub fn apply(&mut self, object: &Resource) -> serde_json::Result<Resource> {
         let mut document = json!(object);
         self.rename(&mut document);
         serde_json::from_value(document)
     }
 
-    fn rename(&self, value: &mut Value) {
+    fn rename(&mut self, value: &mut Value) {
         for item in items(value) {
             self.rename(item);
         }
@@ -134,22 +139,24 @@ impl Mapping {
         }
     }
 
-    fn rename_label(&self, key: &str, value: &mut Value) {
+    fn rename_label(&mut self, key: &str, value: &mut Value) {
         let Value::String(old) = value else { return };
         let new = if key == NAMESPACE_NAME {
-            self.namespaces.get(old)
+            self.namespaces.get_key_value(old)
         } else {
-            self.labels.get(&format!("{key}:{old}")).or(self.labels.get(old))
+            self.labels.get_key_value(&format!("{key}:{old}")).or(self.labels.get_key_value(old))
         };
-        if let Some(new) = new {
+        if let Some((found, new)) = new {
+            self.used.insert(found.clone());
             old.clone_from(new);
         }
     }
 
-    fn rename_principal(&self, value: &mut Value) {
+    fn rename_principal(&mut self, value: &mut Value) {
         if let Some((domain, rest)) = value.as_str().and_then(|text| text.split_once("/ns/"))
             && let Some((namespace, account)) = rest.split_once('/')
         {
+            self.used.insert(namespace.to_owned());
             *value = json!(format!("{domain}/ns/{}/{account}", self.namespace(namespace)));
         }
     }

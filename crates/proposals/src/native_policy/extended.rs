@@ -103,7 +103,11 @@ impl NativePolicy {
                 NativePolicyKind::ApplicationNetworkPolicy => {
                     companion::application_spec(policy, rules)
                 }
-                _ => cilium::companion_spec(namespace, policy, direction, rules),
+                NativePolicyKind::CiliumNetworkPolicy
+                | NativePolicyKind::NetworkPolicy
+                | NativePolicyKind::AuthorizationPolicy => {
+                    cilium::companion_spec(namespace, policy, direction, rules)
+                }
             };
             if enforcer.lacks_deep_patterns {
                 companion::expand_patterns(&mut spec);

@@ -66,7 +66,8 @@ fn the_policy_controls_its_object() {
         "apiVersion": "security.istio.io/v1", "kind": "AuthorizationPolicy",
         "metadata": {
             "name": "deployment-web-ingress", "namespace": "shop",
-            "labels": {"team": "payments"}, "annotations": {"istio.io/dry-run": "true"},
+            "labels": {"team": "payments", "networkenforcer.kubewarden.io/managed": "true"},
+            "annotations": {"istio.io/dry-run": "true"},
             "ownerReferences": [{
                 "apiVersion": "networkenforcer.kubewarden.io/v1alpha1", "kind": "WorkloadNetworkPolicy",
                 "name": "deployment-web-ingress", "uid": "u1", "controller": true, "blockOwnerDeletion": true,

@@ -136,6 +136,7 @@ fn the_condition_says_how_monitoring_works(
 #[test]
 fn warns_about_an_exported_dry_run() {
     let mut native = stored(&written(ISTIO, Mode::Monitor));
+    native.metadata.labels = None;
     native.metadata.owner_references = None;
     let own = written(ISTIO, Mode::Monitor);
     let message = |dry_run| message(&steps_with(&own, Some(&native), dry_run), "Conflict");
@@ -231,7 +232,7 @@ fn writes_nothing_without_a_difference(
 #[case::spec(|native: &mut NativePolicy| native.spec["podSelector"] = json!({}), true)]
 #[case::a_rule_more(|native: &mut NativePolicy| native.spec["ingress"] = json!([{}]), true)]
 #[case::a_field_that_we_do_not_know(|native: &mut NativePolicy| native.spec["targetRefs"] = json!([{"kind": "Gateway"}]), true)]
-#[case::not_controlled_any_more_is_foreign(|native: &mut NativePolicy| native.metadata.owner_references = None, false)]
+#[case::restored_without_an_owner(|native: &mut NativePolicy| native.metadata.owner_references = None, true)]
 #[case::owner(|native: &mut NativePolicy| {
     native.metadata.owner_references.as_mut().unwrap()[0].block_owner_deletion = None;
 }, true)]
@@ -271,7 +272,10 @@ fn removes_a_label_without_reporting_drift() {
     let steps = steps(&own, Some(&native));
     assert_eq!(described(&steps), ["replace NetworkPolicy"]);
     let Some(Step::Replace(ManagedObject::Native(written))) = steps.first() else { unreachable!() };
-    assert_eq!(written.metadata.labels, Some([("backup".to_owned(), "yes".to_owned())].into()));
+    assert_eq!(
+        json!(written.metadata.labels),
+        json!({"backup": "yes", "networkenforcer.kubewarden.io/managed": "true"})
+    );
 }
 
 #[test]
@@ -300,13 +304,13 @@ fn a_conflict_ends_when_the_foreign_object_is_deleted() {
     assert_eq!(plan(&own, None), healed);
 }
 
-/// The native policy of a deleted and recreated policy is removed by the garbage collector first.
+/// A policy that is restored from a backup has a new UID.
 #[test]
-fn the_native_object_of_a_deleted_policy_is_foreign() {
+fn a_recreated_policy_adopts_its_native_object() {
     let mut own = written(KUBERNETES, Mode::Protect);
     let native = stored(&own);
     own.metadata.uid = Some("p2".to_owned());
-    assert_eq!(plan(&own, Some(&native)), [TAKEN, "Warning ForeignObject"]);
+    assert_eq!(plan(&own, Some(&native)), ["replace NetworkPolicy", PROTECTING]);
 }
 
 /// Objects of another backend stay unchanged after a change of the provider, except that monitor

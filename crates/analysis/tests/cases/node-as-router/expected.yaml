@@ -35,7 +35,7 @@ status:
     reason: Node
     count: 1
     notes:
-    - "router address, original client unknown: came through a NodePort or LoadBalancer with externalTrafficPolicy Cluster"
+    - "router address, original client unknown: on the network of that node, or came through a NodePort or LoadBalancer with externalTrafficPolicy Cluster"
 ---
 # not in any proposal
 funnel: {received: 1, learned: 0, skipped: {}, uncovered: 1, violations: 0, errors: 0, lost: 0}
