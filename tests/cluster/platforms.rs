@@ -39,7 +39,7 @@ fn use_companion(shop: Kubectl<'_>, companion: &str) {
     };
     shop.wait("the companion exists", has_name);
     assert!(shop.get(NATIVE).is_some());
-    shop.patch(companion, &json!({"spec": {"egress": []}}));
+    shop.run(&format!("patch {companion} --type=merge -p {}", json!({"spec": {"egress": []}})));
     shop.wait("the change is reverted", has_name);
     shop.patch(POLICY, &json!({"spec": {"mode": "monitor"}}));
     shop.wait("nothing is enforced", |shop| shop.get(NATIVE).is_none());
