@@ -37,7 +37,7 @@ fn learn_branch(environment: &Environment, port: u16, (clients, flags): (&str, &
 #[case::own_recordings([("1.10", ""), ("2.16", "")], 0)]
 #[case::whole_cluster([("1.10 2.16", "-n shop-staging"), ("1.10 2.16", "-n pay-staging")], 0)]
 #[case::one_namespace([("1.10", ""), ("2.15", "")], 1)]
-#[ignore = "needs git"]
+#[ignore = "needs git; `make test-all` runs it"]
 fn branches_merge_without_a_loss(#[case] branches: [(&str, &str); 2], #[case] code: i32) {
     let (environment, in_turn) = (&learned(), &learned());
     let run =

@@ -60,7 +60,7 @@ fn mapped_policies_work_in_the_target(
 }
 
 #[test]
-#[ignore = "needs kubectl"]
+#[ignore = "needs kubectl; `make test-all` runs it"]
 fn portable_policies_survive_the_namespace_of_kustomize() {
     let environment = &protected();
     environment
