@@ -59,18 +59,24 @@ fn headlines(page: &str) -> anyhow::Result<[(&'static str, [String; 2]); 3]> {
     let [few, many] = cells(page, "verdicts", "`violations`", columns)?;
     Ok([
         (
-            "`learn` from 250,000 Hubble flows",
+            "Learning policies from 250,000 flows that Cilium recorded",
             [
                 recording("`kubectl-netenf learn -o json`")?,
-                format!("`hubble observe -o json`: {}", recording("`hubble observe -o json`")?),
+                format!(
+                    "printing them with `hubble observe -o json`: {}",
+                    recording("`hubble observe -o json`")?
+                ),
             ],
         ),
         (
-            "`violations` for 10,000 connections, beside 10 and 1,000 cluster-wide policies",
-            [format!("{few} and {many} CPU s, without reading these"), "none".to_owned()],
+            "Checking 10,000 connections against 10 and against 1,000 cluster-wide policies",
+            [
+                format!("{few} and {many} CPU s, plus the time to read the policies"),
+                "not measured".to_owned(),
+            ],
         ),
         (
-            "node agent at 1,000 connections a second",
+            "Observing 1,000 new connections a second on a node",
             [node("agent")?, format!("`conntrack -E`: {}", node("`conntrack -E`")?)],
         ),
     ])
