@@ -3003,7 +3003,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__diff)
-            opts="-l -f -k -o -n -A -s -v -h --selector --direction --filename --against-traffic --connectivity --draft --delete --fail-on --input-file --provider --strict --cluster-state --kustomize --chart --release --chart-version --values --set --render --exclude --environment --enforcer --cluster-domain --assume-protect --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
+            opts="-l -k -o -n -A -s -v -h --selector --direction --base --against-traffic --connectivity --draft --delete --fail-on --input-file --provider --strict --cluster-state --kustomize --chart --release --chart-version --values --set --render --exclude --environment --enforcer --cluster-domain --assume-protect --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3021,11 +3021,7 @@ _kubectl__netenf() {
                     COMPREPLY=($(compgen -W "ingress egress" -- "${cur}"))
                     return 0
                     ;;
-                --filename)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
-                -f)
+                --base)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -5248,7 +5244,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__install)
-            opts="-f -y -n -A -s -v -h --image --provider --enforce --sockets --filename --set --yes --dry-run --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
+            opts="-y -n -A -s -v -h --image --provider --enforce --sockets --values --set --yes --dry-run --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5262,11 +5258,7 @@ _kubectl__netenf() {
                     COMPREPLY=($(compgen -W "auto cilium calico istio node logs" -- "${cur}"))
                     return 0
                     ;;
-                --filename)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
-                -f)
+                --values)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -5457,7 +5449,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__learn)
-            opts="-k -w -o -n -A -s -v -h --input-file --provider --strict --cluster-state --kustomize --chart --release --chart-version --values --set --render --exclude --environment --enforcer --cluster-domain --backend --compat --ignore-labels --selector-labels --watch --for --exclude-namespace --exclude-workload --subjects --external --peer-scope --max-rules --max-ports --ambient-probe-prefix --since --until --fresh --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
+            opts="-k -w -o -n -A -s -v -h --input-file --provider --strict --cluster-state --kustomize --chart --release --chart-version --values --set --render --exclude --environment --enforcer --cluster-domain --backend --compat --ignore-labels --selector-labels --watch --for --exclude-namespace --exclude-workload --subjects --external --peer-scope --max-peers --max-ports --ambient-probe-prefix --since --until --fresh --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5559,7 +5551,7 @@ _kubectl__netenf() {
                     COMPREPLY=($(compgen -W "workload namespace" -- "${cur}"))
                     return 0
                     ;;
-                --max-rules)
+                --max-peers)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6412,7 +6404,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__promote)
-            opts="-l -f -k -y -o -n -A -s -v -h --selector --direction --namespace-selector --all --monitor --protect --cluster-state --kustomize --chart --release --chart-version --values --set --render --exclude --environment --enforcer --cluster-domain --min-window --quiet-period --accept --all-checks --accept-uncovered --deny-all --skip-monitor --revert-after --skip-failed --recheck --default-deny --resume --gitops --yes --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
+            opts="-l -f -k -y -o -n -A -s -v -h --selector --direction --namespace-selector --all --monitor --protect --cluster-state --kustomize --chart --release --chart-version --values --set --render --exclude --environment --enforcer --cluster-domain --min-window --quiet-period --accept --all-checks --accept-uncovered --deny-all --skip-monitor --revert-after --skip-failed --recheck --default-deny --resume --output-dir --yes --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6506,7 +6498,7 @@ _kubectl__netenf() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --gitops)
+                --output-dir)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -7750,7 +7742,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__status)
-            opts="-o -n -A -s -v -h --check --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
+            opts="-o -n -A -s -v -h --exit-code --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

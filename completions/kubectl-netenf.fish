@@ -304,7 +304,7 @@ addresses\t'Add a rule for each address'
 names\t'Add a rule for each domain name; list other addresses as uncovered'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l peer-scope -d 'Which pods the rule for a peer allows' -r -f -a "workload\t'Those of its workload'
 namespace\t'All pods of its namespace, also those that were not seen'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l max-rules -d 'Maximum number of peers in a proposal' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l max-peers -d 'Maximum number of peers in a proposal' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l max-ports -d 'Maximum number of ports per peer' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l ambient-probe-prefix -d 'Prefix length for the source address of IPv6 health probes in Istio ambient mode' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l since -d 'Learn only flows from this time on: RFC 3339, or an age such as 3d' -r
@@ -608,7 +608,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand get" -s h 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s f -l filename -d 'Older folder to compare with the one of --dir' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l base -d 'Older folder to compare with the one of --dir' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l draft -d 'File or folder with policies of any kind to try; each replaces the one of its name, and - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l delete -d 'Policy to try deleting, such as networkpolicy/db or shop/cnp/web (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l fail-on -d 'With a draft, exit with 1 for any changes (the default), or only if it breaks a connection or may' -r -f -a "changes\t''
@@ -685,10 +685,10 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l c
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l against-traffic -d 'List recorded connections that the selected objects would deny if they protected'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l connectivity -d 'Compare which workloads may connect by all policies together: now and once everything protects, or with -f in the two folders'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l connectivity -d 'Compare which workloads may connect by all policies together: now and once everything protects, or with --base in the two folders'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l assume-protect -d 'Evaluate monitoring policies and proposals of both folders as if they protected; needs --connectivity and -f'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l assume-protect -d 'Evaluate monitoring policies and proposals of both folders as if they protected; needs --connectivity and --base'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -l filter -d 'Show only proposals and policies that match, as the key / does' -r
@@ -888,7 +888,7 @@ other\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l min-window -d 'Minimum recorded time for --protect' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l quiet-period -d 'Time without new rules that --protect requires' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept -d 'Preflight checks to accept if they fail or warn: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed, source, restart, unverified' -r -f -a "window\t''
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept -d 'Preflight checks to accept if they fail or warn' -r -f -a "window\t''
 quiet\t''
 traffic\t''
 enforcer\t''
@@ -909,7 +909,7 @@ restart\t''
 unverified\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept-uncovered -d 'Uncovered items that may be denied: their IDs, or all' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l revert-after -d 'Let the agent return to monitor mode after this time, unless you run confirm' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l gitops -d 'Write the policies as manifests to this folder, and leave it to you to apply them' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l output-dir -d 'Write the policies as manifests to this folder, and leave it to you to apply them' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s o -l output -d 'Output: json (the preflight)' -r -f -a "json\t'JSON'"
@@ -1729,7 +1729,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l cache-dir -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l disable-compression -r -f -a "true\t''
 false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l check -d 'Exit with 1 if nothing was learned or a policy is suspended, or after unexpected denials, errors, losses, missing nodes or exceeded limits; on a cluster also if the agent or its source is down, silent or of another version'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l exit-code -d 'Exit with 1 if nothing was learned or a policy is suspended, or after unexpected denials, errors, losses, missing nodes or exceeded limits; on a cluster also if the agent or its source is down, silent or of another version'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l image -d 'Image of the agent, which the plugin of a release knows; its tag is the version of this plugin by default' -r
@@ -1739,7 +1739,7 @@ calico\t''
 istio\t''
 node\t''
 logs\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s f -l filename -d 'File with values of the chart (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l values -d 'File with values of the chart (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l set -d 'Value of the chart, as for helm (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"

@@ -246,7 +246,7 @@ addresses\:"Add a rule for each address"
 names\:"Add a rule for each domain name; list other addresses as uncovered"))' \
 '--peer-scope=[Which pods the rule for a peer allows]:SCOPE:((workload\:"Those of its workload"
 namespace\:"All pods of its namespace, also those that were not seen"))' \
-'--max-rules=[Maximum number of peers in a proposal]:N:_default' \
+'--max-peers=[Maximum number of peers in a proposal]:N:_default' \
 '--max-ports=[Maximum number of ports per peer]:N:_default' \
 '--ambient-probe-prefix=[Prefix length for the source address of IPv6 health probes in Istio ambient mode]:BITS:_default' \
 '--since=[Learn only flows from this time on\: RFC 3339, or an age such as 3d]:TIME:_default' \
@@ -546,8 +546,7 @@ _arguments "${_arguments_options[@]}" : \
 '()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
-'-f+[Older folder to compare with the one of --dir]:DIR:_files' \
-'--filename=[Older folder to compare with the one of --dir]:DIR:_files' \
+'--base=[Older folder to compare with the one of --dir]:DIR:_files' \
 '*--draft=[File or folder with policies of any kind to try; each replaces the one of its name, and - is standard input (repeatable)]:PLACE:_files' \
 '*--delete=[Policy to try deleting, such as networkpolicy/db or shop/cnp/web (repeatable)]:[NAMESPACE/]KIND/NAME:_default' \
 '--fail-on=[With a draft, exit with 1 for any changes (the default), or only if it breaks a connection or may]:EFFECT:(changes breaks)' \
@@ -608,10 +607,10 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--against-traffic[List recorded connections that the selected objects would deny if they protected]' \
-'(-l --selector)--connectivity[Compare which workloads may connect by all policies together\: now and once everything protects, or with -f in the two folders]' \
+'(-l --selector)--connectivity[Compare which workloads may connect by all policies together\: now and once everything protects, or with --base in the two folders]' \
 '--strict[Fail on the first line that cannot be decoded]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
-'--assume-protect[Evaluate monitoring policies and proposals of both folders as if they protected; needs --connectivity and -f]' \
+'--assume-protect[Evaluate monitoring policies and proposals of both folders as if they protected; needs --connectivity and --base]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -838,10 +837,10 @@ egress\:"Out of the workload"))' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '--min-window=[Minimum recorded time for --protect]:TIME:_default' \
 '--quiet-period=[Time without new rules that --protect requires]:TIME:_default' \
-'*--accept=[Preflight checks to accept if they fail or warn\: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed, source, restart, unverified]:ITEM:(window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified)' \
+'*--accept=[Preflight checks to accept if they fail or warn]:ITEM:(window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified)' \
 '*--accept-uncovered=[Uncovered items that may be denied\: their IDs, or all]:ID:_default' \
 '--revert-after=[Let the agent return to monitor mode after this time, unless you run confirm]:TIME:_default' \
-'(--revert-after --dry-run)--gitops=[Write the policies as manifests to this folder, and leave it to you to apply them]:DIR:_files' \
+'(--revert-after --dry-run)--output-dir=[Write the policies as manifests to this folder, and leave it to you to apply them]:DIR:_files' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
 '-o+[Output\: json (the preflight)]:FORMAT:((json\:"JSON"))' \
@@ -889,7 +888,7 @@ never\:"Never"))' \
 '--skip-failed[Protect the policies that pass, and list the others by cause]' \
 '--recheck[Also run the preflight of policies that protect already; a dry run of only such policies always does]' \
 '(--revert-after)--default-deny[In namespaces whose workloads are all protected, also deny the traffic of future workloads]' \
-'(--monitor --protect --gitops --accept-uncovered -o --output)--resume[End a suspension by demote --suspend, and change no mode]' \
+'(--monitor --protect --output-dir --accept-uncovered -o --output)--resume[End a suspension by demote --suspend, and change no mode]' \
 '-y[Do not ask for confirmation]' \
 '--yes[Do not ask for confirmation]' \
 '-A[Work in all namespaces and ignore -n]' \
@@ -1651,7 +1650,7 @@ never\:"Never"))' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
-'--check[Exit with 1 if nothing was learned or a policy is suspended, or after unexpected denials, errors, losses, missing nodes or exceeded limits; on a cluster also if the agent or its source is down, silent or of another version]' \
+'--exit-code[Exit with 1 if nothing was learned or a policy is suspended, or after unexpected denials, errors, losses, missing nodes or exceeded limits; on a cluster also if the agent or its source is down, silent or of another version]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
@@ -1662,8 +1661,7 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '--image=[Image of the agent, which the plugin of a release knows; its tag is the version of this plugin by default]:REPOSITORY[:TAG][@DIGEST]:_default' \
 '--provider=[Source of the flows; a new installation takes the first that the cluster has]:NAME:(auto cilium calico istio node logs)' \
-'*-f+[File with values of the chart (repeatable)]:FILE:_files' \
-'*--filename=[File with values of the chart (repeatable)]:FILE:_files' \
+'*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \

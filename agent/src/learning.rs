@@ -27,6 +27,7 @@ use tokio::time::{MissedTickBehavior, interval, timeout};
 
 use crate::clock::now;
 use crate::flow_buffer::FlowBuffer;
+use crate::memory::MemoryLimit;
 use crate::object_cache::SharedObjectCache;
 use crate::object_key::ObjectKey;
 use crate::pending_changes::{Flush, PendingChanges};
@@ -40,6 +41,7 @@ use term::Term;
 pub(crate) use metrics::Metrics;
 pub(crate) use sockets::SocketServer;
 
+mod expiry;
 mod flush_task;
 mod metrics;
 mod missing_agents;
@@ -66,6 +68,7 @@ pub(crate) struct Learning {
     /// Set if node agents list sockets beside the source.
     pub(crate) sockets: Option<SocketServer>,
     pub(crate) config: Config,
+    pub(crate) memory_limit: Option<MemoryLimit>,
     pub(crate) backend: Backend,
     /// Time between two flushes.
     pub(crate) flush_interval: Duration,

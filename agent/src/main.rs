@@ -27,6 +27,7 @@ mod http_server;
 mod learning;
 mod listen_address;
 mod log;
+mod memory;
 mod metrics;
 mod metrics_server;
 mod micro_time;

@@ -12,7 +12,6 @@ use netenf_api::metadata::APPLICATION_LABEL;
 use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_cluster::Kind;
 use netenf_cluster::watch::{Change, UnreadableObject};
-use netenf_learn::proposal::Proposal;
 use netenf_objects::object::PolicyDocument;
 use netenf_objects::{Object, ObjectNames};
 use netenf_proposals::native_policy::{NativePolicy, NativePolicyKind};
@@ -96,22 +95,18 @@ impl ObjectCache {
         of_kind(Kind::Policy).or_else(|| of_kind(Kind::Proposal))
     }
 
-    /// The counts of `proposal` that its object lacks; `None` if there are none.
-    pub(crate) fn waiting_counts(
-        &mut self,
-        key: &ObjectKey,
-        proposal: &Proposal,
-    ) -> Option<SavedObject> {
+    /// The counts that the objects lack.
+    pub(crate) fn waiting_counts(&mut self) -> Vec<SavedObject> {
         let Self { pending, proposals, policies, .. } = self;
         // As in the plans of the reconciler, the policy comes first.
-        let stored_until = || {
+        let stored_until = |key: &ObjectKey| {
             let until = match (policies.get(key), proposals.get(key)) {
                 (Some(policy), _) => policy.status.as_ref()?.learned_until.clone(),
                 (None, proposal) => proposal?.decompress()?.status?.learned_until,
             };
             end_of_microsecond(&until?)
         };
-        pending.waiting_counts(key, proposal, stored_until)
+        pending.waiting_counts(stored_until)
     }
 
     /// All proposals and policies that cannot be read.

@@ -17,13 +17,13 @@
 //! passes it on to the next leader (`resume.rs`). A test of `learning.rs` kills the agent between
 //! any two writes.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use netenf_api::Violation;
-use netenf_learn::proposal::Proposal;
-use netenf_learn::{Limits, Timestamp};
+use netenf_learn::proposal::{Proposal, SharedParts};
+use netenf_learn::{Direction, Limits, Timestamp, Workload};
 use netenf_proposals::waiting_counts::WaitingCounts;
 
 use crate::micro_time::round_up_to_microsecond;
@@ -39,7 +39,7 @@ mod saved_object;
 
 /// How long changed counts wait if nothing else changed. Writing them with each flush would
 /// overload the API server.
-const COUNTS_INTERVAL: Duration = Duration::from_mins(10);
+pub(crate) const COUNTS_INTERVAL: Duration = Duration::from_mins(10);
 
 /// Whether changed counts may wait for a later flush.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,6 +59,7 @@ pub(crate) struct PendingChanges {
     /// Number of finished flushes.
     flushes: u64,
     dropped_violations: u64,
+    parts: SharedParts,
     /// The counts that waited at the last flush.
     pub(crate) last_counts: Vec<SavedObject>,
 }
@@ -82,6 +83,14 @@ impl PendingChanges {
     ) -> bool {
         let progress = self.progress();
         let change = self.changes.entry(key).or_default();
+        let counts = proposal.counts();
+        if std::mem::take(&mut change.has_expired_rules) {
+            for known in change.deleted_counts.iter_mut().chain([&mut change.written_counts]) {
+                known.retain_known(&counts);
+            }
+        }
+        change.subject = Some((proposal.subject.clone(), proposal.direction));
+        change.waiting = Some(WaitingCounts::new(&proposal, &change.written_counts));
         let (content_hash, total) = (change.content_hash(&proposal), proposal.activity());
         let has_new_counts = total != change.written_total;
         let must_compare = change.compared_hash != Some(content_hash)
@@ -91,7 +100,7 @@ impl PendingChanges {
             change.counts_since.get_or_insert_with(|| flush.time());
         }
         if change.flushed.as_ref().is_none_or(|(flushed, _)| *flushed != total) {
-            change.flushed = has_new_counts.then(|| (total, proposal.counts()));
+            change.flushed = has_new_counts.then(|| (total, counts.clone()));
         }
         let is_due = change.counts_since.is_some_and(|since| flush.includes_counts(since));
         if !must_compare && !is_due && change.learned.is_none() {
@@ -100,38 +109,72 @@ impl PendingChanges {
         if must_compare || is_due {
             change.written_before.get_or_insert(progress);
         }
-        let counts = proposal.counts();
+        let proposal = self.parts.pack(proposal);
         let learned =
             LearnedProposal { proposal, limits, until, is_due, content_hash, total, counts };
         change.learned = Some(Arc::new(learned));
         true
     }
 
-    /// The counts of `proposal` that the object with that key lacks; `None` if there are none.
-    /// `stored_until` returns the time until which the stored object counts, if it is not known yet.
+    /// The counts that the objects lack, sorted. `stored_until` returns the time until which a stored
+    /// object counts, if it is not known yet.
     pub(crate) fn waiting_counts(
         &mut self,
-        key: &ObjectKey,
-        proposal: &Proposal,
-        stored_until: impl FnOnce() -> Option<Timestamp>,
-    ) -> Option<SavedObject> {
-        let change = self.changes.entry(key.clone()).or_default();
-        let counts = WaitingCounts::new(proposal, &change.written_counts);
-        if counts.is_empty() {
-            return None;
-        }
-        let stored_until = match change.stored_until {
-            StoredUntil::Known(until) => until,
-            StoredUntil::Unknown => stored_until(),
-        };
-        change.stored_until = StoredUntil::Known(stored_until);
-        Some(SavedObject::new(key, stored_until, counts))
+        stored_until: impl Fn(&ObjectKey) -> Option<Timestamp>,
+    ) -> Vec<SavedObject> {
+        let objects = self.changes.iter_mut().filter_map(|(key, change)| {
+            let counts = change.waiting.clone().filter(|counts| !counts.is_empty())?;
+            let until = match change.stored_until {
+                StoredUntil::Known(until) => until,
+                StoredUntil::Unknown => stored_until(key),
+            };
+            change.stored_until = StoredUntil::Known(until);
+            Some(SavedObject::new(key, until, counts))
+        });
+        let mut objects: Vec<_> = objects.collect();
+        objects.sort_by_cached_key(SavedObject::key);
+        objects
+    }
+
+    /// The subjects whose proposals a flush has to add even if they have not changed.
+    pub(crate) fn needed_proposals(
+        &self,
+        flush: Flush,
+    ) -> impl Iterator<Item = (Workload, Direction)> {
+        self.changes
+            .values()
+            .filter(move |change| change.needs_proposal(flush))
+            .filter_map(|change| change.subject.clone())
+    }
+
+    /// The keys whose proposals wait to be written.
+    pub(crate) fn learned_keys(&self) -> impl Iterator<Item = ObjectKey> {
+        self.changes
+            .iter()
+            .filter(|(_, change)| change.learned.is_some())
+            .map(|(key, _)| key.clone())
+    }
+
+    /// Whether a change is left out because the API server keeps refusing it.
+    pub(crate) fn has_given_up(&self) -> bool {
+        self.changes.values().any(|change| change.is_given_up)
+    }
+
+    /// Forgets what the learner has removed. Only the `remaining` subjects still have traffic.
+    pub(crate) fn expire(&mut self, remaining: &HashSet<(Workload, Direction)>) {
+        self.changes.retain(|_, change| {
+            change.has_expired_rules = true;
+            change.is_waiting()
+                || change.subject.as_ref().is_some_and(|subject| remaining.contains(subject))
+        });
     }
 
     /// Records that the stored object already holds the proposal's counts: an earlier leader wrote
     /// them.
     pub(crate) fn assume_written(&mut self, key: ObjectKey, proposal: &Proposal) {
         let change = self.changes.entry(key).or_default();
+        (change.subject, change.waiting) =
+            (Some((proposal.subject.clone(), proposal.direction)), None);
         change.written_total = proposal.activity();
         change.written_counts = proposal.counts();
     }
@@ -150,6 +193,7 @@ impl PendingChanges {
     pub(crate) fn finish_flush(&mut self, until: Option<Timestamp>) {
         self.flushed_until = self.flushed_until.max(until);
         self.flushes += 1;
+        self.parts.remove_unused();
     }
 
     /// The number of finished flushes.
@@ -190,9 +234,7 @@ impl PendingChanges {
     /// Includes everything that waits in the next drafts, since no flush follows. Returns the keys.
     pub(crate) fn release_all(&mut self) -> Vec<ObjectKey> {
         drop(self.release_violations());
-        let is_waiting =
-            |change: &PendingChange| change.written_before.is_some() || change.learned.is_some();
-        let waiting = self.changes.iter().filter(|(_, change)| is_waiting(change));
+        let waiting = self.changes.iter().filter(|(_, change)| change.is_waiting());
         waiting.map(|(key, _)| key.clone()).collect()
     }
 
@@ -213,7 +255,7 @@ impl PendingChanges {
             self.dropped_violations = self.dropped_violations.saturating_add(dropped);
         }
         let learned = learned.map(|learned| {
-            let unwritten = change.unwritten(&learned.proposal);
+            let unwritten = change.unwritten(&learned.proposal.unpack());
             (learned, unwritten)
         });
         let violations = change.drafted_violations.clone();
@@ -322,7 +364,7 @@ impl PendingChanges {
         let Some(change) = self.changes.get_mut(key) else { return };
         if let Some((_, flushed)) = change.flushed.take() {
             change.written_total = change.written_counts.update_known(&flushed);
-            change.counts_since = None;
+            (change.counts_since, change.waiting) = (None, None);
         }
         change.deleted_at = self.flushed_until;
         change.deleted_counts = Some(change.written_counts.clone());

@@ -4,7 +4,7 @@
 //! changes later changes no earlier result. The learner only has totals, so this module remembers
 //! which part of them was evaluated.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::mem;
 use std::sync::{PoisonError, RwLock};
 use std::time::{Duration, Instant};
@@ -14,7 +14,7 @@ use netenf_analysis::monitor::{
 };
 use netenf_api::{Backend, Violation};
 use netenf_learn::Timestamp;
-use netenf_learn::proposal::{Funnel, LearningResult, ObservedEdge};
+use netenf_learn::proposal::{Denial, Funnel, LearningResult, ObservedEdge};
 use netenf_objects::Index;
 
 use crate::object_cache::ObjectCache;
@@ -46,6 +46,8 @@ pub(crate) struct ViolationTracker {
     pub(crate) differences: Differences,
     /// Whether further reports of a connection give violations, with the count 0.
     pub(crate) keeps_repeats: bool,
+    /// Whether the learner has removed traffic. The next result must then have all that is left.
+    pub(crate) has_expired: bool,
 }
 
 /// Numbers of connections whose reported verdict is not that of the policies.
@@ -78,6 +80,16 @@ impl ViolationTracker {
         mut result: LearningResult,
     ) -> (HashMap<ObjectKey, Vec<Violation>>, Funnel) {
         let funnel = result.funnel.clone();
+        if mem::take(&mut self.has_expired) {
+            let keys: HashSet<u64> = result
+                .edges
+                .iter()
+                .map(ObservedEdge::key)
+                .chain(result.denials.iter().map(Denial::key))
+                .collect();
+            self.edges.retain(|key, _| keys.contains(key));
+            self.denials.retain(|key, _| keys.contains(key));
+        }
         self.keep_new(&mut result);
         self.evaluated_until = self.evaluated_until.max(result.window.map(|(_, last)| last));
         let has_traffic = !result.edges.is_empty() || !result.denials.is_empty();

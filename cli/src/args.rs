@@ -120,6 +120,15 @@ impl GlobalArgs {
         if self.cluster.is_some() { "the cluster" } else { "the folder" }
     }
 
+    /// The flags that select the same namespaces.
+    pub(crate) fn namespace_flags(&self) -> Vec<String> {
+        match &self.namespace {
+            _ if self.all_namespaces => vec!["-A".to_owned()],
+            Some(name) => vec!["-n".to_owned(), name.clone()],
+            None => Vec::new(),
+        }
+    }
+
     /// The flags by which a suggested command reaches the same store. Credentials are left out.
     pub(crate) fn store_flags(&self) -> Vec<String> {
         let Some(folder) = self.folder() else { return self.kube.cluster_flags() };

@@ -1,6 +1,6 @@
 //! The whole command line: the global flags and one command.
 
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::fmt::Write as _;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
@@ -11,6 +11,8 @@ use crate::commands::{Command, Context, GROUPS};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, Template};
 use crate::program_name::ProgramName;
+
+mod flag_groups;
 
 /// Learn which workloads talk to each other, review least-privilege policies, and enforce them
 #[derive(Debug, Parser)]
@@ -71,7 +73,9 @@ impl Cli {
 /// Describes the command line with the name by which the program was called.
 fn program() -> clap::Command {
     let name = ProgramName::current();
-    let program = rewrite_help(Cli::command(), name).name(name.command()).bin_name(name.command());
+    let program = rewrite_help(Cli::command().mut_subcommands(flag_groups::group_flags), name)
+        .name(name.command())
+        .bin_name(name.command());
     let template = grouped_help(&program);
     program.help_template(template)
 }
@@ -141,15 +145,40 @@ pub(crate) fn normalize_arguments(args: impl Iterator<Item = OsString>) -> Vec<O
         *flag = "version".into();
     }
     rewrite_export_form(&mut args);
+    rewrite_draft_file(&mut args);
     rewrite_negated_filters(args)
+}
+
+/// The position of the argument before `verb`.
+fn position_before(args: &[OsString], verb: &str) -> Option<usize> {
+    args.windows(2).position(|pair| {
+        pair[1] == verb
+            && ["-n", "--namespace", "--context", "--dir"].iter().all(|flag| pair[0] != *flag)
+    })
+}
+
+/// Accepts `diff -f FILE` for `--draft`, as kubectl does. With a folder, `-f` means `--base`.
+fn rewrite_draft_file(args: &mut [OsString]) {
+    let has_other_mode =
+        args.iter().any(|flag| flag == "--connectivity" || flag == "--against-traffic");
+    let Some(start) = position_before(args, "diff").filter(|_| !has_other_mode) else { return };
+    let is_file =
+        |path: &OsStr| path == "-" || std::fs::metadata(path).is_ok_and(|file| !file.is_dir());
+    for at in start..args.len() {
+        let joined = args[at].to_str().and_then(|flag| flag.strip_prefix("--filename="));
+        if let Some(path) = joined.filter(|path| is_file(path.as_ref())) {
+            args[at] = format!("--draft={path}").into();
+        } else if (args[at] == "-f" || args[at] == "--filename")
+            && args.get(at + 1).is_some_and(|path| is_file(path))
+        {
+            args[at] = "--draft".into();
+        }
+    }
 }
 
 /// Accepts `export --as native|wnp` for `--form`. Any other value of `--as` is a user.
 fn rewrite_export_form(args: &mut [OsString]) {
-    let is_verb = |pair: &[OsString]| {
-        pair[1] == "export" && ["-n", "--namespace", "--context"].iter().all(|it| pair[0] != *it)
-    };
-    let Some(start) = args.windows(2).position(is_verb) else { return };
+    let Some(start) = position_before(args, "export") else { return };
     for at in start..args.len() {
         for form in ["native", "wnp"] {
             if args[at] == "--as" && args.get(at + 1).is_some_and(|value| value == form) {

@@ -7,6 +7,7 @@ mod name;
 mod print;
 mod rule;
 mod serialize;
+mod suggestion;
 mod table;
 mod template;
 mod transports;
@@ -27,6 +28,7 @@ pub(crate) use rule::{peers, ports, restriction};
 pub(crate) use serialize::{
     YAML_SEPARATOR, json, json_line, spec_difference, yaml, yaml_documents, yaml_value,
 };
+pub(crate) use suggestion::{complete_commands, set_place};
 pub(crate) use table::Table;
 pub(crate) use template::{OrTemplate, Template};
 pub(crate) use transports::{ports_json, ports_text};

@@ -6,9 +6,9 @@ use std::time::{Duration, Instant};
 
 use netenf_api::{Violation, WorkloadNetworkPolicy};
 use netenf_flows::Receipt;
-use netenf_learn::Snapshot;
 use netenf_learn::name::policy_name;
 use netenf_learn::proposal::{Funnel, LearningResult, Proposal};
+use netenf_learn::{BuildCache, Snapshot};
 use netenf_objects::Index;
 
 use super::Learning;
@@ -27,6 +27,7 @@ pub(super) struct FlushTask {
     pub(super) learning: Arc<Learning>,
     pub(super) snapshot: Snapshot<Arc<RwLock<Index>>>,
     pub(super) violations: ViolationTracker,
+    pub(super) built: BuildCache,
     /// Receipts of the reports that are in the snapshot.
     pub(super) receipts: Vec<Receipt>,
     pub(super) flush: Flush,
@@ -39,6 +40,7 @@ pub(super) struct FlushTask {
 /// What the next flush needs of a finished one.
 pub(super) struct FinishedFlush {
     pub(super) violations: ViolationTracker,
+    pub(super) built: BuildCache,
     pub(super) receipts: Vec<Receipt>,
     /// The counts that no object holds, if they are saved.
     pub(super) counts: Option<SavedCounts>,
@@ -56,6 +58,7 @@ impl FlushTask {
             learning,
             mut snapshot,
             mut violations,
+            mut built,
             receipts,
             flush,
             saves_counts,
@@ -64,23 +67,21 @@ impl FlushTask {
         let started = Instant::now();
         let has_waiting_attempts = expects_answers && snapshot.wait_for_answers(ANSWER_DELAY);
         let limits = learning.config.limits;
-        let (mut changed, mut waiting) = (Vec::new(), Vec::new());
-        let mut proposals = snapshot.proposals();
+        built.require(learning.cache.lock().pending.needed_proposals(flush));
+        let mut proposals = snapshot.changed_proposals(&mut built);
         let until = proposals.window().map(|(_, last)| last);
         for proposal in proposals.by_ref() {
             let key = key_of(&proposal);
             // Locked for each proposal, so that other threads do not wait until all are built.
-            let mut cache = learning.cache.lock();
-            waiting.extend(cache.waiting_counts(&key, &proposal));
-            if cache.pending.add_proposal(key.clone(), proposal, (limits, until), flush) {
-                changed.push(key);
-            }
+            learning.cache.lock().pending.add_proposal(key, proposal, (limits, until), flush);
         }
         let result = proposals.finish();
         drop(snapshot);
-        let (edges, proposals) = (result.edges.len(), result.proposal_count);
+        let (edges, proposals) = (built.working_edges(), result.proposal_count);
         let (violations_by_policy, funnel) = evaluate(&learning, &mut violations, result);
         let mut cache = learning.cache.lock();
+        let mut changed: Vec<_> = cache.pending.learned_keys().collect();
+        changed.sort_unstable();
         for (key, violations) in violations_by_policy {
             let is_urgent = cache
                 .policies
@@ -93,6 +94,7 @@ impl FlushTask {
             }
         }
         cache.pending.finish_flush(until);
+        let waiting = cache.waiting_counts();
         cache.pending.last_counts.clone_from(&waiting);
         drop(cache);
         learning.enqueue(changed);
@@ -102,7 +104,7 @@ impl FlushTask {
         learning.metrics.observe_flush(started.elapsed());
         let counts = SavedCounts { collected: now(), until, is_final: false, objects: waiting };
         let counts = saves_counts.then_some(counts);
-        FinishedFlush { violations, receipts, counts, has_waiting_attempts }
+        FinishedFlush { violations, built, receipts, counts, has_waiting_attempts }
     }
 }
 

@@ -7,11 +7,13 @@ use std::sync::{Arc, RwLock};
 use std::time::{Duration, Instant};
 
 use netenf_flows::{Delivery, Receipt, Record};
-use netenf_learn::{Learner, Observation, Timestamp, Verdict};
+use netenf_learn::classify::SkipReason;
+use netenf_learn::{BuildCache, Learner, LostEvents, Observation, Timestamp, Verdict};
 use netenf_objects::Index;
 use netenf_proto::netenf::v1::Provider;
 
 use super::Learning;
+use super::expiry::{Duty, Expiry};
 use super::flush_task::{ANSWER_DELAY, FinishedFlush, FlushTask, evaluate, key_of, lists};
 use super::missing_agents::{MissingAgents, nodes_without_report};
 use super::overlap::Overlap;
@@ -31,9 +33,17 @@ const CLOSE_INTERVAL: Duration = Duration::from_secs(30);
 /// What was learned in this term.
 pub(super) struct Term {
     learning: Arc<Learning>,
-    learner: Learner<Arc<RwLock<Index>>>,
+    pub(super) learner: Learner<Arc<RwLock<Index>>>,
     /// Empty while a flush uses it.
     violations: ViolationTracker,
+    /// Empty while a flush uses it.
+    built: BuildCache,
+    expiry: Expiry,
+    /// The flows that found no room and are not reported yet, and the time of the last one. `None`
+    /// until the first.
+    over_limit: Option<(u64, Option<Timestamp>)>,
+    /// The most edges so far. Their memory can be used again, even if the process has kept it.
+    most_edges: usize,
     pub(super) resume: Resume,
     /// Whether a record arrived since the last flush.
     pub(super) has_news: bool,
@@ -71,7 +81,7 @@ pub(super) struct Term {
 
 impl Term {
     pub(super) fn new(learning: &Arc<Learning>, resume: Resume) -> Self {
-        Self {
+        let mut term = Self {
             learning: Arc::clone(learning),
             learner: Learner::new(learning.config.clone(), Arc::clone(&learning.index)),
             violations: ViolationTracker::default(),
@@ -99,7 +109,13 @@ impl Term {
             counts_collected: Instant::now(),
             has_new_counts: false,
             counts: None,
-        }
+            built: BuildCache::default(),
+            expiry: Expiry::default(),
+            over_limit: None,
+            most_edges: 0,
+        };
+        term.fit_to_memory();
+        term
     }
 
     pub(super) fn receive(&mut self, delivery: Delivery) {
@@ -120,7 +136,7 @@ impl Term {
         if self.resume.is_over() {
             for flow in self.sockets.take_flows(&self.learning) {
                 self.has_news = true;
-                self.learner.observe(&flow);
+                self.observe(&flow);
             }
         }
     }
@@ -162,8 +178,42 @@ impl Term {
         if observation.verdict == Verdict::Audit {
             self.learning.status.add_audited(&observation);
         }
-        let skipped = self.learner.try_observe(&observation).err();
+        let skipped = self.observe(&observation);
         self.learning.flow_buffer.add_observation(observation, skipped);
+    }
+
+    fn observe(&mut self, observation: &Observation) -> Option<SkipReason> {
+        let skipped = self.learner.try_observe(observation).err();
+        if skipped == Some(SkipReason::Limit) {
+            let earlier = self.over_limit;
+            let (count, time) = earlier.unwrap_or_default();
+            self.over_limit = Some((count + 1, time.max(observation.time)));
+            // The gap begins with the first one.
+            if earlier.is_none() {
+                self.fit_to_memory();
+            }
+        }
+        skipped
+    }
+
+    /// Sets the limit of edges. Flows beyond it are a loss, so the proposals get a gap.
+    fn fit_to_memory(&mut self) {
+        if let Some(limit) = self.learning.memory_limit {
+            self.most_edges = self.most_edges.max(self.learner.sizes().edges);
+            self.learner.set_edge_limit(limit.edges(self.most_edges));
+        }
+        if let Some((count @ 1.., time)) = self.over_limit.as_mut().map(mem::take) {
+            tracing::warn!(
+                count,
+                "no room for new edges, so flows were dropped; raise the controller's memory limit"
+            );
+            self.add_record(Record::Lost(LostEvents {
+                count,
+                origin: "the controller is full".into(),
+                node: None,
+                time,
+            }));
+        }
     }
 
     fn end_overlap(&mut self) {
@@ -185,6 +235,7 @@ impl Term {
     /// Marks everything learned so far as written, for objects that count until `checkpoint` or
     /// later.
     fn pass_checkpoint(&mut self, checkpoint: Timestamp) {
+        self.built = BuildCache::default();
         let mut result = self.learner.result();
         let proposals = mem::take(&mut result.proposals);
         let (violations, _) = evaluate(&self.learning, &mut self.violations, result);
@@ -223,6 +274,7 @@ impl Term {
         self.close_old_connections();
         self.mark_nodes_without_agent();
         self.add_restarts();
+        self.fit_to_memory();
         let mut has_news = mem::take(&mut self.has_news);
         if has_ended || (!has_news && self.overlap.is_none()) {
             while let Some(checkpoint) = self.resume.next_remaining() {
@@ -242,6 +294,14 @@ impl Term {
             && self.learning.source.provider() != Provider::Node
             && flush.time().duration_since(self.news_flushed) < ANSWER_DELAY;
         has_news |= self.has_waiting_attempts && !expects_answers;
+        let duty = self.expiry.advance(&mut self.learner, &self.learning.cache, flush.time());
+        if duty == Duty::Forget {
+            (self.built, self.violations.has_expired) = (BuildCache::default(), true);
+        }
+        if has_ended {
+            self.built.refresh_all();
+        }
+        has_news |= duty != Duty::None || self.built.has_outdated();
         let saves_counts = self.has_new_counts
             && self.learning.count_store.is_some()
             && self.counts_collected.elapsed() >= self.learning.status_interval;
@@ -297,7 +357,7 @@ impl Term {
 
     /// Takes over what the next flush needs, and acknowledges the reports that are written.
     pub(super) fn finish_flush(&mut self, finished: FinishedFlush) {
-        self.violations = finished.violations;
+        (self.violations, self.built) = (finished.violations, finished.built);
         self.has_waiting_attempts = finished.has_waiting_attempts;
         if let Some(counts) = finished.counts {
             let flushes = self.learning.cache.lock().pending.flushes();
@@ -318,6 +378,8 @@ impl Term {
         if self.is_catching_up() {
             return false;
         }
+        self.fit_to_memory();
+        self.built.refresh_all();
         let finished = self.flush_task(Flush::Final, false).run();
         self.finish_flush(finished);
         let keys = self.learning.cache.lock().pending.release_all();
@@ -338,6 +400,7 @@ impl Term {
             learning: Arc::clone(&self.learning),
             snapshot,
             violations: mem::take(&mut self.violations),
+            built: mem::take(&mut self.built),
             receipts: mem::take(&mut self.received),
             flush,
             saves_counts,

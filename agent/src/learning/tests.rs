@@ -28,6 +28,7 @@ mod answers;
 mod deleted_workload;
 mod dns_cache;
 mod late_objects;
+mod memory;
 
 const SOURCE: &str = "replay:/recording";
 
@@ -71,6 +72,7 @@ impl Agent {
             sockets: None,
             count_store: None,
             config: Config::default(),
+            memory_limit: None,
             backend: Backend::Kubernetes,
             flush_interval: Duration::from_secs(5),
             status_interval: Duration::ZERO,

@@ -6,9 +6,11 @@ use std::time::Instant;
 
 use netenf_analysis::monitor::merge_violations;
 use netenf_api::Violation;
-use netenf_learn::Timestamp;
 use netenf_learn::proposal::{ConnectionCounts, Proposal};
+use netenf_learn::{Direction, Timestamp, Workload};
+use netenf_proposals::waiting_counts::WaitingCounts;
 
+use super::Flush;
 use super::draft::{DraftOutcome, LearnedProposal};
 
 /// Maximum number of pending violations of a policy: twice as many as a status lists.
@@ -17,6 +19,12 @@ const MAX_VIOLATIONS: usize = 200;
 /// Everything that was learned for one key and may have to be written.
 #[derive(Debug, Default)]
 pub(super) struct PendingChange {
+    /// Of its proposal, if it has had one.
+    pub(super) subject: Option<(Workload, Direction)>,
+    /// The counts that the stored object lacks; `None` after it has got some.
+    pub(super) waiting: Option<WaitingCounts>,
+    /// Whether the learner may have removed rules since the last proposal.
+    pub(super) has_expired_rules: bool,
     /// Content hash of the proposal that was last compared with the stored object.
     pub(super) compared_hash: Option<u64>,
     /// Number of connections that were counted when the object was last written.
@@ -81,6 +89,20 @@ pub(super) struct UnansweredWrite {
 // === impl PendingChange ===
 
 impl PendingChange {
+    /// Whether a flush has to add its proposal even if nothing new was learned for it.
+    pub(super) fn needs_proposal(&self, flush: Flush) -> bool {
+        let is_due = self.counts_since.is_some_and(|since| flush.includes_counts(since));
+        let is_queued = self.learned.as_ref().is_some_and(|learned| learned.is_due);
+        self.is_stale
+            || (is_due && !is_queued)
+            || (self.flushed.is_some() && (self.is_absent || self.waiting.is_none()))
+    }
+
+    /// Whether something has yet to be written.
+    pub(super) fn is_waiting(&self) -> bool {
+        self.written_before.is_some() || self.learned.is_some()
+    }
+
     /// The part of `proposal` that the stored object lacks.
     pub(super) fn unwritten(&self, proposal: &Proposal) -> Proposal {
         let Some(deleted) = &self.deleted_counts else {
@@ -112,7 +134,7 @@ impl PendingChange {
         if !matches!(outcome, DraftOutcome::Skipped { keep_counts: true, .. }) {
             (self.written_total, self.written_counts) = (learned.total, learned.counts.clone());
             self.flushed.take_if(|(total, _)| *total == learned.total);
-            self.counts_since = None;
+            (self.counts_since, self.waiting) = (None, None);
         }
         // A proposal that was learned in the meantime stays.
         self.learned.take_if(|latest| Arc::ptr_eq(latest, learned));

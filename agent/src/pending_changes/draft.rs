@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use netenf_api::Violation;
-use netenf_learn::proposal::{ConnectionCounts, Proposal};
+use netenf_learn::proposal::{ConnectionCounts, PackedProposal, Proposal};
 use netenf_learn::{Limits, Timestamp};
 
 /// A proposal with everything that was learned for one workload and direction.
 #[derive(Debug)]
 pub(crate) struct LearnedProposal {
-    pub(crate) proposal: Proposal,
+    pub(super) proposal: PackedProposal,
     /// The limits of the stored object.
     pub(crate) limits: Limits,
     /// The time of the latest observation.

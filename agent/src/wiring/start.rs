@@ -92,14 +92,13 @@ pub(super) fn start(
 
     let instance = arguments.pod_name.clone().unwrap_or_else(|| "netenf-agent".to_owned());
     let events = EventRecorder::start(client.clone(), instance, metrics.event);
-    let unreadable_objects = shared.unreadable_objects(writer.clone(), leadership.clone());
     let reconciler =
         shared.reconciler(writer.clone(), events, telemetry.clone(), leadership.clone());
     let mut tasks = watches.tasks;
     for _ in 0..RECONCILERS {
         tasks.spawn(reconciler.clone().run());
     }
-    tasks.spawn(unreadable_objects.run());
+    tasks.spawn(shared.unreadable_objects(writer.clone(), leadership.clone()).run());
     shared.start_gates(arguments, (&client, &writer), &leadership, &mut tasks);
     tasks.spawn(retry_when_available(server_health.clone(), Arc::clone(&shared.queue)));
 
@@ -139,6 +138,7 @@ pub(super) fn start(
         source,
         sockets: arguments.provider.sockets().map(|source| SocketServer::new(source, &client)),
         config: learning_config,
+        memory_limit: crate::memory::MemoryLimit::of_container(),
         backend: shared.backend,
         flush_interval: arguments.learning.learning_flush_interval,
         status_interval: arguments.wnp_status_update_interval,

@@ -50,7 +50,7 @@ pub(crate) struct Args {
     #[arg(long, conflicts_with_all = ["from", "to"])]
     all: bool,
     /// With --all, only list the cases; this is also the default, as no packet is ever sent
-    #[arg(long, requires = "all")]
+    #[arg(long, requires = "all", hide = true)]
     dry_run: bool,
     #[command(flatten)]
     input: PolicyInput,

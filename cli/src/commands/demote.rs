@@ -1,7 +1,9 @@
 //! `demote`: returns policies to monitor mode, or turns them into proposals again.
 
 use clap::ValueEnum;
+use netenf_api::Mode;
 use netenf_proposals::lifecycle::DemotionTarget;
+use netenf_workflow::Level;
 
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
@@ -24,8 +26,6 @@ use crate::wiring::session::Session;
 
   # Show what would change for all policies of a namespace
   kubectl netenf demote --all -n shop --dir policies --dry-run")]
-#[command(group = clap::ArgGroup::new("reading").multiple(true).args(["suspend", "namespace_selector"]))]
-#[command(group = StateArgs::requiring("reading"))]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
@@ -60,11 +60,12 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let session = Session::open_for_change(global, "demote", args.dry_run.mode)?;
     let mut found =
         args.selection.find_for_change(&session, global, args.all || args.namespaces.is_given())?;
-    if args.suspend || args.namespaces.is_given() {
-        let index = session.index(&args.state, global)?;
-        args.namespaces.retain(&mut found, &index)?;
+    let needs_objects = args.suspend || args.namespaces.is_given() || args.state.has_files();
+    let index = needs_objects.then(|| session.index(&args.state, global)).transpose()?;
+    if let Some(index) = &index {
+        args.namespaces.retain(&mut found, index)?;
         if args.suspend {
-            let plan = netenf_workflow::suspend(&session, &found, &index)?;
+            let plan = netenf_workflow::suspend(&session, &found, index)?;
             return session.await_agent(global, session.execute(global, plan)?);
         }
     }
@@ -73,5 +74,17 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         Target::Proposal => DemotionTarget::Proposal,
     });
     let plan = netenf_workflow::demote(&session, &found, target)?;
-    session.await_agent(global, session.execute(global, plan)?)
+    let exit = session.execute(global, plan)?;
+    // After the write, since reading the objects takes time and may be forbidden.
+    let demoted = found.iter().map(|stored| &stored.object);
+    if demoted.clone().any(|policy| policy.mode_in_force() == Some(Mode::Protect)) {
+        global.reporter.send(match index.map_or_else(|| session.index(&args.state, global), Ok) {
+            Ok(index) => netenf_workflow::isolation_warnings(demoted, &index),
+            Err(error) => vec![Level::Warning.message(format!(
+                "cannot check whether other policies isolate these pods: {}",
+                error.describe()
+            ))],
+        });
+    }
+    session.await_agent(global, exit)
 }

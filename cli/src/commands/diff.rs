@@ -29,7 +29,7 @@ use pair::{Pair, pair_with_older, pair_with_policies};
 
 /// Show what promoting would allow, or what protecting would have denied
 ///
-/// Compares each proposal with the policy of the same name, or with -f an older folder with this
+/// Compares each proposal with the policy of the same name, or with --base an older folder with this
 /// one. Each line is a rule: + is new, - is removed, ~ is another port of a known peer or another
 /// mode, and ? is traffic without a rule, such as a violation. Exits with 1 if there is a
 /// difference. With --against-traffic, lists the recorded connections that the policies and
@@ -47,7 +47,7 @@ use pair::{Pair, pair_with_older, pair_with_policies};
   kubectl netenf diff --draft default-deny.yaml -n shop --dir policies --cluster-state state.yaml
 
   # A table for a pull request: this folder against the one on the main branch
-  kubectl netenf diff --dir policies -f ../main/policies -o markdown
+  kubectl netenf diff --dir policies --base ../main/policies -o markdown
 
   # Which workloads may connect once everything protects, as a graph
   kubectl netenf diff --connectivity --dir policies --cluster-state state.yaml -o dot")]
@@ -55,13 +55,13 @@ pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
     /// Older folder to compare with the one of --dir
-    #[arg(short = 'f', long = "filename", value_name = "DIR")]
+    #[arg(long = "base", short_alias = 'f', alias = "filename", value_name = "DIR")]
     filename: Option<PathBuf>,
     /// List recorded connections that the selected objects would deny if they protected
     #[arg(long, group = "evaluation")]
     against_traffic: bool,
     /// Compare which workloads may connect by all policies together: now and once everything
-    /// protects, or with -f in the two folders
+    /// protects, or with --base in the two folders
     #[arg(long, group = "evaluation", conflicts_with = "selector")]
     connectivity: bool,
     #[command(flatten)]
@@ -202,11 +202,11 @@ fn no_graph() -> CommandError {
         .with_hint("use --connectivity, or -o text, markdown or json")
 }
 
-/// Opens the folder of `-f`.
+/// Opens the folder of `--base`.
 fn open_older(dir: &Path) -> Result<DirStore, CommandError> {
     match DirStore::open(dir) {
         Err(error @ (StoreError::NoFolder { .. } | StoreError::NotFolder { .. })) => {
-            Err(CommandError::failed(error.to_string()).with_hint("check the folder after -f"))
+            Err(CommandError::failed(error.to_string()).with_hint("check the folder after --base"))
         }
         other => Ok(other?),
     }

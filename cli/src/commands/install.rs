@@ -47,7 +47,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
   kubectl netenf install --image registry.example.com/netenf-agent --enforce
 
   # Check values of the chart without a change
-  kubectl netenf install -f values.yaml --dry-run=server
+  kubectl netenf install --values values.yaml --dry-run=server
 
   # Upgrade to the version of this plugin, and add a replica
   kubectl netenf install --set controller.replicas=2")]
@@ -67,7 +67,7 @@ pub(crate) struct Args {
     #[arg(long, conflicts_with = "enforce")]
     sockets: bool,
     /// File with values of the chart (repeatable)
-    #[arg(short, long, alias = "values", value_name = "FILE")]
+    #[arg(long = "values", short_alias = 'f', alias = "filename", value_name = "FILE")]
     filename: Vec<PathBuf>,
     /// Value of the chart, as for helm (repeatable)
     #[arg(long, value_name = "KEY=VALUE")]

@@ -74,7 +74,7 @@ pub(crate) struct Args {
     #[arg(long, value_enum, default_value_t = PeerScopeName::Workload, value_name = "SCOPE")]
     peer_scope: PeerScopeName,
     /// Maximum number of peers in a proposal
-    #[arg(long, default_value_t = Limits::default().peers, value_name = "N")]
+    #[arg(long = "max-peers", alias = "max-rules", default_value_t = Limits::default().peers, value_name = "N")]
     max_rules: usize,
     /// Maximum number of ports per peer
     #[arg(long, default_value_t = Limits::default().ports, value_name = "N")]
@@ -214,7 +214,7 @@ impl Args {
     ) -> Result<Config, CommandError> {
         if self.recording.has_detected_compat(index) {
             report(
-                "the cluster runs the Amazon VPC CNI, so rules also allow the Service ports (marked compat); --compat none leaves them out",
+                "the cluster runs the Amazon VPC CNI, so rules also allow the Service ports (marked compat); --enforcer other leaves them out",
             );
         }
         let namespace = global.selected_namespace();

@@ -64,7 +64,8 @@ pub(crate) struct Args {
     /// Time without new rules that --protect requires
     #[arg(long, value_name = "TIME", default_value = "1h", value_parser = clock::parse_seconds)]
     quiet_period: i64,
-    #[arg(long, value_name = "ITEM", requires = "protect", value_delimiter = ',', value_parser = accept_parser(), help = accept_help())]
+    /// Preflight checks to accept if they fail or warn
+    #[arg(long, value_name = "ITEM", requires = "protect", value_delimiter = ',', value_parser = accept_parser())]
     accept: Vec<CheckName>,
     /// Print every check of every policy, also those that pass
     #[arg(long, requires = "protect")]
@@ -94,7 +95,7 @@ pub(crate) struct Args {
     #[arg(long, conflicts_with_all = ["monitor", "protect", "gitops", "accept_uncovered", "output"])]
     resume: bool,
     /// Write the policies as manifests to this folder, and leave it to you to apply them
-    #[arg(long, value_name = "DIR", conflicts_with_all = ["revert_after", "dry_run"])]
+    #[arg(long = "output-dir", alias = "gitops", value_name = "DIR", conflicts_with_all = ["revert_after", "dry_run"])]
     gitops: Option<PathBuf>,
     /// Do not ask for confirmation
     #[arg(short, long)]
@@ -150,14 +151,6 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         plan.results.clear();
     }
     session.await_agent(global, session.execute(global, plan)?)
-}
-
-/// The help of `--accept`, with its values.
-fn accept_help() -> String {
-    format!(
-        "Preflight checks to accept if they fail or warn: {}",
-        CheckName::ACCEPTED_BY_NAME.map(CheckName::as_str).join(", ")
-    )
 }
 
 /// Fails for `--revert-after` in a folder.

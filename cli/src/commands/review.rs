@@ -67,7 +67,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let has_terminal = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
     if !has_terminal && !args.plain && !args.once {
         return Err(CommandError::usage("review needs a terminal")
-            .with_hint("use kubectl netenf get and diff, or review with --plain or --once"));
+            .with_hint("add --plain or --once, or use kubectl netenf diff"));
     }
     // A login plugin needs the terminal, so this comes before the first frame.
     let global = global.with_store()?;

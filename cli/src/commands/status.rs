@@ -34,11 +34,11 @@ const SHOWN: usize = 20;
   kubectl netenf status --dir policies -o json
 
   # For CI: fail if nothing was learned, or if flows were invalid or lost
-  kubectl netenf status --dir policies --check")]
+  kubectl netenf status --dir policies --exit-code")]
 pub(crate) struct Args {
     /// Exit with 1 if nothing was learned or a policy is suspended, or after unexpected denials, errors, losses, missing nodes
     /// or exceeded limits; on a cluster also if the agent or its source is down, silent or of another version
-    #[arg(long)]
+    #[arg(long = "exit-code", alias = "check")]
     check: bool,
     /// Output: json or a template
     #[arg(short, long, value_enum, value_name = "FORMAT")]
@@ -63,7 +63,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     Ok(session.fail_if_unreadable(report_problems(&problems)))
 }
 
-/// Reports the result of `--check`.
+/// Reports the result of `--exit-code`.
 fn report_problems(problems: &[String]) -> Exit {
     if problems.is_empty() {
         return Exit::Done;
@@ -72,7 +72,7 @@ fn report_problems(problems: &[String]) -> Exit {
     Exit::Negative
 }
 
-/// The problems for which `--check` fails.
+/// The problems for which `--exit-code` fails.
 fn find_problems(session: &Session, state: &LearnedState, funnel: &Funnel) -> Vec<String> {
     let missing = missing_nodes(state);
     let lost = funnel.lost;

@@ -93,6 +93,9 @@ fn held() -> MutexGuard<'static, Option<(Vec<UserMessage>, usize)>> {
 
 fn write(text: &str) {
     // There is no other place to report that standard error is closed.
-    let _ =
-        writeln!(std::io::stderr().lock(), "{}", ProgramName::current().rewrite(text.trim_end()));
+    let _ = writeln!(
+        std::io::stderr().lock(),
+        "{}",
+        ProgramName::current().rewrite(&super::complete_commands(text.trim_end()))
+    );
 }

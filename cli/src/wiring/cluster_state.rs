@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::BufRead;
 use std::path::{Path, PathBuf};
 
+use k8s_openapi::api::networking::v1::NetworkPolicy;
 use netenf_api::Backend;
 use netenf_client::{Connection, ListedResource};
 use netenf_derive::declared::Declarations;
@@ -41,7 +42,8 @@ const MAX_EMPTY_LIST: usize = 512;
 pub(super) struct ClusterObjects {
     /// All objects.
     pub(super) index: Index,
-    /// The objects that are or may be policies, in the order in which they were read.
+    /// The objects that are or may be policies, in the order in which they were read. The rules of
+    /// NetworkPolicies are only in the index.
     pub(super) policies: Vec<Object>,
     /// Problems, in the order of the files.
     pub(super) diagnostics: Vec<Diagnostic>,
@@ -377,8 +379,13 @@ impl ClusterObjects {
             Object::Other(document)
                 if document["apiVersion"] == "v1"
                     && UnsupportedPolicy::read(document).is_none() => {}
-            Object::NetworkPolicy(_)
-            | Object::PolicyDocument(_)
+            Object::NetworkPolicy(policy) => {
+                self.policies.push(Object::NetworkPolicy(NetworkPolicy {
+                    metadata: policy.metadata.clone(),
+                    spec: None,
+                }));
+            }
+            Object::PolicyDocument(_)
             | Object::Proposal(_)
             | Object::Policy(_)
             | Object::Broken { .. }

@@ -29,9 +29,6 @@ pub(crate) mod summary;
 
 pub(crate) use running::Secrets;
 
-/// Heading of the flags that say who a symbol is.
-const PEERS: &str = "Peers that manifests do not describe (NAMESPACE/KEY=VALUE, namespace/NAME, CIDR, world; repeatable)";
-
 /// The flags that `derive` and `apply` share.
 #[derive(Debug, clap::Args)]
 pub(crate) struct DeriveArgs {
@@ -63,28 +60,28 @@ pub(crate) struct DeriveArgs {
     #[arg(long, default_value = "cluster.local", value_name = "DOMAIN")]
     cluster_domain: String,
     /// The cluster's DNS, such as kube-system/k8s-app=kube-dns:53
-    #[arg(long, value_name = "PEER[:PORT]", help_heading = PEERS)]
+    #[arg(long, value_name = "PEER[:PORT]")]
     dns: Vec<Binding>,
     /// The endpoints of the API server, such as 10.0.0.1:6443
-    #[arg(long, value_name = "PEER[:PORT]", help_heading = PEERS)]
+    #[arg(long, value_name = "PEER[:PORT]")]
     api_server: Vec<Binding>,
     /// Where the API server's requests to webhooks come from; by default anywhere
-    #[arg(long, value_name = "PEER", help_heading = PEERS)]
+    #[arg(long, value_name = "PEER")]
     webhook_clients: Vec<Binding>,
     /// The addresses of the nodes
-    #[arg(long, value_name = "PEER", help_heading = PEERS)]
+    #[arg(long, value_name = "PEER")]
     nodes: Vec<Binding>,
     /// What scrapes metrics
-    #[arg(long, value_name = "PEER", help_heading = PEERS)]
+    #[arg(long, value_name = "PEER")]
     monitoring: Vec<Binding>,
     /// What serves Ingresses, and routes whose controller is not found
-    #[arg(long, value_name = "PEER", help_heading = PEERS)]
+    #[arg(long, value_name = "PEER")]
     ingress_controller: Vec<Binding>,
     /// Who may use node ports, host ports and external IPs
-    #[arg(long, value_name = "PEER", help_heading = PEERS)]
+    #[arg(long, value_name = "PEER")]
     node_port_clients: Vec<Binding>,
     /// Who may use internal load balancers
-    #[arg(long, value_name = "PEER", help_heading = PEERS)]
+    #[arg(long, value_name = "PEER")]
     internal_clients: Vec<Binding>,
 }
 

@@ -9,6 +9,9 @@ use netenf_flows::{FORMATS, Format, Input, Options, Replay};
 
 use crate::error::CommandError;
 
+/// One thread learns, and more decoders would only wait for it.
+const MAX_THREADS: usize = 4;
+
 /// Recorded flows and how to decode them.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub(crate) struct FlowInput {
@@ -34,9 +37,11 @@ impl FlowInput {
     /// Opens the recordings.
     pub(crate) fn replay(&self) -> Result<Replay, CommandError> {
         let inputs = self.files.iter().map(|file| Input::from_argument(file.clone())).collect();
+        let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let options = Options {
             format: self.provider.map(|provider| provider.0),
             is_strict: self.strict,
+            threads: if cores > 1 { cores.min(MAX_THREADS) } else { 0 },
             ..Options::default()
         };
         Ok(Replay::new(inputs, options)?)

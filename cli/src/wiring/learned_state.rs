@@ -164,7 +164,7 @@ impl LearnedState {
 
     /// The recorded connections, and then the denied attempts.
     pub(crate) fn edges_and_attempts(&self) -> Vec<ObservedEdge> {
-        self.edges.iter().chain(&self.attempts).filter_map(SavedEdge::to_observed).collect()
+        SavedEdge::all_observed(self.edges.iter().chain(&self.attempts))
     }
 
     /// The recorded traffic. If `index` does not show how policies are enforced, it gets what is
@@ -285,7 +285,7 @@ impl LearnedState {
 
     /// All recorded connections.
     pub(crate) fn edges(&self) -> Vec<ObservedEdge> {
-        self.edges.iter().filter_map(SavedEdge::to_observed).collect()
+        SavedEdge::all_observed(self.edges.iter())
     }
 }
 

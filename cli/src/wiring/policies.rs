@@ -39,7 +39,7 @@ pub(crate) mod overview;
 pub(crate) struct PolicyInput {
     /// File or folder with policies and objects that replace those of the same name in
     /// --cluster-state; - is standard input (repeatable)
-    #[arg(short = 'f', long = "filename", value_name = "PLACE", help_heading = super::state_args::HEADING)]
+    #[arg(short = 'f', long = "filename", value_name = "PLACE")]
     pub(crate) filename: Vec<PathBuf>,
     #[command(flatten)]
     pub(crate) state: StateArgs,

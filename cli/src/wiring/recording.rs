@@ -31,7 +31,7 @@ pub(crate) struct Recording {
     #[arg(long, value_enum, value_name = "BACKEND")]
     backend: Option<BackendName>,
     /// Network plugin to adapt the rules to; found in --cluster-state by default
-    #[arg(long, value_enum, value_name = "PLUGIN")]
+    #[arg(long, value_enum, value_name = "PLUGIN", hide = true)]
     compat: Option<CompatName>,
     /// More labels to leave out of selectors because they change; a key may end with *
     #[arg(long, value_name = "KEY,...", value_delimiter = ',')]
@@ -189,15 +189,17 @@ backend @ (Backend::Istio | Backend::Kubernetes) => Ok(backend),
     }
 
     /// Whether rules are adapted to the Amazon VPC CNI because it was found in the cluster, not
-    /// because of `--compat`.
+    /// because of a flag.
     pub(crate) fn has_detected_compat(&self, index: &Index) -> bool {
-        self.compat.is_none() && index.plugin_to_adapt_to().is_some()
+        self.compat.is_none()
+            && self.state.enforcer.is_none()
+            && index.plugin_to_adapt_to().is_some()
     }
 
     /// What the rules are adapted to.
     fn compat(&self, index: &Index) -> Compat {
         let plugin = match self.compat {
-            None => index.plugin_to_adapt_to(),
+            None => self.state.enforcer.or_else(|| index.plugin_to_adapt_to()),
             Some(CompatName::None) => None,
             Some(CompatName::AwsVpcCni) => Some(Plugin::AWS_VPC_CNI),
             Some(CompatName::KubeRouter) => Some(Plugin::KUBE_ROUTER),

@@ -9,7 +9,6 @@ use std::process::{Command, Stdio};
 use serde_json::Value;
 
 use super::repository::{CHART, KUSTOMIZATIONS, RepositoryArgs};
-use super::state_args::HEADING;
 use crate::error::CommandError;
 use crate::output::{escaped, report};
 
@@ -31,22 +30,22 @@ const PLAIN_FIELDS: [&str; 4] = ["apiVersion", "kind", "metadata", "resources"];
 #[derive(Debug, Clone, Default, clap::Args)]
 pub(crate) struct RenderArgs {
     /// Folder with a kustomization, which kubectl kustomize renders (repeatable)
-    #[arg(short = 'k', long, value_name = "DIR", help_heading = HEADING)]
+    #[arg(short = 'k', long, value_name = "DIR")]
     kustomize: Vec<PathBuf>,
     /// Chart that helm template renders: a folder, an archive or a reference
-    #[arg(long, value_name = "CHART", requires = "release", help_heading = HEADING)]
+    #[arg(long, value_name = "CHART", requires = "release")]
     chart: Option<PathBuf>,
     /// Name of the chart's release, which names and labels depend on
-    #[arg(long, value_name = "NAME", requires = "chart", help_heading = HEADING)]
+    #[arg(long, value_name = "NAME", requires = "chart")]
     release: Option<String>,
     /// Version of the chart; by default the latest
-    #[arg(long, value_name = "VERSION", requires = "chart", help_heading = HEADING)]
+    #[arg(long, value_name = "VERSION", requires = "chart")]
     chart_version: Option<String>,
     /// File with values of the chart (repeatable)
-    #[arg(long, value_name = "FILE", requires = "chart", help_heading = HEADING)]
+    #[arg(long, value_name = "FILE", requires = "chart")]
     values: Vec<PathBuf>,
     /// Value of the chart, as for helm (repeatable)
-    #[arg(long, value_name = "KEY=VALUE", requires = "chart", help_heading = HEADING)]
+    #[arg(long, value_name = "KEY=VALUE", requires = "chart")]
     set: Vec<String>,
     #[command(flatten)]
     pub(crate) repository: RepositoryArgs,

@@ -13,7 +13,6 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use super::object_files::read_files;
-use super::state_args::HEADING;
 use crate::error::CommandError;
 use crate::output::list_some;
 
@@ -35,13 +34,13 @@ pub(super) use tree::{CHART, KUSTOMIZATIONS};
 #[derive(Debug, Clone, Default, clap::Args)]
 pub(crate) struct RepositoryArgs {
     /// Render the kustomizations and charts in a folder, with kubectl and helm
-    #[arg(long, help_heading = HEADING)]
+    #[arg(long)]
     pub(crate) render: bool,
     /// File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)
-    #[arg(long, value_name = "PATTERN", value_parser = tree::parse_pattern, help_heading = HEADING)]
+    #[arg(long, value_name = "PATTERN", value_parser = tree::parse_pattern)]
     exclude: Vec<glob::Pattern>,
     /// One of the alternatives in a folder, such as production
-    #[arg(long, value_name = "NAME", help_heading = HEADING)]
+    #[arg(long, value_name = "NAME")]
     pub(crate) environment: Option<String>,
     /// Copies share it, so that each folder is rendered once.
     #[arg(skip)]

@@ -105,6 +105,14 @@ impl Session {
         Ok(None)
     }
 
+    /// Opens a folder for a command that only evaluates the policies; see [`DirStore::list_summaries`].
+    pub(crate) fn open_summaries(folder: &Path) -> Result<Self, CommandError> {
+        let store = DirStore::open(folder)?;
+        let listing = store.list_summaries()?;
+        report_problems(&listing.diagnostics);
+        Ok(Self::new(Some(OpenStore::Folder(store)), listing, Scope::All))
+    }
+
     /// Opens the store for reading, and lists only the selected namespace of a cluster.
     pub(crate) fn open_namespace(global: &GlobalArgs) -> Result<Self, CommandError> {
         let Some(cluster) = &global.cluster else { return Self::open(global) };

@@ -8,22 +8,19 @@ use netenf_objects::Plugin;
 
 use super::renderer::RenderArgs;
 
-/// The heading of these flags in the help.
-pub(super) const HEADING: &str = "Objects";
-
 /// The objects of a cluster, and what they may not show.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub(crate) struct StateArgs {
     /// File or folder with the cluster's objects; - is standard input (repeatable)
-    #[arg(long, value_name = "PLACE", help_heading = HEADING)]
+    #[arg(long, value_name = "PLACE")]
     pub(crate) cluster_state: Vec<PathBuf>,
     #[command(flatten)]
     pub(crate) rendered: RenderArgs,
     /// The network plugin that enforces the policies; by default it is found among the objects
-    #[arg(long, value_name = "NAME", ignore_case = true, value_parser = plugin_parser(), help_heading = HEADING)]
+    #[arg(long, value_name = "NAME", ignore_case = true, value_parser = plugin_parser())]
     pub(crate) enforcer: Option<Plugin>,
     /// DNS domain of the cluster; by default cluster.local
-    #[arg(long, value_name = "DOMAIN", help_heading = HEADING)]
+    #[arg(long, value_name = "DOMAIN")]
     pub(super) cluster_domain: Option<String>,
 }
 

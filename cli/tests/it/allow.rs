@@ -35,7 +35,7 @@ fn allows_all_seen_addresses_of_an_external_peer() {
     + allow     -> kube-system/dns      53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api  8080/TCP  40x  last 3h ago
     ? uncovered -> shop/statefulset/db  9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
-        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5
+        the server never answered; if it should, allow the pods: kubectl netenf allow --dir policies uv1v9c5
     ");
 }
 
@@ -57,7 +57,7 @@ fn allows_a_cidr_that_contains_the_seen_addresses() {
     + allow     -> kube-system/dns      53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api  8080/TCP  40x  last 3h ago
     ? uncovered -> shop/statefulset/db  9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
-        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5
+        the server never answered; if it should, allow the pods: kubectl netenf allow --dir policies uv1v9c5
     ");
 }
 
@@ -74,7 +74,7 @@ fn any_allows_all_external_ipv4_and_ipv6_addresses() {
     + allow     -> kube-system/dns                                                                                                  53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api                                                                                              8080/TCP  40x  last 3h ago
     ? uncovered -> shop/statefulset/db                                                                                              9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
-        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5
+        the server never answered; if it should, allow the pods: kubectl netenf allow --dir policies uv1v9c5
     ");
 }
 
@@ -87,7 +87,7 @@ fn allows_a_workload_by_its_pod_labels() {
     ----- stdout -----
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-web-egress allows uv1v9c5
     ----- stderr -----
-    warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow ugjtth2 -n shop
+    warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow --dir policies ugjtth2 -n shop
     ");
     insta::assert_snapshot!(egress_diff(&environment), @"
     proposal shop/deployment-web-egress
@@ -96,13 +96,13 @@ fn allows_a_workload_by_its_pod_labels() {
     + allow     -> shop/deployment/api                     8080/TCP  40x  last 3h ago
     + allow     -> shop/statefulset/db                     9999/TCP  1x  last 15h ago  manual
     ? uncovered -> external/api.example.com (3 addresses)  443/TCP   8x  last 5h ago  External  [ujr958z]
-        if it is needed, allow it by its name: kubectl netenf allow ujr958z --name
+        if it is needed, allow it by its name: kubectl netenf allow --dir policies ujr958z --name
     ");
     insta::assert_snapshot!(environment.run(&format!("allow {id} --dir policies")), @r#"
     exit 1
     ----- stderr -----
     error: no uncovered item or violation has the id "uv1v9c5"
-    hint: kubectl netenf diff and kubectl netenf violations show the ids
+    hint: kubectl netenf diff --dir policies and kubectl netenf violations --dir policies show the ids
     "#);
 }
 
@@ -157,14 +157,14 @@ fn rejects_short_unknown_and_unsuitable_ids() {
     exit 1
     ----- stderr -----
     error: no uncovered item or violation has the id "nothing"
-    hint: kubectl netenf diff and kubectl netenf violations show the ids
+    hint: kubectl netenf diff --dir policies and kubectl netenf violations --dir policies show the ids
     "#);
     let id = environment.uncovered_id("deployment-web-egress", "External");
     insta::assert_snapshot!(environment.run(&format!("allow {id} -n monitoring --dir policies")), @r#"
     exit 1
     ----- stderr -----
     error: no uncovered item or violation has the id "ujr958z"
-    hint: kubectl netenf diff and kubectl netenf violations show the ids
+    hint: kubectl netenf diff -n monitoring --dir policies and kubectl netenf violations -n monitoring --dir policies show the ids
     "#);
     insta::assert_snapshot!(environment.run(&format!("allow {id} --any --cidr 10.0.0.0/8 --dir policies")), @"
     exit 2
@@ -204,7 +204,7 @@ fn warns_about_a_cidr_for_pods() {
     ----- stderr -----
     warning: uv1v9c5: its address is not known: check that it is in 10.99.0.0/16
     warning: uv1v9c5: the addresses of pods change, and some network plugins do not match pods by address
-    warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow ugjtth2 -n shop
+    warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow --dir policies ugjtth2 -n shop
     ");
 }
 

@@ -25,7 +25,7 @@ pub(crate) fn assert_candidates(complete: impl Fn(&[&str]) -> String) {
     :4
     ");
     insta::assert_snapshot!(complete(&["promote", "--accept"]), @"
-    --accept	Preflight checks to accept if they fail or warn: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed, source, restart, unverified
+    --accept	Preflight checks to accept if they fail or warn
     --accept-uncovered	Uncovered items that may be denied: their IDs, or all
     :4
     ");

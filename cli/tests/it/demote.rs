@@ -23,7 +23,7 @@ fn demotes_one_step_at_a_time() {
     exit 1
     ----- stderr -----
     error: no policy is selected; proposals cannot be demoted
-    hint: kubectl netenf get lists proposals and policies
+    hint: kubectl netenf get -n shop --dir policies lists proposals and policies
     ");
     insta::assert_snapshot!(environment.run("get statefulset/db --dir policies"), @"
     exit 0
@@ -80,7 +80,7 @@ fn refuses_to_demote_to_the_current_mode() {
     exit 1
     ----- stderr -----
     error: cannot demote policy shop/statefulset-db-ingress: it is already in monitor mode
-    hint: kubectl netenf get shows its mode
+    hint: kubectl netenf get -n shop --dir policies shows its mode
     ");
 }
 
@@ -99,4 +99,24 @@ fn a_dry_run_changes_nothing() {
     workloadnetworkpolicy.networkenforcer.kubewarden.io/statefulset-db-ingress demoted (proposal) (dry run)
     ");
     assert_eq!(environment.files("policies"), before);
+}
+
+#[test]
+fn a_namespace_returns_to_monitor_mode_with_a_warning_for_pods_that_stay_isolated() {
+    let environment = Environment::with_proposals();
+    let flags = "-n shop --dir policies --cluster-state state.yaml";
+    environment.run_ok("promote deployment/web -n shop --dir policies");
+    environment.run_ok(&format!("promote deployment/api --protect --skip-monitor --yes {flags}"));
+    let closed = "{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: closed}, spec: {podSelector: {}}}";
+    std::fs::write(environment.path("closed.yaml"), format!("---\n{closed}")).unwrap();
+
+    let run =
+        environment.run(&format!("demote --all --to monitor {flags} --cluster-state closed.yaml"));
+
+    assert_eq!((run.code, run.stdout.matches("demoted (monitor)").count()), (0, 2), "{run}");
+    assert!(
+        run.stderr.contains("api-ingress, NetworkPolicy shop/closed may cut its pods off"),
+        "{run}"
+    );
+    assert!(!run.stderr.contains("api-egress, NetworkPolicy"), "{run}");
 }

@@ -11,12 +11,12 @@ fn shows_what_a_proposal_allows() {
     + allow     -> kube-system/dns                         53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api                     8080/TCP  40x  last 3h ago
     ? uncovered -> external/api.example.com (3 addresses)  443/TCP   8x  last 5h ago  External  [ujr958z]
-        if it is needed, allow it by its name: kubectl netenf allow ujr958z --name
+        if it is needed, allow it by its name: kubectl netenf allow -n shop --dir policies ujr958z --name
     ? uncovered -> shop/statefulset/db                     9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
-        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5
+        the server never answered; if it should, allow the pods: kubectl netenf allow -n shop --dir policies uv1v9c5
     proposal shop/deployment-web-ingress
     ? uncovered <- node/n2  8080/TCP  4x  last 8h ago  Unanswered  [u986z0k]
-        the server never answered; if it should, allow it by an extended rule: kubectl netenf allow u986z0k
+        the server never answered; if it should, allow it by an extended rule: kubectl netenf allow -n shop --dir policies u986z0k
     ");
     insta::assert_snapshot!(environment.run("diff deployment/web --direction egress -o markdown --dir policies"), @"
     exit 1
@@ -229,7 +229,7 @@ fn reports_a_missing_or_invalid_folder_to_compare_with() {
     exit 3
     ----- stderr -----
     error: folder nothere not found
-    hint: check the folder after -f
+    hint: check the folder after --base
     ");
     environment
         .write("old/broken.yaml", "apiVersion: networkenforcer.kubewarden.io/v1alpha1\nkind: [\n");
@@ -466,7 +466,7 @@ fn against_traffic_ignores_proposals_that_have_a_policy() {
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP    3       no-rule   <none>
     recorded connections that would be denied: 58 of 126, listed as uncovered: 0
     ----- stderr -----
-    ignored the proposal shop/deployment-web-egress: a policy of the same name replaces it; compare them with kubectl netenf diff
+    ignored the proposal shop/deployment-web-egress: a policy of the same name replaces it; compare them with kubectl netenf diff -n shop --dir policies
     ");
 }
 

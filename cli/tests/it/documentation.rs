@@ -16,6 +16,7 @@ fn with_real_output(page: &str) -> String {
     let environment = Environment::of_demo();
     let mut result = String::new();
     let mut is_console = false;
+    let folder = if page.contains("NETENF_DIR") { "policies" } else { "" };
     for line in page.lines() {
         if line.starts_with("```") {
             is_console = line == "```console";
@@ -23,19 +24,19 @@ fn with_real_output(page: &str) -> String {
         if !is_console || line == "```console" {
             let _ = writeln!(result, "{line}");
         } else if let Some(command) = line.strip_prefix("$ ") {
-            let _ = write!(result, "{line}\n{}", terminal_output(&environment, command));
+            let _ = write!(result, "{line}\n{}", terminal_output(&environment, command, folder));
         }
     }
     result
 }
 
 /// Standard output and error of a command, in the order in which a terminal shows them.
-fn terminal_output(environment: &Environment, command: &str) -> String {
+fn terminal_output(environment: &Environment, command: &str, folder: &str) -> String {
     let arguments: Vec<&str> =
         command.strip_prefix("kubectl netenf ").unwrap().split(' ').collect();
     let file = std::fs::File::create(environment.path("../terminal")).unwrap();
     let mut process = environment.command(&arguments);
-    process.env("NETENF_DIR", "policies").stdout(file.try_clone().unwrap()).stderr(file);
+    process.env("NETENF_DIR", folder).stdout(file.try_clone().unwrap()).stderr(file);
     let code = process.status().unwrap().code();
     let output = environment.read("../terminal");
     assert!(matches!(code, Some(0 | 1)), "{command}\n{output}");

@@ -71,7 +71,7 @@ fn filters_by_state() {
     insta::assert_snapshot!(environment.run("get --state protect --dir policies"), @"
     exit 0
     ----- stderr -----
-    nothing found; kubectl netenf learn creates proposals, kubectl netenf status shows what was seen
+    nothing found; kubectl netenf learn --dir policies creates proposals, kubectl netenf status --dir policies shows what was seen
     ");
 }
 
@@ -284,13 +284,13 @@ fn fails_if_a_named_workload_is_not_found() {
     exit 0
     ----- stderr -----
     note: the folder has no objects in namespace nowhere
-    nothing found; kubectl netenf learn creates proposals, kubectl netenf status shows what was seen
+    nothing found; kubectl netenf learn -n nowhere --dir policies creates proposals, kubectl netenf status -n nowhere --dir policies shows what was seen
     ");
     insta::assert_snapshot!(environment.run("get deployment/nope --dir policies"), @r#"
     exit 1
     ----- stderr -----
     error: "deployment/nope" not found in the folder
-    hint: list all objects with kubectl netenf get -A
+    hint: list all objects with kubectl netenf get --dir policies -A
     "#);
     insta::assert_snapshot!(environment.run("get deployment/web -n monitoring --dir policies"), @r#"
     exit 1

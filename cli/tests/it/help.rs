@@ -52,3 +52,26 @@ fn shows_the_help_without_a_command() {
     assert_eq!((run.code, run.stdout.as_str()), (2, ""));
     assert!(run.stderr.contains("Usage: kubectl netenf"), "{run}");
 }
+
+#[rstest::rstest]
+#[case("status", "--check", "--exit-code")]
+#[case("promote --all", "--gitops out", "--output-dir out")]
+#[case("learn --input-file flows.jsonl -o yaml", "--max-rules 1", "--max-peers 1")]
+#[case("learn --input-file flows.jsonl --dry-run", "--compat kindnet", "--enforcer kindnet")]
+#[case("diff", "--filename policies", "--base policies")]
+#[case("diff --cluster-state state.yaml", "--filename state.yaml", "--draft state.yaml")]
+fn an_earlier_spelling_is_hidden_and_does_the_same(
+    #[case] command: &str,
+    #[case] old: &str,
+    #[case] new: &str,
+) {
+    let [before, after] = [old, new]
+        .map(|flag| Environment::with_proposals().run(&format!("{command} {flag} --dir policies")));
+    assert_ne!(after.code, 2, "{after}");
+    assert_eq!(before.to_string(), after.to_string());
+    let help = Environment::new().run_ok(&format!("{command} --help"));
+    assert_eq!(
+        [old, new].map(|flag| help.contains(flag.split(' ').next().unwrap())),
+        [false, true]
+    );
+}

@@ -35,7 +35,7 @@ fn keeps_a_revision_of_every_change() {
     exit 1
     ----- stderr -----
     error: "deployment/nope" not found in the folder
-    hint: list all objects with kubectl netenf get -A
+    hint: list all objects with kubectl netenf get --dir policies -A
     "#);
 }
 
@@ -84,26 +84,26 @@ fn rollback_needs_one_object_and_an_existing_revision() {
     exit 1
     ----- stderr -----
     error: proposal shop/deployment-web-egress has no earlier revision; its revisions as a proposal: 1
-    hint: kubectl netenf history lists the revisions
+    hint: kubectl netenf history --dir policies lists the revisions
     ");
     insta::assert_snapshot!(environment.run("rollback deployment-web-egress --to-revision 9 --dir policies"), @"
     exit 1
     ----- stderr -----
     error: proposal shop/deployment-web-egress has no revision 9; its revisions as a proposal: 1
-    hint: kubectl netenf history lists the revisions
+    hint: kubectl netenf history --dir policies lists the revisions
     ");
     insta::assert_snapshot!(environment.run("rollback --dir policies"), @"
     exit 2
     ----- stderr -----
     error: rollback needs the name of a proposal or policy
-    hint: kubectl netenf get lists the names, for example deployment-web-egress
+    hint: kubectl netenf get --dir policies lists the names, for example deployment-web-egress
     ");
     environment.run_ok("promote deployment/web --direction egress --dir policies");
     insta::assert_snapshot!(environment.run("rollback deployment-web-egress --to-revision 1 --dir policies"), @"
     exit 1
     ----- stderr -----
     error: policy shop/deployment-web-egress has no revision 1; its revisions as a policy: 2
-    hint: kubectl netenf history lists the revisions
+    hint: kubectl netenf history --dir policies lists the revisions
     ");
 }
 
@@ -118,7 +118,7 @@ fn rollback_never_returns_to_protect() {
     ----- stdout -----
     workloadnetworkpolicy.networkenforcer.kubewarden.io/statefulset-db-ingress rolled back to revision 2
     ----- stderr -----
-    the policy still only monitors; kubectl netenf promote --protect makes it deny connections
+    the policy still only monitors; kubectl netenf promote -n shop --dir policies --protect makes it deny connections
     ");
     assert!(environment.run_ok("get statefulset/db --dir policies").contains("monitor"));
 }
@@ -130,9 +130,12 @@ fn rollback_from_protect_reports_that_nothing_is_blocked() {
     environment.run_ok("promote statefulset/prometheus -n monitoring --protect --dir policies");
     let name = "statefulset-prometheus-egress -n monitoring --dir policies";
     let dry = environment.run(&format!("rollback {name} --dry-run"));
-    assert!(dry.stderr.contains("nothing would be blocked any more"), "{dry}");
+    assert!(dry.stderr.contains("nothing would be blocked by this policy any more"), "{dry}");
     let run = environment.run(&format!("rollback {name}"));
-    assert!(run.code == 0 && run.stderr.contains("nothing is blocked any more"), "{run}");
+    assert!(
+        run.code == 0 && run.stderr.contains("nothing is blocked by this policy any more"),
+        "{run}"
+    );
 }
 
 #[test]

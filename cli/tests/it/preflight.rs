@@ -218,7 +218,7 @@ fn the_summary_has_each_result_once() {
       in deployment-web-ingress
     PREFLIGHT  FAIL      uncovered: 1 (Unanswered web 9999/TCP [ugjtth2])
       in statefulset-db-ingress
-      hint: allow them with kubectl netenf allow ID or as kubectl netenf diff shows, or accept that they are denied with --accept-uncovered ID,… or all
+      hint: allow them with kubectl netenf allow -n shop --dir policies ID or as kubectl netenf diff -n shop --dir policies shows, or accept that they are denied with --accept-uncovered ID,… or all
     PREFLIGHT  FAIL      window 25h < 30h
       in deployment-api-egress, deployment-api-ingress, deployment-web-egress, deployment-web-ingress, statefulset-db-ingress
       hint: record longer, or accept with --accept window

@@ -48,7 +48,7 @@ fn reports_policies_that_are_already_in_the_mode() {
     insta::assert_snapshot!(environment.run("promote statefulset/db -n shop --monitor --dir policies"), @"
     exit 0
     ----- stderr -----
-    policy shop/statefulset-db-ingress is already in protect mode; kubectl netenf demote returns it to monitor mode
+    policy shop/statefulset-db-ingress is already in protect mode; kubectl netenf demote -n shop --dir policies returns it to monitor mode
     ");
     insta::assert_snapshot!(environment.run("promote statefulset/db -n shop --protect --dir policies -o json"), @r#"
     exit 0
@@ -128,7 +128,7 @@ fn accepts_uncovered_items_by_id() {
     exit 1
     ----- stderr -----
     error: the selected policies have no uncovered item with the id "zzz"
-    hint: kubectl netenf diff shows the ids
+    hint: kubectl netenf diff -n shop --dir policies shows the ids
     "#);
     let run = environment.run(&format!("{PROTECT} --accept-uncovered {external},{unanswered}"));
     assert_eq!(run.code, 0, "{run}");
@@ -381,7 +381,7 @@ fn one_failure_does_not_prevent_monitoring_the_others() {
     ----- stderr -----
     policy shop/deployment-api-egress is already in monitor mode; --protect makes it deny connections
     error: cannot promote proposal shop/deployment-api-egress: a policy with this name already exists
-    hint: compare both with kubectl netenf diff; demote or delete the policy, or delete the proposal
+    hint: compare both with kubectl netenf diff -n shop --dir policies; demote or delete the policy, or delete the proposal
     undo with kubectl netenf demote deployment-api-ingress -n shop --dir policies
     ");
 }
@@ -432,7 +432,7 @@ fn requires_a_workload_or_all() {
     exit 1
     ----- stderr -----
     error: "deployment/nope" not found in the folder
-    hint: list all objects with kubectl netenf get -A
+    hint: list all objects with kubectl netenf get --dir policies -A
     "#);
     insta::assert_snapshot!(environment.run("promote deployment/web --accept window --dir policies"), @"
     exit 2

@@ -159,7 +159,10 @@ fn allow_names_the_id_at_the_other_end() {
     let [client, server] = ["deployment-worker-egress", "deployment-stats-ingress"]
         .map(|name| environment.uncovered_id(name, "Unanswered"));
     let allow = |id| environment.run(&format!("allow {id} -A --dir policies")).stderr;
-    assert_eq!(advice(&allow(&client)).collect::<Vec<_>>(), [format!("{server} -n shop")]);
+    assert_eq!(
+        advice(&allow(&client)).collect::<Vec<_>>(),
+        [format!("--dir policies {server} -n shop")]
+    );
     assert_eq!(advice(&allow(&server)).count(), 0);
 }
 

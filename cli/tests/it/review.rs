@@ -14,7 +14,10 @@ const DIFF: &str = "diff deployment-web-egress --dir policies";
 fn needs_a_terminal_unless_it_prints_once() {
     let environment = Environment::with_proposals();
     let run = environment.run("review --dir policies");
-    assert!(run.code == 2 && run.stderr.contains("use kubectl netenf get and diff"), "{run}");
+    assert!(
+        run.code == 2 && run.stderr.contains("use kubectl netenf diff --dir policies"),
+        "{run}"
+    );
     let screen = environment.run_ok("review --dir policies --once --ascii --readonly --filter db");
     assert!(screen.is_ascii() && screen.contains("read-only"), "{screen}");
     assert!(screen.contains("> shop/statefulset/db"), "{screen}");

@@ -93,13 +93,13 @@ fn suggests_the_next_command_without_violations() {
     insta::assert_snapshot!(environment.run("violations --dir policies"), @"
     exit 0
     ----- stderr -----
-    no violations found, as there are no policies; kubectl netenf promote creates them
+    no violations found, as there are no policies; kubectl netenf promote --dir policies creates them
     ");
     environment.run_ok("promote --all --dir policies");
     insta::assert_snapshot!(environment.run("violations --exit-code --dir policies"), @"
     exit 0
     ----- stderr -----
-    no violations found; --input-file finds those of a recording, kubectl netenf learn stores them
+    no violations found; --input-file finds those of a recording, kubectl netenf learn --dir policies stores them
     ");
     insta::assert_snapshot!(environment.run("violations deployment/wbe --dir policies"), @r#"
     exit 1
@@ -417,4 +417,22 @@ fn says_that_a_recording_has_no_violations() {
 fn says_that_filters_hide_all_violations() {
     let run = with_violations().run("violations --to world --dir policies");
     assert_eq!(run.stderr.trim_end(), "no violations found that match the filters");
+}
+
+#[test]
+fn the_audit_says_that_it_leaves_out_what_protect_mode_denied() {
+    let environment = Environment::with_proposals();
+    let run = |words: &str| {
+        environment.run(&format!("{words} --dir policies --cluster-state state.yaml")).to_string()
+    };
+    run(
+        "promote deployment/web -n shop --direction egress --protect --accept-uncovered all --accept traffic",
+    );
+    assert!(!run("audit").contains("with a violation"));
+    run("learn --input-file later.jsonl");
+    assert!(
+        run("audit").contains("with a violation; see kubectl netenf violations -A --dir policies"),
+        "{}",
+        run("audit")
+    );
 }

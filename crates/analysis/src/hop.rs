@@ -44,7 +44,7 @@ pub enum Detour {
 }
 
 /// What carries the TCP connections of an endpoint.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Proxy {
     None,
     Ztunnel,

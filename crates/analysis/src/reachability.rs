@@ -30,6 +30,7 @@ mod equivalence;
 mod external;
 mod group;
 mod link;
+mod matrix;
 mod non_workload;
 mod pairs;
 pub mod side;
@@ -216,7 +217,11 @@ impl Reachability {
     ) -> Vec<Link> {
         let known = self.classify(workloads);
         let mut links = self.between(index, &known, &wanted);
-        links.extend(self.links_to_others(index, &known, &wanted));
+        let nodes = self.node_groups(index);
+        links.extend(self.links_to_others(index, &known, &nodes, &wanted));
+        for end in links.iter_mut().flat_map(|link| [&mut link.source, &mut link.destination]) {
+            end.name_all_nodes(&nodes);
+        }
         links.sort();
         links
     }
@@ -226,11 +231,12 @@ impl Reachability {
         &self,
         index: &Index,
         known: &[ClassifiedWorkload<'_>],
+        nodes: &[Vec<Arc<str>>],
         wanted: impl Fn(&Workload) -> bool,
     ) -> Vec<Link> {
         let outside = NonWorkloadEndpoints {
             ranges: self.external_ranges(index),
-            nodes: self.resolve_node_groups(index, self.node_groups(index)),
+            nodes: self.resolve_node_groups(index, nodes),
             names: self.domain_patterns(known),
         };
         let wanted = known.iter().filter(|(workload, _)| wanted(workload));
@@ -259,16 +265,12 @@ impl Reachability {
     ) -> Vec<Link> {
         let mut pairs = Pairs::new(self, index, known);
         let mut links = Vec::new();
-        for (from, (source, _)) in known.iter().enumerate() {
-            for (to, (destination, _)) in known.iter().enumerate() {
-                if from == to || !(wanted(source) || wanted(destination)) {
-                    continue;
-                }
-                if let Some(allowed) = pairs.allowed(from, to) {
-                    let place = |workload: &Workload| LinkEndpoint::Workload(workload.clone());
-                    let (source, destination) = (place(source), place(destination));
-                    links.push(Link { source, destination, allowed: pairs.transports(allowed) });
-                }
+        let is_wanted: Vec<bool> = known.iter().map(|(workload, _)| wanted(workload)).collect();
+        for block in pairs.matrix().blocks(&is_wanted, |from, to| pairs.allowed(from, to)) {
+            for pair in block.pairs() {
+                let [source, destination] =
+                    pair.map(|number| LinkEndpoint::Workload(known[number].0.clone()));
+                links.push(Link { source, destination, allowed: pairs.transports(block.value) });
             }
         }
         links

@@ -134,7 +134,8 @@ impl Pending {
 
 /// Parses a line of the file; `None` if it has no prefix of a container runtime.
 fn parse(line: &[u8]) -> Option<Part<'_>> {
-    if !line.first()?.is_ascii_digit() {
+    // Rows of CSV files begin with a time too.
+    if !line.first()?.is_ascii_digit() || memchr::memchr(b' ', line).is_none() {
         return None;
     }
     let mut words = line.splitn(4, |byte| *byte == b' ');

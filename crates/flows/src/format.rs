@@ -59,6 +59,8 @@ pub struct Format {
     /// Whether it is a log with other lines too. Its decoder recognizes it: all of those lines are
     /// [`DecodeError::Foreign`].
     pub is_log: bool,
+    /// Whether a record depends on its line alone, so that several threads can decode.
+    pub(crate) is_stateless: bool,
     /// Creates a decoder with empty caches.
     new_decoder: fn() -> Box<dyn Decode>,
 }
@@ -92,6 +94,7 @@ impl Format {
             is_flow: |_| false,
             text_output: |_| None,
             is_log: true,
+            is_stateless: true,
             new_decoder,
         }
     }

@@ -8,6 +8,7 @@ mod documents;
 mod error;
 mod input_reader;
 mod lines;
+mod read_ahead;
 mod summary;
 
 use std::collections::VecDeque;
@@ -40,6 +41,8 @@ pub struct Options {
     pub is_strict: bool,
     /// The longest line that is decoded, in bytes. A longer one counts as bad.
     pub max_line: usize,
+    /// How many threads decode beside the caller.
+    pub threads: usize,
 }
 
 /// A record with its text.
@@ -102,7 +105,7 @@ enum Step {
 
 impl Default for Options {
     fn default() -> Self {
-        Self { format: None, is_strict: false, max_line: MAX_LINE }
+        Self { format: None, is_strict: false, max_line: MAX_LINE, threads: 0 }
     }
 }
 
@@ -140,21 +143,25 @@ impl Replay {
     /// continue.
     #[expect(clippy::should_implement_trait, reason = "an iterator cannot lend its items")]
     pub fn next(&mut self) -> Result<Option<Item<'_>>, ReplayError> {
-        let (record, text) = loop {
+        loop {
             if self.current.is_none() && !self.open_next()? {
                 return self.finish().map(|()| None);
             }
-            match self.step()? {
-                Step::Record(record, text) => break (record, text),
-                Step::Skipped => {}
-                Step::End => self.close(),
+            // Each `?` or `map` would copy the large record once more.
+            match self.step() {
+                Ok(Step::Record(record, text)) => {
+                    let Some(current) = &self.current else { return Ok(None) };
+                    return Ok(Some(Item {
+                        raw: current.reader.text(&text),
+                        location: current.location(),
+                        record,
+                    }));
+                }
+                Ok(Step::Skipped) => {}
+                Ok(Step::End) => self.close(),
+                Err(error) => return Err(error),
             }
-        };
-        Ok(self.current.as_ref().map(|current| Item {
-            record,
-            raw: current.reader.text(&text),
-            location: current.location(),
-        }))
+        }
     }
 
     /// How much of the inputs was read.
@@ -263,6 +270,10 @@ impl Replay {
         if let Some(lines) = current.reader.unwrap(&text_ref) {
             return Ok(self.replace_line(lines));
         }
+        if let Some(record) = current.reader.take_decoded(&text_ref) {
+            self.summary.records += 1;
+            return Ok(Step::Record(record, text_ref));
+        }
         if !current.has_records && self.options.format.is_none() {
             self.detect_log(&text_ref);
         }
@@ -281,6 +292,9 @@ impl Replay {
         match decoder(&mut self.decoders, format).decode(text) {
             Ok(Some(record)) => {
                 self.summary.records += 1;
+                if !current.has_records && format.is_stateless {
+                    current.reader.decode_ahead(format, self.options.threads);
+                }
                 current.has_records = true;
                 Ok(Step::Record(record, text_ref))
             }

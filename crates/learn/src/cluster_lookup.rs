@@ -19,6 +19,11 @@ pub use address_matching::AddressMatching;
 
 /// Answers queries about the cluster's objects.
 pub trait ClusterLookup {
+    /// A number that grows when an answer may have changed.
+    fn revision(&self) -> u64 {
+        0
+    }
+
     /// Whether there are no objects at all. Then the names and labels in flows are trusted.
     fn is_empty(&self) -> bool;
 
@@ -244,7 +249,7 @@ pub struct ServiceTarget {
 }
 
 /// The cluster's DNS pods.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct DnsTarget {
     /// Namespace.
     pub namespace: Arc<str>,
@@ -274,7 +279,7 @@ pub struct PlatformNetwork {
 }
 
 /// The endpoints of the API server.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct ApiServerTarget {
     /// Addresses, sorted.
     pub addresses: Vec<IpAddr>,
@@ -302,6 +307,7 @@ macro_rules! forward_queries {
 }
 
 forward_queries! {
+    revision() -> u64;
     is_empty() -> bool;
     has_objects_in(namespace: &str) -> bool;
     pod(namespace: &str, name: &PodName) -> Option<PodEntry>;

@@ -14,6 +14,8 @@ use std::collections::{BTreeMap, HashMap};
 use foldhash::fast::RandomState;
 use netenf_policy::Protocol;
 
+use crate::renumbering::Renumbering;
+
 mod connection;
 mod icmp_error;
 mod report;
@@ -119,11 +121,34 @@ impl ConnectionTable {
     }
 
     /// Removes the connections without a report after `time`, and calls `evicted` for each.
-    pub(crate) fn evict_until(&mut self, time: i64, mut evicted: impl FnMut(&Connection)) {
+    pub(crate) fn evict_until(&mut self, time: i64, evicted: impl FnMut(&Connection)) {
+        self.evict(|connection| connection.span().1 <= time, evicted);
+    }
+
+    /// Changes the indexes of identities, edges and denials. No connection may have a removed one.
+    pub(crate) fn renumber(
+        &mut self,
+        identities: &Renumbering,
+        edges: impl Fn(u32) -> Option<u32>,
+    ) {
+        identities.retain(&mut self.ranks);
+        for connection in &mut self.pool.connections {
+            connection.identity =
+                connection.identity.map(|id| identities.of(id).unwrap_or_default());
+            connection.renumber_edges(&edges);
+        }
+    }
+
+    /// Removes the connections that are closed, and calls `evicted` for each.
+    pub(crate) fn evict(
+        &mut self,
+        is_closed: impl Fn(&Connection) -> bool,
+        mut evicted: impl FnMut(&Connection),
+    ) {
         let Pool { connections, free, .. } = &mut self.pool;
         let mut keep = |index: u32| {
             let connection = &connections[index as usize];
-            let is_kept = connection.span().1 > time;
+            let is_kept = !is_closed(connection);
             if !is_kept {
                 evicted(connection);
                 free.push(index);

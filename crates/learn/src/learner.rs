@@ -33,12 +33,14 @@ mod connection;
 mod deleted_workload;
 mod denial;
 mod endpoint;
+mod expiry;
 mod late_objects;
 mod observe;
 mod service;
 mod snapshot;
 
 use endpoint::{CachedIdentity, IdentityCacheKey};
+pub use expiry::DeletedTraffic;
 pub use snapshot::Snapshot;
 
 /// Learns from observations.
@@ -50,6 +52,8 @@ pub struct Learner<D> {
     identity_cache: Map<IdentityCacheKey, CachedIdentity>,
     pub(crate) edges: SharedVec<EdgeTotals>,
     edge_ids: Map<EdgeKey, u32>,
+    /// The most edges, and the most identities.
+    edge_limit: usize,
     pub(crate) connections: ConnectionTable,
     icmp_errors: IcmpErrors,
     /// Endpoints between which an answer was reported without the client's port, as hashes.
@@ -115,6 +119,7 @@ impl<D: ClusterLookup> Learner<D> {
         let window = to_nanos(config.pairing_window);
         let connections = ConnectionTable::new(window, config.limits.connections);
         Self {
+            edge_limit: config.limits.edges,
             config,
             cluster,
             identities: SharedVec::default(),
@@ -169,6 +174,11 @@ impl<D: ClusterLookup> Learner<D> {
             *self.counters.skipped.entry(skip).or_default() += 1;
         }
         result
+    }
+
+    /// Changes the limit of edges and of identities. Those that are known stay.
+    pub fn set_edge_limit(&mut self, edges: usize) {
+        self.edge_limit = edges;
     }
 
     /// Counts input that could not be decoded.

@@ -48,6 +48,7 @@ pub mod observation;
 mod peer_type;
 pub mod proposal;
 mod proposal_builder;
+mod renumbering;
 mod resolve;
 mod shared_vec;
 #[cfg(test)]
@@ -63,7 +64,7 @@ pub use config::{
 };
 pub use gap::{INCOMPLETE, INTERRUPTED, join_outages, without_cluster};
 pub use identity::{DeletedWorkload, Identity, SelectorOrigin, Workload, WorkloadSelector};
-pub use learner::{Learner, Sizes, Snapshot};
+pub use learner::{DeletedTraffic, Learner, Sizes, Snapshot};
 pub use mesh::{AMBIENT_TUNNEL_NOTE, AMBIENT_TUNNEL_PORT};
 pub use observation::{
     DenialKind, Direction, DnsAnswer, DropReason, Entities, Event, FlowEndpoint, Icmp,
@@ -73,7 +74,8 @@ pub use observation::{
 };
 pub use peer_type::PeerType;
 pub use proposal_builder::{
-    Proposals, Traffic, TrafficState, client_in_rules, describe_endpoint, resolve_endpoint,
+    BuildCache, Proposals, Traffic, TrafficState, client_in_rules, describe_endpoint,
+    resolve_endpoint,
 };
 pub use resolve::hidden_client::is_node_or_router;
 pub use resolve::is_own_node_address;

@@ -17,9 +17,12 @@ use crate::wording::list_some;
 mod count;
 mod key;
 mod limit_kind;
+mod packed;
 
 pub use count::ConnectionCounts;
+pub(crate) use key::peer_key;
 pub use limit_kind::LimitKind;
+pub use packed::{PackedProposal, SharedParts};
 
 /// The first port that Linux gives to a server that asks for any port.
 pub const FIRST_EPHEMERAL_PORT: u16 = 32_768;
@@ -318,7 +321,7 @@ pub struct Denial {
 }
 
 /// A node or time without complete data.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Gap {
     /// The node; `None` if it is unknown.
     pub node: Option<Arc<str>>,

@@ -11,13 +11,14 @@
 //! does the first three steps once, and the last step for each proposal.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
 use crate::cluster_lookup::ClusterLookup;
 use crate::gap::{NodeNames, without_cluster};
 use crate::identity::Workload;
 use crate::learner::{Learner, Snapshot};
+use crate::observation::Direction;
 use crate::proposal::{Denial, Funnel, LearningResult, Proposal};
 use crate::time::Timestamp;
 use crate::totals::ConnectionTotals;
@@ -34,6 +35,7 @@ mod small_map;
 mod traffic;
 mod unassigned;
 
+pub use assignment::BuildCache;
 pub use traffic::{Traffic, TrafficState, client_in_rules, describe_endpoint, resolve_endpoint};
 
 use assignment::{Assigner, Assignments, Subject};
@@ -48,6 +50,8 @@ pub struct Proposals<'a, D> {
     learner: &'a Learner<D>,
     assigner: Assigner<'a, D>,
     assignments: Assignments,
+    /// Set if only the changed proposals are built.
+    cache: Option<&'a mut BuildCache>,
     /// The index of the next proposal.
     next: usize,
     /// How many uncovered entries the returned proposals had.
@@ -70,23 +74,56 @@ impl<D: ClusterLookup> Learner<D> {
     /// Builds the proposals of all observations so far, one at a time. More observations can
     /// follow.
     pub fn proposals(&self) -> Proposals<'_, D> {
+        self.build(None)
+    }
+
+    /// The expired outcomes with those of the identities that are not kept, and the subjects of the
+    /// other traffic.
+    pub(crate) fn split_traffic(
+        &self,
+        is_kept: &[bool],
+    ) -> (Funnel, HashSet<(Workload, Direction)>) {
+        let mut expired = self.counters.expired.clone();
+        let remaining = self.assigner().0.split(is_kept, &mut expired);
+        (expired, remaining)
+    }
+
+    /// For each identity, the one that stands for its group.
+    pub(crate) fn representatives(&self) -> Vec<u32> {
+        identity_group::find_representatives(self)
+    }
+
+    fn assigner(&self) -> (Assigner<'_, D>, Funnel) {
         let mut totals: Cow<'_, ConnectionTotals> = Cow::Borrowed(&self.connection_totals);
         let context = self.count_context();
         self.connections.for_each(|connection| totals.to_mut().add(connection, &context));
         let groups = IdentityGroups::new(self);
         let merged = edge::merge(self, &groups, &totals);
-        let denials = denial::merge(self, &groups);
-        let assigner = Assigner::new(self, groups, merged);
+        (Assigner::new(self, groups, merged), self.funnel(&totals))
+    }
+
+    fn build<'a>(&'a self, mut cache: Option<&'a mut BuildCache>) -> Proposals<'a, D> {
+        // A known gap that grows is as little urgent as a changed object.
+        let revision = self.cluster.revision().wrapping_add(self.counters.lost);
+        let (assigner, funnel) = self.assigner();
+        let denials = denial::merge(self, assigner.groups());
         let mut unassigned = UnassignedTraffic::default();
-        let assignments = assigner.assign_all(&mut unassigned);
+        let assignments = match &mut cache {
+            Some(cache) => {
+                assigner.mark_changed(cache, revision);
+                assigner.assign_all(&mut unassigned, cache.outcomes())
+            }
+            None => assigner.assign_all(&mut unassigned, |_| None),
+        };
         Proposals {
             learner: self,
             assigner,
             assignments,
+            cache,
             next: 0,
             uncovered_count: 0,
             unassigned,
-            funnel: self.funnel(&totals),
+            funnel,
             denials,
             reporting_nodes: self.node_reports.reporting(&NodeNames::default()),
         }
@@ -99,7 +136,7 @@ impl<D: ClusterLookup> Learner<D> {
             received: counters.received,
             errors: counters.errors,
             lost: counters.lost,
-            ..Funnel::default()
+            ..counters.expired.clone()
         };
         for (skip, count) in counters.skipped.iter().chain(&totals.skipped) {
             funnel.skip(skip.name(), *count);
@@ -120,9 +157,11 @@ impl<D: ClusterLookup> Learner<D> {
 // === impl Snapshot ===
 
 impl<D: ClusterLookup> Snapshot<D> {
-    /// Builds the proposals, as [`Learner::proposals`] does.
-    pub fn proposals(&mut self) -> Proposals<'_, D> {
-        self.learner().proposals()
+    /// Builds the proposals that changed since the last build with this `cache`, which must have been
+    /// finished. The result has all counters and denials, but only the edges, the unassigned traffic and
+    /// the uncovered entries of what changed.
+    pub fn changed_proposals<'a>(&'a mut self, cache: &'a mut BuildCache) -> Proposals<'a, D> {
+        self.learner().build(Some(cache))
     }
 }
 
@@ -143,9 +182,11 @@ impl<D: ClusterLookup> Proposals<'_, D> {
     pub fn finish(mut self) -> LearningResult {
         let proposals = self.by_ref().collect();
         let window = self.window();
-        let Self { learner, assigner, assignments, mut funnel, .. } = self;
+        let Self { learner, assigner, assignments, mut funnel, cache, .. } = self;
         assigner.count(&assignments, &mut funnel);
-        let count = assignments.proposal_count();
+        let count = assignments.proposal_count()
+            + cache.as_deref().map_or(0, BuildCache::unchanged_proposals);
+        let listed = cache.map(|cache| assigner.remember(cache, &assignments));
         let over_limit = count.saturating_sub(learner.config.limits.proposals);
         LearningResult {
             proposals,
@@ -154,7 +195,9 @@ impl<D: ClusterLookup> Proposals<'_, D> {
             unassigned: self.unassigned.into_list(),
             proposals_over_limit: over_limit,
             funnel,
-            edges: assigner.observed_edges(&assignments),
+            edges: assigner.observed_edges(&assignments, |client| {
+                listed.as_ref().is_none_or(|listed| listed[client as usize])
+            }),
             denials: self.denials,
             nodes: learner.node_reports.states().collect(),
             entries_over_limit: learner.entries_over_limit.clone(),

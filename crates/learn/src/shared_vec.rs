@@ -36,6 +36,12 @@ impl<T> SharedVec<T> {
 }
 
 impl<T: Clone> SharedVec<T> {
+    /// Keeps the items for which `keep` is true. Returns its result for each item.
+    pub(crate) fn retain(&mut self, mut keep: impl FnMut(&mut T) -> bool) -> Vec<bool> {
+        let items = std::mem::take(&mut self.chunks).into_iter().flat_map(Arc::unwrap_or_clone);
+        items.map(|mut item| keep(&mut item).then(|| self.push(item)).is_some()).collect()
+    }
+
     pub(crate) fn push(&mut self, item: T) {
         match self.chunks.last_mut() {
             Some(last) if last.len() < CHUNK => Arc::make_mut(last).push(item),

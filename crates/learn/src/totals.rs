@@ -133,6 +133,8 @@ pub(crate) struct Counters {
     pub(crate) skipped: BTreeMap<SkipReason, u64>,
     pub(crate) errors: u64,
     pub(crate) lost: u64,
+    /// The outcomes of the traffic that is no longer in memory.
+    pub(crate) expired: crate::proposal::Funnel,
 }
 
 /// The number of observations, with the first and last time.

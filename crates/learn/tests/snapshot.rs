@@ -59,7 +59,8 @@ fn a_snapshot_of_a_large_cluster_copies_little() {
     let changed = allocation_counter::measure(|| observe_all(&mut learner, 1_800_000_001));
     let extra = taken.bytes_current + changed.bytes_current;
     assert!(extra < learned.bytes_current, "{extra} more bytes than {learned:?}");
-    let result = snapshot.unwrap().proposals().finish();
+    let result =
+        snapshot.unwrap().changed_proposals(&mut netenf_learn::BuildCache::default()).finish();
     assert!(result.proposals.iter().all(|proposal| proposal.connection_count() < 100));
     assert_eq!(result.funnel.received, u64::from(EDGES));
 }

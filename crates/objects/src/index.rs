@@ -87,6 +87,7 @@ const MAX_OWNER_DEPTH: usize = 8;
 #[derive(Debug, Default)]
 #[cfg_attr(test, derive(PartialEq))]
 pub struct Index {
+    change_count: ChangeCount,
     namespaces: BTreeMap<Arc<str>, Labels>,
     /// Kinds and names of the objects of each namespace that has any.
     objects_by_namespace: BTreeMap<Arc<str>, BTreeSet<KindAndName>>,
@@ -431,6 +432,18 @@ fn controller(metadata: &ObjectMeta) -> Option<&OwnerReference> {
     let owners = metadata.owner_references.as_deref().unwrap_or_default();
     // The API requires a kind; an owner without one cannot be looked up.
     owners.iter().find(|owner| owner.controller == Some(true) && !owner.kind.is_empty())
+}
+
+/// Counts the changes of the objects that proposals depend on.
+#[derive(Debug, Default)]
+struct ChangeCount(u64);
+
+/// Indexes with the same objects are equal, however they got them.
+#[cfg(test)]
+impl PartialEq for ChangeCount {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
 }
 
 #[cfg(test)]

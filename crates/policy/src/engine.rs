@@ -30,6 +30,7 @@
 //! | `search` | the first matching rule |
 //! | `snapshot` | the verdict on a packet, by its addresses |
 //! | `endpoint`, `pair` | the verdict on a connection between described endpoints |
+//! | `likeness` | the pods that rules treat alike |
 //!
 //! # What a change costs
 //!
@@ -63,6 +64,7 @@ mod conditional;
 mod copy_on_write;
 mod endpoint;
 mod identity;
+mod likeness;
 mod name_class;
 mod pair;
 mod pod_selector;
@@ -75,6 +77,7 @@ mod snapshot;
 
 pub use endpoint::{CompiledEndpoint, SubjectRules};
 use identity::Identities;
+pub use likeness::{Likeness, class_numbers};
 use name_class::NameClasses;
 pub use pair::{MatchingRules, PairRules};
 use pod_selector::PodSelectors;

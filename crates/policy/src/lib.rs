@@ -73,8 +73,8 @@ pub use direction::Direction;
 pub use dns::{DomainCache, DomainPattern, NameGlob};
 pub use endpoint::{Connection, Endpoint, PodEndpoint, PodTraits, Waypoint};
 pub use engine::{
-    CompiledEndpoint, Decision, Engine, MatchingRules, PairRules, Snapshot, StartingPod,
-    SubjectRules, Verdict,
+    CompiledEndpoint, Decision, Engine, Likeness, MatchingRules, PairRules, Snapshot, StartingPod,
+    SubjectRules, Verdict, class_numbers,
 };
 pub use explanation::{
     DecisionReason, Doubt, ExplainedDecision, Explanation, Mismatch, NearestRule, RuleId,

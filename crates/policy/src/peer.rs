@@ -11,7 +11,7 @@ pub use crate::pod_set::{Namespaces, PodLabels, PodSet};
 use crate::selector::Selector;
 
 /// A peer of a rule.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Peer {
     /// Pods by namespace and labels.
     Pods(PodSet),
@@ -38,7 +38,7 @@ pub enum Peer {
 }
 
 /// A class of endpoints that needs no selector.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Entity {
     /// Every endpoint.
     All,

@@ -14,7 +14,7 @@ pub enum Protocol {
 }
 
 /// A port of a rule.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Port {
     /// Ports of one protocol.
     Protocol(PortMatch),
@@ -28,7 +28,7 @@ pub enum Port {
 }
 
 /// Ports of one protocol.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PortMatch {
     /// Protocol.
     pub protocol: Protocol,
@@ -37,7 +37,7 @@ pub struct PortMatch {
 }
 
 /// A set of ports.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum PortRange {
     /// All ports.
     Any,

@@ -47,7 +47,7 @@ pub enum Action {
 }
 
 /// The effect of a rule that may have unknown fields.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum RuleEffect {
     /// All fields are known: the rule is evaluated as written.
     AsWritten,

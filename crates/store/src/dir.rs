@@ -33,6 +33,7 @@ mod source;
 mod split;
 mod staging;
 mod state_part;
+mod summary;
 mod walk;
 mod write;
 mod write_target;

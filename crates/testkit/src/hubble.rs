@@ -106,6 +106,8 @@ impl Hubble {
         let relay = Program::start(&program, &arguments, guard.folder(), guard.group())?;
         let mut hubble = Self { relay, address, nodes, _guard: guard };
         hubble.await_relay(0)?;
+        // Another test may have taken the port, and answered in its place.
+        ensure!(hubble.relay.listens_on(port)?, PORT_IN_USE);
         Ok(hubble)
     }
 

@@ -1,9 +1,12 @@
 //! Returns policies to monitor mode, or turns them into proposals again.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
+use netenf_analysis::connection::bypass;
 use netenf_analysis::denied_traffic::{count_newly_denied, monitored_policies};
 use netenf_api::{Mode, UncoveredReason};
+use netenf_objects::Index;
 use netenf_proposals::lifecycle::{
     self, Demoted, DemotionTarget, Resource, ResourceKey, Stored, Verb,
 };
@@ -11,7 +14,7 @@ use netenf_proposals::merge::merge_leftover_proposal;
 use netenf_proposals::text::{describe_unexpected_denials, pluralize};
 
 use crate::allow::peer_selector;
-use crate::message::{Level, RequestError};
+use crate::message::{Level, RequestError, UserMessage};
 use crate::plan::{Plan, UndoCommands};
 use crate::store_view::StoreView;
 
@@ -22,7 +25,10 @@ pub fn demote<S: StoreView>(
     target: Option<DemotionTarget>,
 ) -> Result<Plan, S::Error> {
     let (mut plan, mut undo) = (Plan::default(), UndoCommands::new());
-    for stored in selected {
+    // In an outage, a policy that already monitors must not keep the others in force.
+    let protects = |stored: &&Stored| stored.object.mode() == Some(Mode::Protect);
+    let only_protecting = target == Some(DemotionTarget::Monitor) && selected.iter().any(protects);
+    for stored in selected.iter().filter(|stored| !only_protecting || protects(stored)) {
         demote_policy(store, stored, target, &mut plan, &mut undo)?;
     }
     if plan.operations.is_empty() {
@@ -34,6 +40,22 @@ pub fn demote<S: StoreView>(
     warn_newly_denied(store, &undo.values().flatten().collect(), &mut plan)?;
     plan.add_undo(store, &undo);
     Ok(plan)
+}
+
+/// Warns of those `policies` whose pods would be denied more once they no longer protect.
+pub fn isolation_warnings<'a>(
+    policies: impl Iterator<Item = &'a Resource>,
+    index: &Index,
+) -> Vec<UserMessage> {
+    let in_force = policies.filter(|policy| policy.mode_in_force() == Some(Mode::Protect));
+    let ending: Vec<_> =
+        in_force.filter_map(|policy| Some(Arc::new(policy.translate()?.0))).collect();
+    let warning = |(own, other)| {
+        Level::Warning
+            .message(format!("without the rules of {own}, {other} may cut its pods off"))
+            .with_hint("apply a policy that allows these pods what they need")
+    };
+    bypass::still_isolated(index, &ending, &[]).into_iter().map(warning).collect()
 }
 
 fn demote_policy<S: StoreView>(

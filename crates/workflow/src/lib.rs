@@ -31,7 +31,7 @@ pub use acknowledge::{AcknowledgeRequest, acknowledge};
 pub use allow::{AllowBy, allow};
 pub use confirm::confirm;
 pub use decide::decide;
-pub use demote::demote;
+pub use demote::{demote, isolation_warnings};
 pub use ignore::{ignore, unignore};
 pub use learning::Learning;
 pub use message::{Level, RequestError, UserMessage, commands_for, field_warnings};

@@ -112,6 +112,10 @@ pub fn promote<S: StoreView>(
     if request.skips_failed || !(protects && plan.has_errors()) {
         promotions.retain(|promotion| promotion.object.mode() != Some(Mode::Protect));
         request.add_operations(store, promotions, &mut plan);
+        if let Some(traffic) = traffic.as_ref().filter(|_| request.revert_after.is_some()) {
+            let warnings = crate::isolation_warnings(plan.objects(), &traffic.index);
+            plan.warnings.extend(warnings);
+        }
         if let Some(traffic) = traffic.as_ref().filter(|_| request.revert_after.is_none()) {
             default_deny::plan(store, selected, traffic, request.adds_default_deny, &mut plan);
         }

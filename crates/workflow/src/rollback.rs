@@ -87,7 +87,7 @@ fn mode_note(store: &impl StoreView, current: &Resource, restored: &Resource) ->
         ),
         (Mode::Protect, Mode::Monitor) => {
             let verb = if store.is_dry_run() { "would be" } else { "is" };
-            Some(format!("nothing {verb} blocked any more: the revision only monitors"))
+            Some(format!("nothing {verb} blocked by this policy any more: the revision only monitors"))
         }
         (Mode::Protect, Mode::Protect) => {
             let verb = if store.is_dry_run() { "would deny" } else { "now denies" };

@@ -69,7 +69,9 @@ pub fn resume(selected: &[&Stored]) -> Result<Plan, RequestError> {
     for stored in selected.iter().filter(|stored| stored.object.suspension().is_some()) {
         let mut policy = stored.object.clone();
         policy.set_annotation(SUSPENDED_ANNOTATION, None);
-        if let count @ 1.. = policy.violations().len() {
+        if let count @ 1.. = policy.violations().len()
+            && policy.mode() == Some(Mode::Protect)
+        {
             plan.warnings.push(Level::Warning.message(format!(
                 "{} has {}, which protect mode denies",
                 policy.key(),

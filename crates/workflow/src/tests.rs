@@ -355,7 +355,7 @@ fn plans_acknowledgements(
     Mode::Protect,
     policy(Mode::Monitor),
     "monitor",
-    "nothing would be blocked any more: the revision only monitors"
+    "nothing would be blocked by this policy any more: the revision only monitors"
 )]
 #[case::loses_a_rule(
     Mode::Protect,

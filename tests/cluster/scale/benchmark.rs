@@ -1,13 +1,16 @@
 //! The agent while it learns a large cluster: the section `agent` of `xtask bench`.
 
+use std::fs::File;
+use std::io::Write as _;
 use std::time::Duration;
 
 use netenf_testkit::benchmark::{self, grouped, scaled, table};
-use netenf_testkit::generate::Traffic;
+use netenf_testkit::generate::{self, RecordingFormat, Traffic};
+use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 use super::usage::Usage;
-use super::{Cluster, LONG, count};
+use super::{Cluster, FLUSHES, LONG, count};
 use crate::agent::Agent;
 use crate::eventually;
 
@@ -39,6 +42,8 @@ async fn figures() {
     let mut rows = vec![idle_row(&agent, "idle, nothing learned").await];
 
     let phase = Phase::start(&agent);
+    // The recording does not end while this is open.
+    let mut pipe = File::options().write(true).open(feed.path()).unwrap();
     let flow_writer = feed.write(&traffic);
     eventually(LONG, "all flows are sent", || flow_writer.is_finished()).await;
     let rate = traffic.flows as f64 / flow_writer.join().unwrap().as_secs_f64();
@@ -46,7 +51,7 @@ async fn figures() {
 
     let phase = Phase::start(&agent);
     // Each question costs the agent CPU time, so they are rare.
-    while !agent.has_ended() {
+    while count(&agent, "netenf_flows_received") < traffic.flows || !agent.is_idle() {
         assert!(phase.start.elapsed() < LONG, "not everything is written");
         sleep(Duration::from_secs(1)).await;
     }
@@ -54,8 +59,45 @@ async fn figures() {
     rows.push(idle_row(&agent, "idle, everything learned").await);
 
     assert_eq!(count(&agent, "netenf_flows_received"), traffic.flows, "flows were lost");
-    let header = "phase | seconds | memory MB | peak MB | cores | write requests";
-    benchmark::publish(&(table(header, rows) + &totals(&agent, pods, traffic.workloads)));
+    let tables = table("phase | seconds | memory MB | peak MB | cores | write requests", rows)
+        + &totals(&agent, pods, traffic.workloads);
+    let flush = flush_of_one_edge(&agent, &traffic, &mut pipe).await;
+    benchmark::publish(
+        &(tables
+            + &table("figure | measured", [format!("flush of one new edge: ms | {flush:.0}")])),
+    );
+}
+
+/// The median of the milliseconds, for connections between two known pods to new ports.
+async fn flush_of_one_edge(agent: &Agent, traffic: &Traffic, pipe: &mut File) -> f64 {
+    let mut sample = Vec::new();
+    generate::write(
+        RecordingFormat::Hubble,
+        &Traffic { flows: 500, ..traffic.clone() },
+        &mut sample,
+    )
+    .unwrap();
+    let mut lines = serde_json::Deserializer::from_slice(&sample).into_iter::<Value>().flatten();
+    let is_opening = |flow: &Value| {
+        flow["l4"]["TCP"]["flags"] == json!({"SYN": true})
+            && flow["verdict"] == "FORWARDED"
+            && ["source", "destination"].iter().all(|end| flow[end]["pod_name"].is_string())
+    };
+    let mut line = lines.find(|line| is_opening(&line["flow"])).unwrap();
+    let (seconds, mut times) =
+        (|| agent.value("netenf_flush_duration_seconds_sum").unwrap(), Vec::new());
+    for port in 1..=5 {
+        let (before, flushes) = (seconds(), count(agent, FLUSHES));
+        line["flow"]["l4"]["TCP"]["destination_port"] = port.into();
+        writeln!(pipe, "{line}").unwrap();
+        eventually(LONG, "the edge is flushed", || {
+            count(agent, "netenf_flows_received") == traffic.flows + port
+                && count(agent, FLUSHES) > flushes
+        })
+        .await;
+        times.push((seconds() - before) * 1e3 / (count(agent, FLUSHES) - flushes) as f64);
+    }
+    benchmark::median(times)
 }
 
 async fn idle_row(agent: &Agent, name: &str) -> String {

@@ -26,20 +26,26 @@ const LOGS: [(&str, &str, usize); 8] = [
 
 pub(super) fn run(setup: &Setup) -> anyhow::Result<String> {
     // No flow has this port, so all are decoded and none is printed.
-    let decode = [setup.plugin("flows -A --strict --port 1 --input-file input")];
-    let nanoseconds =
-        |megabytes: f64| anyhow::Ok(measure::in_turn(RUNS, &decode)?[0].cpu * 1e3 / megabytes);
+    let decode =
+        |file: &str| setup.plugin(&format!("flows -A --strict --port 1 --input-file {file}"));
     let traffic = Traffic { flows: scaled(HUBBLE_FLOWS) as u64, ..Traffic::default() };
-    let hubble = nanoseconds(setup.write_file("input", setup.generate_flows(&traffic))?)?;
-    let (mut rows, mut ratios) = (vec![format!("Hubble | {hubble:.2}")], Vec::new());
-    for (name, file, skipped) in LOGS {
+    let mut megabytes = vec![setup.write_file("hubble", setup.generate_flows(&traffic))?];
+    let mut commands = vec![decode("hubble")];
+    for (_, file, skipped) in LOGS {
         let sample = fs::read_to_string(testdata("platforms/logs").join(file))?;
         let lines: String = sample.split_inclusive('\n').skip(skipped).collect();
         let log = sample + &lines.repeat(scaled(BYTES) / lines.len());
-        fs::write(setup.work.join("input"), &log)?;
-        let time = nanoseconds(measure::megabytes(log.len() as u64))?;
+        fs::write(setup.work.join(file), &log)?;
+        megabytes.push(measure::megabytes(log.len() as u64));
+        commands.push(decode(file));
+    }
+    let runs = measure::in_turn(RUNS, &commands)?;
+    let times: Vec<f64> =
+        runs.iter().zip(megabytes).map(|(run, size)| run.cpu * 1e3 / size).collect();
+    let (mut rows, mut ratios) = (vec![format!("Hubble | {:.2}", times[0])], Vec::new());
+    for ((name, ..), time) in LOGS.iter().zip(&times[1..]) {
         rows.push(format!("{name} | {time:.2}"));
-        ratios.push(at_most(&format!("{name}: relative to Hubble"), time / hubble, 2.0));
+        ratios.push(at_most(&format!("{name}: relative to Hubble"), time / times[0], 2.0));
     }
     Ok(table("format | CPU ns for a byte", rows) + &targets(ratios))
 }

@@ -1,4 +1,4 @@
-//! Measures a program with GNU time.
+//! Measures a program with GNU time, and with the clock of bash, which counts milliseconds.
 
 use std::process::{Command, Stdio};
 
@@ -50,9 +50,24 @@ pub(super) fn run(command: &Command) -> anyhow::Result<Measurement> {
 
 /// Runs a command on one core, with this standard input.
 pub(super) fn run_with_input(command: &Command, input: Stdio) -> anyhow::Result<Measurement> {
-    let mut timed = on_one_core()?;
+    run_under(on_one_core()?, command, input)
+}
+
+/// Runs a command on all cores.
+pub(super) fn run_on_all_cores(command: &Command) -> anyhow::Result<Measurement> {
+    run_under(Command::new("env"), command, Stdio::null())
+}
+
+fn run_under(mut timed: Command, command: &Command, input: Stdio) -> anyhow::Result<Measurement> {
     timed.envs(command.get_envs().filter_map(|(name, value)| Some((name, value?))));
-    timed.args(["/usr/bin/time", "--format", "%e %U %S %M"]);
+    timed.args([
+        "/usr/bin/time",
+        "--format",
+        "%M",
+        "bash",
+        "-c",
+        r#"LC_NUMERIC=C TIMEFORMAT="%3R %3U %3S"; time "$0" "$@""#,
+    ]);
     timed.arg(command.get_program()).args(command.get_args());
     if let Some(folder) = command.get_current_dir() {
         timed.current_dir(folder);
@@ -60,12 +75,12 @@ pub(super) fn run_with_input(command: &Command, input: Stdio) -> anyhow::Result<
     let output = timed.stdin(input).stdout(Stdio::null()).output()?;
     let errors = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "{} failed: {errors}", command.get_program().display());
-    // GNU time writes the last line.
-    let figures = errors.lines().last().unwrap_or_default().split(' ').map(str::parse);
+    // They write the last two lines.
+    let figures = errors.split_whitespace().rev().take(4).map(str::parse);
     let figures: Vec<f64> = figures
         .collect::<Result<_, _>>()
         .with_context(|| format!("the output of GNU time is not numbers: {errors}"))?;
-    let [wall, user, system, kibibytes] = figures[..] else {
+    let [kibibytes, system, user, wall] = figures[..] else {
         bail!("the output of GNU time is not four numbers: {errors}");
     };
     Ok(Measurement { wall, cpu: user + system, peak: kibibytes * 1024.0 / 1e6 })

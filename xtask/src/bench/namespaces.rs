@@ -40,7 +40,7 @@ pub(super) fn run(setup: &Setup) -> anyhow::Result<String> {
             measure::in_turn(RUNS, &sizes.map(|size| command(size, &format!("{name} {flags}"))))?;
         let (few, many) = (runs[0].cpu, runs[1].cpu);
         worst = worst.max(many / few);
-        rows.push(format!("`{name}` | {few:.2} | {many:.2} | {:.1}", many / few));
+        rows.push(format!("`{name}` | {few:.3} | {many:.3} | {:.1}", many / few));
     }
     Ok(table(
         &format!("command | CPU s, {} namespaces | CPU s, {} | ratio", sizes[0], sizes[1]),

@@ -16,10 +16,23 @@ const END_MARKER: &str = "<!-- end -->";
 /// Replaces the tables of a section in the repository at `root`, and updates the README.
 pub(super) fn write_section(root: &Path, name: &str, tables: &str) -> anyhow::Result<()> {
     let mut page = fs::read_to_string(root.join(PAGE))?;
-    page.replace_range(section(&page, name)?, &format!("\n\n{tables}\n\n"));
+    page.replace_range(section(&page, name)?, &format!("\n\n{}\n\n", without_targets(tables)));
     fs::write(root.join(PAGE), &page)?;
     let readme = with_headlines(&fs::read_to_string(root.join(README))?, &page)?;
     Ok(fs::write(root.join(README), readme)?)
+}
+
+/// Removes the last two columns of the tables with targets, which only the terminal shows.
+pub(super) fn without_targets(tables: &str) -> String {
+    let mut has_targets = false;
+    let lines = tables.lines().map(|line| {
+        has_targets = line.ends_with("| target | met |") || (has_targets && !line.is_empty());
+        line.rmatch_indices('|')
+            .nth(2)
+            .filter(|_| has_targets)
+            .map_or(line, |(end, _)| &line[..=end])
+    });
+    lines.collect::<Vec<_>>().join("\n")
 }
 
 /// The position of the text between the markers of a section.

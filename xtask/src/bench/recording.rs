@@ -40,6 +40,9 @@ pub(super) fn compare(setup: &Setup) -> anyhow::Result<String> {
         setup.command(program, &format!("{words} --input-file flows.jsonl"))
     });
     let medians = measure::in_turn(RUNS, &with_file)?;
+    let cores = measure::medians(RUNS, || {
+        Ok(vec![measure::run(&with_file[0])?, measure::run_on_all_cores(&with_file[0])?])
+    })?;
     let rows = commands.iter().zip(&medians).map(|((program, words), median)| {
         let name = program.file_name().unwrap_or_default().display();
         format!("`{name} {words}` | {}", median.cells())
@@ -47,6 +50,11 @@ pub(super) fn compare(setup: &Setup) -> anyhow::Result<String> {
     let (ours, theirs) = (medians[0].cpu, medians[2].cpu);
     let targets = targets([
         at_least("`learn -o json`: MB per CPU second", megabytes / ours, 300.0),
+        at_least(
+            "`learn -o json`: speed on all cores, relative to one",
+            cores[0].wall / cores[1].wall,
+            1.6,
+        ),
         at_least(
             "`learn -o json`: speed, relative to `hubble observe -o json`",
             theirs / ours,

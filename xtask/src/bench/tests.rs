@@ -56,3 +56,14 @@ fn a_failing_section_fails_the_run_after_the_others() {
     assert_eq!(result.unwrap_err().to_string(), "these sections failed: derive");
     assert_eq!(measured, ["folder", "node"]);
 }
+
+#[test]
+fn the_page_gets_a_figure_without_its_target() {
+    use netenf_testkit::benchmark::{at_most, targets};
+
+    let tables = targets([at_most("time", 3.0, 2.0)]) + "| a | b | c |";
+    assert_eq!(
+        page::without_targets(&tables),
+        "| figure | measured |\n|---|---|\n| time | 3.00 |\n\n| a | b | c |"
+    );
+}

@@ -31,7 +31,7 @@ pub(super) struct EvaluationArgs {
     #[command(flatten)]
     pub(super) state: StateArgs,
     /// Evaluate monitoring policies and proposals of both folders as if they protected; needs
-    /// --connectivity and -f
+    /// --connectivity and --base
     #[arg(long, requires = "connectivity", requires = "filename")]
     assume_protect: bool,
 }

@@ -34,7 +34,9 @@ pub(super) fn text(compared: &[(&Pair<'_>, Vec<Line>)]) -> String {
             text.push_str(&line.change.colored(&escaped(row.trim_end())));
             text.push('\n');
             text.extend(
-                line.evidence.next_step.iter().map(|step| format!("    {}\n", escaped(step))),
+                line.evidence.next_step.iter().map(|step| {
+                    format!("    {}\n", crate::output::complete_commands(&escaped(step)))
+                }),
             );
         }
     }

@@ -62,7 +62,7 @@ fn reject_recording_flags(args: &Args) -> Result<(), CommandError> {
         ("--subjects", args.subjects != SubjectsName::Standard),
         ("--external", args.external != ExternalName::Uncovered),
         ("--peer-scope", args.peer_scope != PeerScopeName::Workload),
-        ("--max-rules", args.max_rules != Limits::default().peers),
+        ("--max-peers", args.max_rules != Limits::default().peers),
         ("--max-ports", args.max_ports != Limits::default().ports),
         ("--ambient-probe-prefix", args.ambient_probe_prefix != 128),
         ("--fresh", args.fresh),

@@ -247,7 +247,7 @@ impl<'a> Review<'a> {
         Err(CommandError::failed(format!(
             "{title}: stopped; each object is changed fully or not at all"
         ))
-        .with_hint("kubectl netenf get and history show what was changed"))
+        .with_hint("kubectl netenf get shows what was changed"))
     }
 }
 

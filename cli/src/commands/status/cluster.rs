@@ -117,7 +117,7 @@ impl Status<'_> {
         suspensions(self.session.as_ref()?, self.namespace)
     }
 
-    /// The problems for which `--check` fails.
+    /// The problems for which `--exit-code` fails.
     fn problems(&self) -> Vec<String> {
         self.unexpected_denials()
             .into_iter()

@@ -111,11 +111,25 @@ impl SavedEdge {
         self.last = later(self.last.take(), other.last.clone());
     }
 
-    /// Converts the edge back; `None` for a protocol without ports.
-    pub(super) fn to_observed(&self) -> Option<ObservedEdge> {
+    /// Converts the edges with ports back. They share their endpoints as before.
+    pub(super) fn all_observed<'a>(edges: impl Iterator<Item = &'a Self>) -> Vec<ObservedEdge> {
+        let mut known: HashMap<_, Arc<ObservedEndpoint>> = HashMap::new();
+        let mut shared = |end: &Arc<SavedEndpoint>| {
+            Arc::clone(known.entry(Arc::as_ptr(end)).or_insert_with(|| end.to_observed().into()))
+        };
+        edges
+            .filter_map(|edge| edge.between(shared(&edge.source), shared(&edge.destination)))
+            .collect()
+    }
+
+    fn between(
+        &self,
+        source: Arc<ObservedEndpoint>,
+        destination: Arc<ObservedEndpoint>,
+    ) -> Option<ObservedEdge> {
         Some(ObservedEdge {
-            source: self.source.to_observed().into(),
-            destination: self.destination.to_observed().into(),
+            source,
+            destination,
             protocol: render::port_protocol(self.protocol)?,
             port: self.port,
             port_names: self.port_names.iter().map(|name| name.as_str().into()).collect(),

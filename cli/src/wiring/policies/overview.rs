@@ -80,7 +80,10 @@ impl Inventory {
         };
         let (cluster, namespace) = (with_store.cluster.as_ref(), with_store.selected_namespace());
         let (mut unread, mut notes) = (Vec::new(), Vec::new());
-        let session = Session::open_if_installed(&with_store, &mut unread)?;
+        let session = match with_store.folder().filter(|_| !input.assume_protect) {
+            Some(folder) => Some(Session::open_summaries(folder)?),
+            None => Session::open_if_installed(&with_store, &mut unread)?,
+        };
         let problems = session.iter().flat_map(|session| &session.listing().diagnostics);
         unread.extend(
             problems.filter(|problem| problem.severity == Severity::Error).map(ToString::to_string),

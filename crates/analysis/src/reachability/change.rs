@@ -9,6 +9,7 @@ use netenf_policy::address_range::{self, AddressRange};
 use netenf_policy::{DomainPattern, Endpoint};
 
 use super::external::with_free_address;
+use super::matrix::Matrix;
 use super::non_workload::NonWorkloadEndpoints;
 use super::pairs::Pairs;
 use super::{AllowedTransports, ClassifiedWorkload, Link, LinkEndpoint, Reachability};
@@ -80,20 +81,26 @@ fn changes(
     }
     let [before, after] = [0, 1].map(|side| {
         let (snapshot, known) = (snapshots[side], &known[side]);
-        let nodes = snapshot.reach.resolve_node_groups(snapshot.index, groups.clone());
+        let nodes = snapshot.reach.resolve_node_groups(snapshot.index, &groups);
         let outside = NonWorkloadEndpoints { ranges: ranges.clone(), nodes, names: names.clone() };
-        snapshot.links_outside(known, &outside, &wanted)
+        let wanted = known.iter().filter(|(workload, _)| wanted(workload));
+        wanted
+            .flat_map(|workload| snapshot.reach.links_outside(workload, &outside))
+            .collect::<BTreeSet<Link>>()
     });
     let mut all: BTreeMap<(LinkEndpoint, LinkEndpoint), (AllowedTransports, AllowedTransports)> =
         BTreeMap::new();
-    for link in before {
+    for link in before.difference(&after).flat_map(Link::each) {
         all.entry((link.source, link.destination)).or_default().0 = link.allowed;
     }
-    for link in after {
+    for link in after.difference(&before).flat_map(Link::each) {
         all.entry((link.source, link.destination)).or_default().1 = link.allowed;
     }
     all.retain(|_, (before, after)| is_change(before, after));
     let mut changes = group_changes(all);
+    for end in changes.iter_mut().flat_map(|change| [&mut change.source, &mut change.destination]) {
+        end.name_all_nodes(&groups);
+    }
     changes.extend(between_workloads(snapshots, &known, wanted, is_change));
     changes.sort();
     changes
@@ -112,27 +119,29 @@ fn between_workloads(
             numbers.entry(workload).or_default()[side] = Some(number);
         }
     }
-    let all: Vec<_> = numbers.into_iter().collect();
-    let chosen: Vec<_> = all.iter().copied().filter(|(workload, _)| wanted(workload)).collect();
+    let (workloads, numbers): (Vec<&Workload>, Vec<_>) = numbers.into_iter().unzip();
+    let is_wanted: Vec<bool> = workloads.iter().copied().map(wanted).collect();
     let mut pairs =
         [0, 1].map(|side| Pairs::new(snapshots[side].reach, snapshots[side].index, &known[side]));
     let mut outcomes = HashMap::default();
-    let mut changes = Vec::new();
-    for (source, from) in &all {
-        let destinations = if wanted(source) { &all } else { &chosen };
-        for (destination, to) in destinations.iter().filter(|(_, to)| to != from) {
-            let sets = [0, 1].map(|side| pairs[side].allowed(from[side]?, to[side]?));
-            let outcome = outcomes.entry(sets).or_insert_with(|| {
-                let [before, after] = [0, 1].map(|side| {
-                    sets[side].map(|sets| pairs[side].transports(sets)).unwrap_or_default()
-                });
-                is_change(&before, &after).then_some((before, after))
+    let matrix = Matrix::of_both(&pairs.each_ref().map(Pairs::matrix), &numbers);
+    let blocks = matrix.blocks(&is_wanted, |from, to| {
+        let sets = [0, 1].map(|side| pairs[side].allowed(numbers[from][side]?, numbers[to][side]?));
+        let (is_changed, ..) = outcomes.entry(sets).or_insert_with(|| {
+            let [before, after] = [0, 1].map(|side| {
+                sets[side].map(|sets| pairs[side].transports(sets)).unwrap_or_default()
             });
-            if let Some((before, after)) = outcome.clone() {
-                let [source, destination] =
-                    [source, destination].map(|end| LinkEndpoint::Workload((*end).clone()));
-                changes.push(ReachabilityChange { source, destination, before, after });
-            }
+            (is_change(&before, &after), before, after)
+        });
+        is_changed.then_some(sets)
+    });
+    let mut changes = Vec::new();
+    for block in blocks {
+        for pair in block.pairs() {
+            let (_, before, after) = outcomes[&block.value].clone();
+            let [source, destination] =
+                pair.map(|number| LinkEndpoint::Workload(workloads[number].clone()));
+            changes.push(ReachabilityChange { source, destination, before, after });
         }
     }
     changes
@@ -169,27 +178,17 @@ fn node_groups(snapshots: [ReachabilitySnapshot<'_>; 2]) -> Vec<Vec<Arc<str>>> {
     groups.into_values().collect()
 }
 
-impl ReachabilitySnapshot<'_> {
-    /// The links with a node, a name or an address range, a separate one for each.
-    fn links_outside(
-        &self,
-        known: &[ClassifiedWorkload<'_>],
-        outside: &NonWorkloadEndpoints,
-        wanted: impl Fn(&Workload) -> bool,
-    ) -> Vec<Link> {
-        let wanted = known.iter().filter(|(own, _)| wanted(own));
-        let with_outside = wanted.flat_map(|workload| self.reach.links_outside(workload, outside));
-        with_outside.flat_map(Link::each).collect()
-    }
-}
-
 impl Link {
     /// Splits a link into one for each node, name and address range.
-    fn each(self) -> Vec<Self> {
+    fn each(&self) -> Vec<Self> {
         let mut links = Vec::new();
         for source in self.source.split() {
             for destination in self.destination.split() {
-                links.push(Self { source: source.clone(), destination, ..self.clone() });
+                links.push(Self {
+                    source: source.clone(),
+                    destination,
+                    allowed: self.allowed.clone(),
+                });
             }
         }
         links

@@ -9,7 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use netenf_learn::mesh::Tunnel;
 use netenf_policy::dns::DomainName;
@@ -26,6 +26,8 @@ use crate::hop::{Ports, Proxy};
 /// address family.
 pub(crate) struct EquivalenceClass {
     endpoints: Vec<Endpoint>,
+    /// The positions of those that have a relation as a source, sorted by it.
+    by_relation: OnceLock<Vec<usize>>,
     /// Any of them.
     pub(super) compiled: CompiledEndpoint,
     pub(super) proxy: Proxy,
@@ -138,7 +140,12 @@ impl Reachability {
                 Some(class) => class.endpoints.push(endpoint),
                 None => {
                     let (compiled, proxy) = (self.compile(&endpoint), Proxy::of(&endpoint));
-                    classes.push(EquivalenceClass { endpoints: vec![endpoint], compiled, proxy });
+                    classes.push(EquivalenceClass {
+                        endpoints: vec![endpoint],
+                        by_relation: OnceLock::new(),
+                        compiled,
+                        proxy,
+                    });
                 }
             }
         }
@@ -232,18 +239,21 @@ impl EquivalenceClass {
         &'s self,
         destinations: &'s EquivalenceClass,
     ) -> Option<(&'s Endpoint, &'s Endpoint)> {
-        let sources: BTreeMap<Relation<'_>, &Endpoint> = self
-            .endpoints
-            .iter()
-            .filter_map(|endpoint| Some((of_source(endpoint)?, endpoint)))
-            .collect();
+        let relation_at = |position: &usize| of_source(&self.endpoints[*position]);
+        let sources = self.by_relation.get_or_init(|| {
+            let related = (0..self.endpoints.len())
+                .filter_map(|position| Some((relation_at(&position)?, position)));
+            related.collect::<BTreeMap<_, _>>().into_values().collect()
+        });
         if sources.is_empty() {
             return None;
         }
         destinations.endpoints.iter().find_map(|destination| {
             let relations = of_destination(destination);
-            let source = relations.iter().find_map(|relation| sources.get(relation))?;
-            Some((*source, destination))
+            let source = relations.into_iter().find_map(|relation| {
+                sources.binary_search_by_key(&Some(relation), relation_at).ok()
+            })?;
+            Some((&self.endpoints[sources[source]], destination))
         })
     }
 }

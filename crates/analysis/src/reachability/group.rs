@@ -1,6 +1,7 @@
 //! Groups links of workloads that policies treat alike, so that a large cluster fits on a screen.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use netenf_learn::Workload;
 use netenf_objects::index::Index;
@@ -51,42 +52,27 @@ impl Reachability {
         let known = self.classify(&workloads);
         let is_wanted: Vec<bool> = known.iter().map(|(workload, _)| wanted(workload)).collect();
         let mut pairs = Pairs::new(self, index, &known);
-        // Destinations by what is allowed, and the sources to which that applies.
-        let mut groups: HashMap<(_, Vec<usize>), Vec<usize>> = HashMap::new();
-        for destination in 0..known.len() {
-            let mut sources: BTreeMap<_, Vec<usize>> = BTreeMap::new();
-            for source in 0..known.len() {
-                if (is_wanted[source] || is_wanted[destination])
-                    && let Some(allowed) = pairs.allowed(source, destination)
-                {
-                    sources.entry(allowed).or_default().push(source);
-                }
-            }
-            for key in sources {
-                groups.entry(key).or_default().push(destination);
-            }
-        }
+        let blocks = pairs.matrix().blocks(&is_wanted, |from, to| pairs.allowed(from, to));
         let all = |numbers: &[usize]| {
             Group::Workloads(numbers.iter().map(|one| pairs.workload(*one).clone()).collect())
         };
-        let groups = groups.iter().filter(|((_, sources), destinations)| {
-            // The pods of one workload are no news.
-            !(sources == *destinations && sources.len() == 1)
-        });
-        let links = groups.map(|((allowed, sources), destinations)| GroupLink {
-            sources: all(sources),
-            destinations: all(destinations),
-            allowed: pairs.transports(*allowed),
-        });
+        // The pods of one workload are no news.
+        let links =
+            blocks.iter().filter(|block| block.pairs().next().is_some()).map(|block| GroupLink {
+                sources: all(&block.sources),
+                destinations: all(&block.destinations),
+                allowed: pairs.transports(block.value),
+            });
         let mut links: Vec<GroupLink> = links.collect();
-        links.extend(group_outside(self.links_to_others(index, &known, &wanted)));
+        let nodes = self.node_groups(index);
+        links.extend(group_outside(self.links_to_others(index, &known, &nodes, &wanted), &nodes));
         links.sort();
         links
     }
 }
 
 /// Groups the workloads that have equal links to nodes, domain names and external addresses.
-fn group_outside(links: Vec<Link>) -> impl Iterator<Item = GroupLink> {
+fn group_outside(links: Vec<Link>, nodes: &[Vec<Arc<str>>]) -> impl Iterator<Item = GroupLink> {
     let mut groups: BTreeMap<(bool, LinkEndpoint, AllowedTransports), Vec<Workload>> =
         BTreeMap::new();
     for Link { source, destination, allowed } in links {
@@ -97,7 +83,8 @@ fn group_outside(links: Vec<Link>) -> impl Iterator<Item = GroupLink> {
         };
         groups.entry((is_egress, other, allowed)).or_default().push(workload);
     }
-    groups.into_iter().map(|((is_egress, other, allowed), workloads)| {
+    groups.into_iter().map(|((is_egress, mut other, allowed), workloads)| {
+        other.name_all_nodes(nodes);
         let (workloads, other) = (Group::Workloads(workloads), Group::Outside(other));
         let (sources, destinations) =
             if is_egress { (workloads, other) } else { (other, workloads) };

@@ -20,6 +20,19 @@ pub enum LinkEndpoint {
 }
 
 impl LinkEndpoint {
+    /// Replaces the first node of each of the `groups` by all of its nodes.
+    pub(super) fn name_all_nodes(&mut self, groups: &[Vec<Arc<str>>]) {
+        if let Self::Nodes(names) = self {
+            *names = groups
+                .iter()
+                .filter(|group| names.binary_search(&group[0]).is_ok())
+                .flatten()
+                .cloned()
+                .collect();
+            names.sort();
+        }
+    }
+
     /// Joins adjacent address ranges.
     pub(super) fn with_joined_ranges(self) -> Self {
         match self {

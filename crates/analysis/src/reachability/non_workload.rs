@@ -22,7 +22,8 @@ pub(super) struct NonWorkloadEndpoints {
 
 /// Nodes that policies treat alike.
 pub(super) struct NodeGroup {
-    names: Vec<Arc<str>>,
+    /// Stands for all of them in a link, until [`LinkEndpoint::name_all_nodes`].
+    first: Arc<str>,
     servers: Vec<EquivalenceClass>,
     /// With the addresses of their tunnels.
     clients: Vec<EquivalenceClass>,
@@ -48,20 +49,20 @@ impl Reachability {
     pub(super) fn resolve_node_groups(
         &self,
         index: &Index,
-        groups: Vec<Vec<Arc<str>>>,
+        groups: &[Vec<Arc<str>>],
     ) -> Vec<NodeGroup> {
-        let resolve = |names: Vec<Arc<str>>| {
+        let resolve = |names: &Vec<Arc<str>>| {
             let endpoints: Vec<Endpoint> =
                 names.iter().filter_map(|name| index.endpoint_of_node(name)).collect();
             let clients: Vec<_> =
                 endpoints.iter().flat_map(|node| index.as_client_of_pods(node)).collect();
             NodeGroup {
-                names,
+                first: names[0].clone(),
                 servers: self.equivalence_classes(&endpoints),
                 clients: self.equivalence_classes(&clients),
             }
         };
-        groups.into_iter().map(resolve).collect()
+        groups.iter().map(resolve).collect()
     }
 
     /// Links between a workload and other endpoints, grouped by what is allowed.
@@ -139,7 +140,7 @@ impl Reachability {
     ) -> impl Iterator<Item = (AllowedTransports, LinkEndpoint)> {
         let passing = nodes.iter().map(|group| {
             let (_, peers) = side.subject_and_peer(&group.clients, &group.servers);
-            (self.allowed_with(side, endpoints, peers), group.names.clone())
+            (self.allowed_with(side, endpoints, peers), vec![group.first.clone()])
         });
         group_by_allowed(passing).map(|(passing, mut names)| {
             names.sort();

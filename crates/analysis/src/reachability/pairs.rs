@@ -1,4 +1,4 @@
-//! Evaluates all pairs of workloads.
+//! Evaluates pairs of workloads.
 //!
 //! Policies decide by the rules whose peers match. So one evaluation serves all peers that the same
 //! rules match, and most pairs need none.
@@ -9,10 +9,11 @@ use netenf_learn::Workload;
 use netenf_learn::mesh::Tunnel;
 use netenf_objects::Index;
 use netenf_policy::{
-    Direction, Endpoint, Layer, MatchingRules, NamedPort, PodEndpoint, TransportSet,
+    Direction, Endpoint, Layer, MatchingRules, NamedPort, PodEndpoint, TransportSet, class_numbers,
 };
 
 use super::equivalence::EquivalenceClass;
+use super::matrix::Matrix;
 use super::waypoint::Way;
 use super::{AllowedTransports, ClassifiedWorkload, Reachability, tunnel};
 use crate::hop::Proxy;
@@ -87,6 +88,48 @@ impl<'e> Pairs<'e> {
             egress: Decisions::new(),
             ingress: Decisions::new(),
             matching: MatchingRules::default(),
+        }
+    }
+
+    /// Which pairs get the same result from [`Self::allowed`].
+    pub(super) fn matrix(&self) -> Matrix {
+        let count = self.workloads.len();
+        let owned = self
+            .workloads
+            .iter()
+            .zip(0..)
+            .flat_map(|((_, classes), owner)| classes.iter().map(move |class| (owner, class)));
+        let (owners, classes): (Vec<usize>, Vec<&EquivalenceClass>) = owned.unzip();
+        let compiled: Vec<_> = classes.iter().map(|class| &class.compiled).collect();
+        let [egress, ingress] = [Direction::Egress, Direction::Ingress]
+            .map(|direction| self.reach.engine.likeness(direction, &compiled));
+        let (mut sources, mut destinations) = (vec![Vec::new(); count], vec![Vec::new(); count]);
+        // Nodes, and the ways through waypoints, do not follow from the rules of two pods.
+        let mut exceptions: Vec<Vec<usize>> =
+            vec![(0..count).filter(|source| self.has_own_pods[*source]).collect(); count];
+        let mut is_irregular: Vec<bool> = (0..count)
+            .map(|number| self.ways.get(number).is_some_and(|ways| !ways.is_empty()))
+            .collect();
+        for (pod, (&owner, class)) in owners.iter().zip(classes).enumerate() {
+            let (endpoint, transport) = (&class.endpoints()[0], (class.proxy, class.is_ipv6()));
+            sources[owner].push((egress.subjects[pod], ingress.peers[pod], transport));
+            destinations[owner].push((
+                ingress.subjects[pod],
+                egress.peers[pod],
+                transport,
+                endpoint.named_ports(),
+            ));
+            is_irregular[owner] |= endpoint.as_pod().is_none();
+            exceptions[owner].extend(ingress.exceptions[pod].iter().map(|peer| owners[*peer]));
+            for peer in &egress.exceptions[pod] {
+                exceptions[owners[*peer]].push(owner);
+            }
+        }
+        Matrix {
+            sources: class_numbers(sources),
+            destinations: class_numbers(destinations),
+            exceptions,
+            is_irregular,
         }
     }
 

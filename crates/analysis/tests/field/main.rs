@@ -132,6 +132,15 @@ fn wanted(case: &Path) -> Wanted {
 }
 
 fn outcome(case: &Path, records: &[Record]) -> LearningResult {
+    learn(case, records, |_| {})
+}
+
+/// Calls `after_each` after each record.
+fn learn(
+    case: &Path,
+    records: &[Record],
+    mut after_each: impl FnMut(&Learner<Arc<Index>>),
+) -> LearningResult {
     let wanted = wanted(case);
     let istio = records.iter().any(|record| {
         matches!(record, Record::Flow(flow) if flow.provider == netenf_learn::Provider::Ztunnel)
@@ -144,6 +153,7 @@ fn outcome(case: &Path, records: &[Record]) -> LearningResult {
             Record::Lost(lost) => learner.add_loss(lost),
             Record::NodeStatus(status) => learner.update_nodes(status),
         }
+        after_each(&learner);
     }
     learner.result()
 }
@@ -269,5 +279,28 @@ fn proposals_do_not_depend_on_order_or_repetition() {
         };
         let twice: Vec<Record> = all.iter().chain(&all).cloned().collect();
         assert_eq!(rules(&proposals(&twice)), rules(&expected), "{name} twice");
+    }
+}
+
+#[test]
+fn the_changed_proposals_of_all_flushes_are_those_of_one_build() {
+    for case in cases() {
+        let (mut cache, mut parts) =
+            (netenf_learn::BuildCache::default(), netenf_learn::proposal::SharedParts::default());
+        let (records, mut latest) = (records(&case), std::collections::BTreeMap::new());
+        let all = learn(&case, &records[..records.len().min(60)], |learner| {
+            for proposal in learner.snapshot().changed_proposals(&mut cache).finish().proposals {
+                latest.insert((proposal.subject.clone(), proposal.direction), parts.pack(proposal));
+            }
+            parts.remove_unused();
+        });
+        for proposal in all.proposals {
+            assert_eq!(
+                latest[&(proposal.subject.clone(), proposal.direction)].unpack(),
+                proposal,
+                "{}",
+                case.display()
+            );
+        }
     }
 }

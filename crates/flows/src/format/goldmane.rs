@@ -38,6 +38,7 @@ pub static FORMAT: Format = Format {
     is_flow: |keys| keys.has_any(&["Key", "key"]) || keys.has_all(&["source_name", "dest_name"]),
     text_output: |_| None,
     is_log: false,
+    is_stateless: true,
     new_decoder: || Box::<Decoder>::default(),
 };
 

@@ -37,6 +37,7 @@ pub static FORMAT: Format = Format {
         is_text.then_some("text output of hubble observe (add -o json)")
     },
     is_log: false,
+    is_stateless: true,
     new_decoder: || Box::<Decoder>::default(),
 };
 

@@ -59,6 +59,16 @@ pub(super) fn text(line: &[u8]) -> Cow<'_, str> {
     str::from_utf8(line).map_or_else(|_| String::from_utf8_lossy(line), Cow::Borrowed)
 }
 
+/// The same as `str::trim`, which is slow for the usual value without spaces.
+#[inline]
+pub(super) fn trim(text: &str) -> &str {
+    match text.as_bytes() {
+        [] => text,
+        [first, .., last] if first.is_ascii_graphic() && last.is_ascii_graphic() => text,
+        _ => text.trim(),
+    }
+}
+
 /// Whether the line begins like a JSON object.
 pub(super) fn is_object(line: &str) -> bool {
     line.trim_ascii_start().starts_with('{')

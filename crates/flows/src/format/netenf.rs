@@ -25,6 +25,7 @@ pub static FORMAT: Format = Format {
     is_flow: |_| false,
     text_output: |_| None,
     is_log: false,
+    is_stateless: true,
     new_decoder: || Box::new(Decoder),
 };
 

@@ -16,10 +16,13 @@ use crate::proto_json::{parse_address, without_zero_fraction};
 use crate::{Decode, DecodeError, Format, Record};
 
 /// The plain format.
-pub static FORMAT: Format =
-    Format::log("the plain format", "plain", "Any other source, as JSON Lines or CSV", || {
+pub static FORMAT: Format = Format {
+    // The header of a CSV file gives the meaning of its rows.
+    is_stateless: false,
+    ..Format::log("the plain format", "plain", "Any other source, as JSON Lines or CSV", || {
         Box::<Decoder>::default()
-    });
+    })
+};
 
 /// The names of the fields. The first [`REQUIRED`] are not optional.
 const NAMES: Row<'_> = ["time", "client", "server", "port", "protocol", "verdict", "sampling"];
@@ -67,8 +70,8 @@ impl Decode for Decoder {
             None => DecodeError::Foreign,
             Some(row) if row.iter().all(|cell| cell.is_empty()) => return Ok(None),
             Some(row) => match flow(row, &mut self.peers) {
-                Ok(record) => return Ok(Some(record)),
                 Err(error) => error,
+                decoded => return decoded,
             },
         };
         let header = Table::from_header(text).ok_or(error)?;
@@ -87,12 +90,12 @@ impl Decoder {
             return Err(DecodeError::Foreign);
         }
         let row = [time, client, server, port, protocol, verdict, sampling];
-        flow(row.map(|value| value.0.trim()), &mut self.peers).map(Some)
+        flow(row.map(|value| log::trim(&value.0)), &mut self.peers)
     }
 }
 
 #[inline]
-fn flow(row: Row<'_>, peers: &mut Cache<Peer>) -> Result<Record, DecodeError> {
+fn flow(row: Row<'_>, peers: &mut Cache<Peer>) -> Result<Option<Record>, DecodeError> {
     let [time, client, server, port, protocol, verdict, sampling] = row;
     let mut endpoint = |field, text: &str| {
         let invalid = || {
@@ -118,7 +121,7 @@ fn flow(row: Row<'_>, peers: &mut Cache<Peer>) -> Result<Record, DecodeError> {
     } else if !verdict.is_empty() {
         return Err(log::invalid("verdict", verdict, "allow, deny or nothing"));
     }
-    Ok(Record::Flow(flow))
+    Ok(Some(Record::Flow(flow)))
 }
 
 fn kind(sampling: &str) -> Result<LogKind, DecodeError> {

@@ -36,6 +36,7 @@ pub static FORMAT: Format = Format {
         is_access.then_some("a line of ztunnel's text log that is cut off")
     },
     is_log: false,
+    is_stateless: false,
     new_decoder: || Box::<Decoder>::default(),
 };
 

@@ -8,6 +8,7 @@ use super::documents::{self, DocumentReader};
 use super::lines::{Frame, LineReader};
 use crate::cri::{LineJoiner, Unwrapped};
 use crate::wrapper::{self, Unwrapper};
+use crate::{Format, Record};
 
 /// How many bytes of the beginning are kept for messages that describe the input.
 const MAX_SAMPLE: usize = 16 << 10;
@@ -69,6 +70,20 @@ impl InputReader {
             limit,
             sample,
         })
+    }
+
+    /// Lets so many threads decode the following lines, unless they have to be unwrapped first.
+    pub(super) fn decode_ahead(&mut self, format: &'static Format, threads: usize) {
+        if threads > 0 && self.documents.is_none() && !self.unwrapper.is_active() {
+            self.lines.decode_ahead(format, threads);
+        }
+    }
+
+    /// The record of a text, if another thread has decoded it.
+    #[inline]
+    pub(super) fn take_decoded(&mut self, text: &TextRef) -> Option<Record> {
+        let TextRef::Line(line) = text else { return None };
+        self.lines.take_decoded(line.clone())
     }
 
     /// The beginning of the input.

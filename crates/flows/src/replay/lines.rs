@@ -3,6 +3,9 @@
 use std::io::{self, Read};
 use std::ops::Range;
 
+use super::read_ahead::ReadAhead;
+use crate::{Format, Record};
+
 /// The initial size of the buffer.
 const BUFFER_SIZE: usize = 256 << 10;
 
@@ -25,6 +28,8 @@ pub(super) enum Frame {
 /// Reads a stream line by line.
 pub(super) struct LineReader {
     reader: Box<dyn Read + Send>,
+    /// Replaces `reader` once it is set.
+    ahead: Option<ReadAhead>,
     buffer: Vec<u8>,
     /// The part of the buffer that was not returned yet.
     unread: Range<usize>,
@@ -49,6 +54,7 @@ impl LineReader {
     pub(super) fn new(reader: Box<dyn Read + Send>, limit: usize) -> Self {
         Self {
             reader,
+            ahead: None,
             buffer: vec![0; BUFFER_SIZE],
             unread: 0..0,
             searched: 0,
@@ -59,6 +65,27 @@ impl LineReader {
             limit,
             number: 0,
         }
+    }
+
+    /// Hands the rest of the stream to so many threads.
+    pub(super) fn decode_ahead(&mut self, format: &'static Format, threads: usize) {
+        if self.is_at_end {
+            return;
+        }
+        match ReadAhead::start(
+            std::mem::replace(&mut self.reader, Box::new(io::empty())),
+            format,
+            threads,
+        ) {
+            Ok(ahead) => self.ahead = Some(ahead),
+            Err(reader) => self.reader = reader,
+        }
+    }
+
+    /// The record in a range of the buffer, if another thread has decoded it.
+    #[inline]
+    pub(super) fn take_decoded(&mut self, line: Range<usize>) -> Option<Record> {
+        self.ahead.as_mut()?.take(&self.buffer[line.clone()], self.unread.end - line.start)
     }
 
     /// The bytes in a range of the buffer.
@@ -161,7 +188,11 @@ impl LineReader {
         }
         self.make_room();
         loop {
-            match self.reader.read(&mut self.buffer[self.unread.end..]) {
+            let reader: &mut dyn Read = match &mut self.ahead {
+                Some(ahead) => ahead,
+                None => &mut self.reader,
+            };
+            match reader.read(&mut self.buffer[self.unread.end..]) {
                 Ok(0) => {
                     self.is_at_end = true;
                     return Ok(false);

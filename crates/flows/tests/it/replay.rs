@@ -210,3 +210,32 @@ fn a_dash_is_standard_input() {
     assert_eq!(Input::from_argument("-").name(), "standard input");
     assert_eq!(Input::from_argument("./-").name(), "./-");
 }
+
+#[rstest]
+fn threads_change_no_record_and_no_count(
+    #[values(HUBBLE, GOLDMANE, ZTUNNEL)] line: &str,
+    #[values("", "\r\n", "nonsense\n", "{\"flow\":", "\0\0\0", "2026-01-01T00:00:00.0Z stdout F ")]
+    between: &str,
+) {
+    // Lines of one length with different content, in several chunks.
+    let lines = (0..(700 << 10) / line.len()).map(|number| {
+        let between = if number % 97 == 96 { between } else { "" };
+        format!("{between}{}\n", line.replace("80", &(10 + number % 90).to_string()))
+    });
+    let text: String = lines.collect();
+    let [alone, together] = [0, 3].map(|threads| {
+        replay(vec![input("rec", text.clone())], Options { threads, ..Options::default() })
+    });
+    assert_ne!(alone.records[0], alone.records[1]);
+    assert!(alone.records == together.records);
+    assert_eq!((alone.summary, alone.locations), (together.summary, together.locations));
+}
+
+#[test]
+fn threads_report_a_failed_read_after_the_records_before_it() {
+    let folder = std::fs::File::open(fixture("")).unwrap();
+    let stream = io::Cursor::new(format!("{HUBBLE}\n").repeat(9_000)).chain(folder);
+    let outcome = replay(vec![reader("rec", stream)], Options { threads: 3, ..Options::default() });
+    assert_eq!(outcome.records.len(), 9_000);
+    assert!(matches!(outcome.errors[..], [ReplayError::Read { line: 9_000, .. }]));
+}

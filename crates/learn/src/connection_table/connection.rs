@@ -211,7 +211,7 @@ impl Connection {
     }
 
     /// The edges and denials that the connection counts for.
-    fn counts(&self) -> impl Iterator<Item = EdgeCount> {
+    pub(crate) fn counts(&self) -> impl Iterator<Item = EdgeCount> {
         let inline = (0..INLINE_COUNTS).map(|index| EdgeCount {
             edge: self.edges[index],
             weight: self.weights[index],
@@ -219,6 +219,13 @@ impl Connection {
         });
         let more = self.more_counts.iter().flat_map(|more| more.iter().copied());
         inline.filter(|count| count.edge != NO_EDGE).chain(more)
+    }
+
+    pub(super) fn renumber_edges(&mut self, new: impl Fn(u32) -> Option<u32>) {
+        let more = self.more_counts.iter_mut().flat_map(|more| more.iter_mut());
+        for edge in self.edges.iter_mut().chain(more.map(|count| &mut count.edge)) {
+            *edge = new(*edge).unwrap_or(NO_EDGE);
+        }
     }
 
     /// Uses the identity with the lowest rank, so that the order of reports does not matter.

@@ -185,7 +185,7 @@ impl<D: ClusterLookup> Learner<D> {
         if let Some(&edge) = self.edge_ids.get(&key) {
             return Ok(edge);
         }
-        if self.edges.len() >= self.config.limits.edges {
+        if self.edges.len() >= self.edge_limit {
             return Err(SkipReason::Limit);
         }
         let edge = u32::try_from(self.edges.len()).ok().filter(|edge| *edge < DENIAL_BIT);

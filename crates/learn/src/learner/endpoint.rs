@@ -241,7 +241,7 @@ impl<D: ClusterLookup> Learner<D> {
         if let Some(&id) = self.identity_ids.get(&identity) {
             return Ok(id);
         }
-        if self.identities.len() >= self.config.limits.edges {
+        if self.identities.len() >= self.edge_limit {
             return Err(SkipReason::Limit);
         }
         let id = u32::try_from(self.identities.len()).map_err(|_| SkipReason::Limit)?;

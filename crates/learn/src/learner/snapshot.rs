@@ -29,6 +29,7 @@ impl<D: ClusterLookup + Clone> Learner<D> {
             connection_totals: self.connection_totals.clone(),
             counters: self.counters.clone(),
             denials: self.denials.clone(),
+            denial_ids: self.denial_ids.clone(),
             unsupported_protocols: self.unsupported_protocols.clone(),
             probes: self.probes.clone(),
             reporting_nodes: self.reporting_nodes.clone(),
@@ -43,7 +44,7 @@ impl<D: ClusterLookup + Clone> Learner<D> {
             identity_ids: Map::default(),
             identity_cache: Map::default(),
             edge_ids: Map::default(),
-            denial_ids: Map::default(),
+            edge_limit: 0,
             reporting_node_ids: Map::default(),
             last_reporting_node: None,
         })

@@ -7,8 +7,9 @@ use crate::observation::{
 };
 use crate::proposal::{LearningResult, Proposal, Provenance, Reason};
 use crate::test_observation::{packet, pod};
-use crate::{Direction, ExternalPeers, Limits, Scope, Subjects};
+use crate::{BuildCache, Direction, ExternalPeers, Limits, Scope, Subjects};
 
+mod changes;
 mod dns;
 
 fn learner(config: Config) -> Learner<NoObjects> {
@@ -33,7 +34,11 @@ fn learn_with(config: &Config, packets: &[Observation]) -> LearningResult {
     for packet in packets {
         continued.observe(packet);
     }
-    assert_eq!(snapshot.proposals().finish(), result, "in a snapshot, while learning continues");
+    assert_eq!(
+        snapshot.changed_proposals(&mut BuildCache::default()).finish(),
+        result,
+        "in a snapshot, while learning continues"
+    );
     for packet in packets {
         closed.observe(packet);
     }

@@ -3,18 +3,19 @@
 //! A learner's counts include everything since its start. To add them to stored objects repeatedly,
 //! a caller keeps the [`ConnectionCounts`] of its last write and adds only the difference.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use foldhash::fast::FixedState;
 use netenf_policy::Protocol;
 
 use super::key::{rule_key, uncovered_key};
 use super::{Evidence, Proposal, Provenance, RulePeer, Uncovered};
 use crate::time::Timestamp;
 
-/// Number of connections by rule and by uncovered entry of one proposal. Uses 16 bytes per entry.
+/// Number of connections by rule and by uncovered entry of one proposal. Copies share
+/// the entries, which are sorted by their keys.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ConnectionCounts(HashMap<u64, u64, FixedState>);
+pub struct ConnectionCounts(Arc<[(u64, u64)]>);
 
 // === impl ConnectionCounts ===
 
@@ -31,15 +32,24 @@ impl ConnectionCounts {
 
     /// Takes the counts of `later` for the entries that are here already. Returns the new total.
     pub fn update_known(&mut self, later: &Self) -> u64 {
-        for (key, count) in &mut self.0 {
-            *count = later.0.get(key).copied().unwrap_or(*count);
+        for (key, count) in Arc::make_mut(&mut self.0) {
+            *count = later.count(*key).unwrap_or(*count);
         }
-        self.0.values().copied().fold(0, u64::saturating_add)
+        self.0.iter().map(|(_, count)| *count).fold(0, u64::saturating_add)
+    }
+
+    /// Removes the entries that `later` lacks, so that they count from 0 if they return.
+    pub fn retain_known(&mut self, later: &Self) {
+        self.0 = self.0.iter().copied().filter(|(key, _)| later.count(*key).is_some()).collect();
+    }
+
+    fn count(&self, key: u64) -> Option<u64> {
+        Some(self.0[self.0.binary_search_by_key(&key, |entry| entry.0).ok()?].1)
     }
 
     /// How many of `count` connections are new.
     fn added(&self, key: u64, count: u64) -> u64 {
-        count.saturating_sub(self.0.get(&key).copied().unwrap_or_default())
+        count.saturating_sub(self.count(key).unwrap_or_default())
     }
 }
 
@@ -50,7 +60,7 @@ impl Proposal {
     pub fn counts(&self) -> ConnectionCounts {
         let rules = self.evidence.iter().map(|evidence| (rule_key(evidence), evidence.count));
         let uncovered = self.uncovered.iter().map(|entry| (uncovered_key(entry), entry.count));
-        ConnectionCounts(rules.chain(uncovered).collect())
+        ConnectionCounts(rules.chain(uncovered).collect::<BTreeMap<_, _>>().into_iter().collect())
     }
 
     /// The number of all connections. If it is unchanged, nothing was counted since.
@@ -114,7 +124,7 @@ impl Proposal {
     /// one after `time`. Rules that the cluster needs stay.
     pub fn remove_unseen_since(&mut self, before: &ConnectionCounts, time: Option<Timestamp>) {
         let is_seen = |key, count, last| {
-            before.0.get(&key).is_none_or(|old| count > *old) || (time.is_some() && last > time)
+            before.count(key).is_none_or(|old| count > old) || (time.is_some() && last > time)
         };
         self.uncovered.retain(|entry| is_seen(uncovered_key(entry), entry.count, entry.last));
         self.evidence.retain(|evidence| {

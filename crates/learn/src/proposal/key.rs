@@ -85,7 +85,7 @@ pub(super) fn uncovered_key(entry: &Uncovered) -> u64 {
 }
 
 /// Hashes only what identifies the peer, so that details learned later do not change the key.
-fn peer_key(peer: &Peer) -> u64 {
+pub(crate) fn peer_key(peer: &Peer) -> u64 {
     let address = peer.address.filter(|_| peer.name.is_none());
     hash(&(&peer.kind, &peer.namespace, &peer.name, &peer.identity, address))
 }

@@ -18,6 +18,7 @@ use crate::proposal_builder::identity_group::IdentityGroups;
 use crate::totals::{AmbiguousKey, AmbiguousTotals, EdgeKey, ObservationTotals};
 
 mod ambient;
+mod build_cache;
 mod dns_rule;
 mod draft_content;
 mod extended_rule;
@@ -26,6 +27,7 @@ mod outcome;
 mod peer_rule;
 mod sidecar;
 
+pub use build_cache::BuildCache;
 pub(super) use outcome::{Assignments, Subject};
 
 use peer_rule::PeerRules;
@@ -40,6 +42,8 @@ pub(super) struct Assigner<'a, D> {
     learner: &'a Learner<D>,
     groups: IdentityGroups,
     merged: MergedEdges,
+    /// Of each merged edge.
+    states: Vec<EdgeState>,
     unsupported: Vec<(UnsupportedKey, ObservationTotals)>,
     probes: draft_content::Probes,
     dns: ClusterDns,
@@ -97,6 +101,7 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
     ) -> Self {
         Self {
             learner,
+            states: merged.edges.iter().map(|(_, edge)| merged.state(edge, learner)).collect(),
             dns: ClusterDns::find(learner, &groups, &merged),
             api_server: learner.cluster.api_server(),
             unsupported: merge_unsupported(learner, &groups),
@@ -134,7 +139,7 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
     pub(super) fn summary(&self, entry: u32) -> TrafficSummary {
         match self.entry(entry) {
             TrafficEntry::Edge(key, edge) => {
-                let state = self.merged.state(edge, self.learner);
+                let state = self.states[entry as usize];
                 TrafficSummary {
                     source: key.source,
                     destination: key.destination,

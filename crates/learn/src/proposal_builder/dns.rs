@@ -12,9 +12,10 @@ use crate::learner::Learner;
 use crate::proposal_builder::edge::MergedEdges;
 use crate::proposal_builder::identity_group::IdentityGroups;
 use crate::resolve::is_link_local;
-use crate::totals::IdentityRecord;
+use crate::totals::{EdgeKey, IdentityRecord};
 
 /// Everything that answers the queries of the cluster's pods.
+#[derive(Hash)]
 pub(super) struct ClusterDns {
     /// The DNS pods and their port.
     pub(super) pods: Option<DnsTarget>,
@@ -38,13 +39,17 @@ impl ClusterDns {
         groups: &IdentityGroups,
         merged: &MergedEdges,
     ) -> Self {
+        let in_objects = learner.cluster.dns();
         let mut queried = QueriedPorts::new();
-        for (key, _) in &merged.edges {
+        // Of TCP, only the standard ports show a DNS server.
+        let may_be_query = |key: &EdgeKey| {
+            key.protocol == Protocol::Udp || [PORT, UNPRIVILEGED_PORT].contains(&key.port)
+        };
+        for (key, _) in merged.edges.iter().filter(|(key, _)| may_be_query(key)) {
             if matches!(key.protocol, Protocol::Udp | Protocol::Tcp) {
                 queried.entry(key.destination).or_default().insert((key.protocol, key.port));
             }
         }
-        let in_objects = learner.cluster.dns();
         let service = in_objects.as_ref().map(|target| &*target.addresses);
         let mut node_addresses = find_node_addresses(learner, &queried, service);
         node_addresses.extend(in_objects.iter().flat_map(|target| &target.caches));

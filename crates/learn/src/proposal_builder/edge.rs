@@ -49,7 +49,7 @@ pub(super) struct MergedEdge {
 }
 
 /// Whether an edge's connections work.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum EdgeState {
     /// They work, or there is no evidence against it.
     Working,
@@ -275,6 +275,19 @@ impl MergedEdge {
             members: position..position,
             inferred: None,
         }
+    }
+
+    /// What changes with its traffic.
+    pub(super) fn totals(&self) -> impl std::hash::Hash {
+        (
+            self.first,
+            self.last,
+            self.observations,
+            self.connections,
+            self.before_translation,
+            self.attempts.direct,
+            &self.inferred,
+        )
     }
 
     /// Whether at least one attempt was not refused.

@@ -70,6 +70,11 @@ impl IdentityGroups {
         self.selectors[id as usize].as_ref().map_err(|reason| *reason)
     }
 
+    /// All that was found for `id`.
+    pub(super) fn facts(&self, id: u32) -> impl std::hash::Hash {
+        (self.selector(id), self.is_deleted(id), self.names(id, None), self.asked_names.get(&id))
+    }
+
     /// Whether `id` is a workload that no longer exists.
     pub(super) fn is_deleted(&self, id: u32) -> bool {
         self.deleted[id as usize]
@@ -101,7 +106,7 @@ impl IdentityGroups {
 }
 
 /// The representative of each identity. Most identities represent themselves.
-fn find_representatives<D: ClusterLookup>(learner: &Learner<D>) -> Vec<u32> {
+pub(super) fn find_representatives<D: ClusterLookup>(learner: &Learner<D>) -> Vec<u32> {
     let mut nodes: BTreeMap<&str, u32> = BTreeMap::new();
     let mut workloads = Vec::new();
     for (id, record) in (0u32..).zip(&learner.identities) {

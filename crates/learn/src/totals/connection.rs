@@ -10,6 +10,7 @@ use netenf_policy::Protocol;
 use super::{EdgeTotals, MAX_SET_SIZE, Map, keep_smallest};
 use crate::classify::SkipReason;
 use crate::connection_table::{AttemptResult, Connection, IcmpErrors};
+use crate::renumbering::Renumbering;
 use crate::shared_vec::SharedVec;
 
 /// Totals of the connections that receive no more reports.
@@ -216,6 +217,12 @@ impl OverlappingEdges {
             [one, other] => Self::Two([one, other]),
             _ => Self::More(edges.into()),
         }
+    }
+
+    /// Those that stay, unless only one does.
+    pub(crate) fn renumbered(&self, edges: &Renumbering) -> Option<Self> {
+        Some(Self::new(self.edges().iter().filter_map(|edge| edges.of(*edge))))
+            .filter(|kept| kept.edges().len() > 1)
     }
 
     pub(crate) fn edges(&self) -> &[u32] {

@@ -48,6 +48,8 @@ impl Index {
     /// Adds an object or replaces its older version. Of two pods with one name and different UIDs
     /// the one that was created later stays; the other counts as deleted since then.
     pub fn apply(&mut self, object: Object) {
+        self.change_count.0 +=
+            u64::from(!matches!(object, Object::Proposal(_) | Object::Policy(_)));
         self.detect_plugin(&object);
         self.detect_unsupported_policy(&object);
         let (kind, key) = (object.kind(), object_key(&object));
@@ -143,6 +145,7 @@ impl Index {
     }
 
     pub(super) fn remove(&mut self, kind: &Kind, key: &ObjectKey, at: Timestamp) {
+        self.change_count.0 += 1;
         if matches!(kind, Kind::DaemonSet | Kind::Node | Kind::Other(_)) {
             let object = (kind.clone(), key.clone());
             self.unsupported_policies.remove(&object);

@@ -21,6 +21,10 @@ use super::{Index, MAX_OWNER_DEPTH, NodeAddress, ObjectKey, Origin, Pod, has_mor
 const SUFFIX_LETTERS: &[u8] = b"bcdfghjklmnpqrstvwxz2456789";
 
 impl ClusterLookup for Index {
+    fn revision(&self) -> u64 {
+        self.change_count.0
+    }
+
     fn is_empty(&self) -> bool {
         Index::is_empty(self)
     }

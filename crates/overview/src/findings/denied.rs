@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use netenf_analysis::preflight::{Certainty, Host};
 use netenf_analysis::unchecked::{UncheckedConnection, UncheckedKind};
 use netenf_learn::proposal::Peer as End;
+use netenf_learn::wording::pluralize;
 use netenf_learn::{AMBIENT_TUNNEL_PORT, ClusterLookup as _, PeerType};
 use netenf_policy::{
     Action, DecisionReason, Direction, Endpoint, Entity, ExplainedDecision, Peer, PolicyObject,
@@ -13,6 +14,7 @@ use netenf_policy::{
 
 use super::Audit;
 use crate::cluster::{Cluster, Compiled, Verdict};
+use crate::command::command;
 use crate::graph::connection::describe;
 use crate::lookups::is_cluster_lookup;
 use crate::posture::PUBLIC_IPV4;
@@ -49,6 +51,21 @@ pub(super) fn check(audit: &mut Audit<'_>) {
             };
             check_link(audit, link, lowest, &mut reported);
         }
+    }
+    // These may be attempts that should fail, so they are no findings.
+    let has_open_violation = |link: &Link<'_>| {
+        link.violations
+            .iter()
+            .any(|(_, namespace)| namespace.is_some() && cluster.input.reports(*namespace))
+    };
+    if let count @ 1.. =
+        links.iter().filter(|link| link.verdict.is_denied() && has_open_violation(link)).count()
+    {
+        let command = command(&["violations", "-A"], &[&cluster.input.store_flags]);
+        audit.notes.push(format!(
+            "left out: {} with a violation; see {command}",
+            pluralize(count, "denied connection")
+        ));
     }
     for connection in cluster.input.unchecked {
         if (connection.kind, connection.direction)

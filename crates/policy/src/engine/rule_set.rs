@@ -75,7 +75,8 @@ impl RuleSet {
         Self { data, blocks: u32::try_from(blocks).unwrap_or(u32::MAX) }
     }
 
-    fn stored(&self) -> impl Iterator<Item = (usize, u64)> {
+    /// The words that have bits, each with its index.
+    pub(super) fn stored(&self) -> impl Iterator<Item = (usize, u64)> {
         let words = (0..self.blocks())
             .flat_map(|block| Bits(self.summary(block)).map(move |bit| block * 64 + bit));
         words.zip(self.data.iter().skip(self.blocks() * 2).copied())

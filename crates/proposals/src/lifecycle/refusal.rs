@@ -316,7 +316,7 @@ impl RefusalReason {
             }
             Self::IsEntity => "allow it without a flag, which writes an extended rule",
             Self::NoName { .. } => {
-                "allow it with --cidr; only Cilium and the provider node report names, once you turn them on as kubectl netenf learn says"
+                "allow it with --cidr; only Cilium and the provider node report names, once you turn them on with export --dns-proxy or nodeAgent.dnsNames"
             }
             Self::NoPort { .. } => "write the rule into the spec by hand, with its port",
             Self::NoAddress { .. } => "find out its network, and allow that with --cidr",

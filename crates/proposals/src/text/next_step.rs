@@ -136,7 +136,7 @@ fn required_change(object: &Resource, item: &UncoveredPeer) -> Option<String> {
         && (item.port.is_none() || item.peer == PeerRef::default())
     {
         return Some(format!(
-            "it is over a limit: raise --max-rules or --max-ports and learn again, or add a wider rule to {rules}"
+            "it is over a limit: raise --max-peers or --max-ports and learn again, or add a wider rule to {rules}"
         ));
     }
     if port_protocol(item.protocol).is_none() {

@@ -24,6 +24,8 @@ pub(super) enum Extent<'a> {
     Containing(&'a str),
     /// All files, but objects become [`Content::Unloaded`] where that is possible.
     Unloaded,
+    /// All files, but proposals lose their rules.
+    Summaries,
 }
 
 /// A file that may contain our objects.
@@ -57,6 +59,8 @@ impl ParseCache {
         }
         if unloads {
             unload(&mut documents);
+        } else if extent == Extent::Summaries {
+            super::summary::summarize(&mut documents);
         }
         let documents = Arc::new(documents);
         files.insert(version.clone(), Arc::clone(&documents));

@@ -80,6 +80,22 @@ impl Program {
         with_log(error, &self.name, &self.log())
     }
 
+    /// Whether the socket that listens on this port of 127.0.0.1 is its own.
+    pub(crate) fn listens_on(&self, port: u16) -> anyhow::Result<bool> {
+        let process = PathBuf::from(format!("/proc/{}", self.child.id()));
+        let Ok(files) = fs::read_dir(process.join("fd")) else { return Ok(false) };
+        let files: Vec<_> = files.flatten().flat_map(|file| fs::read_link(file.path())).collect();
+        let (sockets, listener) = (
+            fs::read_to_string(process.join("net/tcp"))?,
+            format!("0100007F:{port:04X} 00000000:0000 0A"),
+        );
+        let mut inodes = sockets
+            .lines()
+            .filter(|line| line.contains(&listener))
+            .filter_map(|line| line.split_whitespace().nth(9));
+        Ok(inodes.any(|inode| files.contains(&format!("socket:[{inode}]").into())))
+    }
+
     pub(crate) fn has_logged(&self, text: &str) -> bool {
         self.log().contains(text)
     }

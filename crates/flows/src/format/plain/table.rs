@@ -2,7 +2,7 @@
 
 use csv_core::{ReadFieldResult, Reader, ReaderBuilder};
 
-use super::{NAMES, REQUIRED, Row};
+use super::{NAMES, REQUIRED, Row, log};
 use crate::DecodeError;
 
 const SEPARATORS: [u8; 4] = *b",;\t|";
@@ -50,7 +50,7 @@ impl Table {
         let (mut row, mut columns) = (Row::default(), self.columns.iter());
         self.splitter.split(line, |cell| {
             if let Some(Some(position)) = columns.next() {
-                row[*position] = cell.trim();
+                row[*position] = log::trim(cell);
             }
         });
         row
@@ -64,7 +64,8 @@ impl Splitter {
         let mut input = line.as_bytes();
         if memchr::memchr(b'"', input).is_none() {
             let mut start = 0;
-            for end in memchr::memchr_iter(self.separator, input) {
+            // Cells are too short for a vectorized search.
+            for end in (0..input.len()).filter(|at| input[*at] == self.separator) {
                 visit(&line[start..end]);
                 start = end + 1;
             }

@@ -17,14 +17,15 @@ use crate::totals::EdgeKey;
 type Endpoints = HashMap<u32, Arc<ObservedEndpoint>, RandomState>;
 
 impl<D: ClusterLookup> Assigner<'_, D> {
-    /// Every working edge, sorted.
+    /// The working edges of the clients that are listed, sorted.
     pub(in crate::proposal_builder) fn observed_edges(
         &self,
         assignments: &Assignments,
+        is_listed: impl Fn(u32) -> bool,
     ) -> Vec<ObservedEdge> {
         let mut endpoints = Endpoints::default();
         let mut edges: Vec<ObservedEdge> = assignments
-            .outcomes()
+            .outcomes().filter(|(entry, _)| matches!(self.entry(*entry), TrafficEntry::Edge(key, _) if is_listed(key.source)))
             .filter_map(|(entry, sides)| self.observed_edge(entry, sides, &mut endpoints))
             .collect();
         edges.sort_by(|a, b| {
@@ -45,7 +46,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         endpoints: &mut Endpoints,
     ) -> Option<ObservedEdge> {
         let TrafficEntry::Edge(key, edge) = self.entry(entry) else { return None };
-        if self.merged.state(edge, self.learner) != EdgeState::Working {
+        if self.states[entry as usize] != EdgeState::Working {
             return None;
         }
         let mut endpoint = |identity: u32| {

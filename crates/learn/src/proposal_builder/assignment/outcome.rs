@@ -3,7 +3,7 @@
 //! Traffic has two sides, and each may belong to another proposal. An observation counts once, by
 //! the better outcome of its two sides.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -41,13 +41,13 @@ pub(in crate::proposal_builder) struct Assignments {
 /// The outcomes of both sides of a traffic entry.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct SideOutcomes {
-    egress: SideOutcome,
-    ingress: SideOutcome,
+    pub(super) egress: SideOutcome,
+    pub(super) ingress: SideOutcome,
 }
 
 /// The outcome of one side of a traffic entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum SideOutcome {
+pub(in crate::proposal_builder) enum SideOutcome {
     /// A rule allows it.
     Rule,
     Uncovered,
@@ -64,10 +64,12 @@ pub(super) enum Outcome {
 // === impl Assigner ===
 
 impl<D: ClusterLookup> Assigner<'_, D> {
-    /// Assigns all traffic. What belongs to no proposal is added to `unassigned`.
+    /// Assigns all traffic. What belongs to no proposal is added to `unassigned`. A subject
+    /// with `known` outcomes gets no proposal.
     pub(in crate::proposal_builder) fn assign_all(
         &self,
         unassigned: &mut UnassignedTraffic,
+        mut known: impl FnMut(Subject) -> Option<SideOutcome>,
     ) -> Assignments {
         let count = u32::try_from(self.entry_count()).unwrap_or(u32::MAX);
         let mut outcomes = Vec::with_capacity(self.entry_count());
@@ -77,9 +79,12 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             let traffic = self.summary(entry);
             let mut assign_side = |direction| {
                 let side = traffic.side(direction);
+                let subject = Subject { identity: side.subject, direction };
+                if let Some(outcome) = known(subject) {
+                    return outcome;
+                }
                 let assignment = self.assign(&traffic, side);
                 let outcome = SideOutcome::new(&assignment, &traffic);
-                let subject = Subject { identity: side.subject, direction };
                 match (outcome, assignment) {
                     (_, Assignment::Unassigned(reason, note)) => {
                         self.add_unassigned(entry, &traffic, direction, (reason, note), unassigned);
@@ -181,18 +186,35 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         assignments: &Assignments,
         funnel: &mut Funnel,
     ) {
-        let mut skipped: BTreeMap<SkipReason, u64> = BTreeMap::new();
-        for (entry, sides) in (0..).zip(&assignments.outcomes) {
-            let observations = self.summary(entry).observations;
-            match sides.better() {
-                Outcome::Learned => funnel.learned += observations,
-                Outcome::Uncovered => funnel.uncovered += observations,
-                Outcome::Skipped(skip) => *skipped.entry(skip).or_default() += observations,
+        for (entry, sides) in assignments.outcomes() {
+            sides.count(self.summary(entry).observations, funnel);
+        }
+    }
+
+    /// Counts the traffic with an identity that is not kept. Returns the subjects of the other traffic.
+    pub(in crate::proposal_builder) fn split(
+        &self,
+        is_kept: &[bool],
+        removed: &mut Funnel,
+    ) -> HashSet<(Workload, Direction)> {
+        let mut subjects: HashSet<Subject, RandomState> = HashSet::default();
+        for traffic in (0..).take(self.entry_count()).map(|entry| self.summary(entry)) {
+            let sides =
+                [Direction::Egress, Direction::Ingress].map(|direction| traffic.side(direction));
+            if sides.iter().all(|side| is_kept[side.subject as usize]) {
+                subjects.extend(
+                    sides.map(|side| Subject { identity: side.subject, direction: side.direction }),
+                );
+            } else {
+                let [egress, ingress] =
+                    sides.map(|side| SideOutcome::new(&self.assign(&traffic, side), &traffic));
+                SideOutcomes { egress, ingress }.count(traffic.observations, removed);
             }
         }
-        for (skip, count) in skipped {
-            funnel.skip(skip.name(), count);
-        }
+        subjects
+            .into_iter()
+            .filter_map(|subject| Some((self.workload(subject)?.clone(), subject.direction)))
+            .collect()
     }
 }
 
@@ -246,6 +268,14 @@ impl SideOutcome {
 // === impl SideOutcomes ===
 
 impl SideOutcomes {
+    fn count(self, observations: u64, funnel: &mut Funnel) {
+        match self.better() {
+            Outcome::Learned => funnel.learned += observations,
+            Outcome::Uncovered => funnel.uncovered += observations,
+            Outcome::Skipped(skip) => funnel.skip(skip.name(), observations),
+        }
+    }
+
     /// The better outcome of the two sides, by which the observations are counted.
     pub(super) fn better(&self) -> Outcome {
         match (self.egress, self.ingress) {
