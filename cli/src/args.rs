@@ -35,7 +35,7 @@ pub(crate) struct GlobalArgs {
     )]
     pub(crate) dir: Option<PathBuf>,
     /// Namespace to work in; by default that of the context, or all in a folder
-    #[arg(short, long, global = true, help_heading = GLOBAL, value_name = "NAMESPACE")]
+    #[arg(short, long, global = true, help_heading = GLOBAL, value_name = "NAMESPACE", overrides_with = "namespace")]
     pub(crate) namespace: Option<String>,
     /// Work in all namespaces and ignore -n
     #[arg(short = 'A', long, global = true, help_heading = GLOBAL)]

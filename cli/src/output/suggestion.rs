@@ -41,9 +41,10 @@ impl Place {
             let (verb, rest) = part.split_at(
                 part.find(|letter: char| !letter.is_ascii_lowercase()).unwrap_or(part.len()),
             );
-            // The command in parentheses is that of the process which holds the lock.
+            // The command in parentheses is that of the process which holds the lock, and the DNS
+            // proxy is for the whole cluster.
             if position == 0
-                || rest.starts_with(')')
+                || [")", " --dns-proxy"].iter().any(|start| rest.starts_with(start))
                 || !(SHOWING.contains(&verb) || CHANGING.contains(&verb))
             {
                 return part.to_owned();

@@ -51,10 +51,7 @@ fn follow_diff(environment: &Environment) {
     for line in environment.run("diff -n shop --dir policies").stdout.lines() {
         if let Some((_, arguments)) = line.split_once("kubectl netenf allow ") {
             // One rule may cover several items, whose IDs are then gone.
-            environment.run(&format!(
-                "allow {} -n shop --dir policies",
-                arguments.replace("NETWORK", NETWORK)
-            ));
+            environment.run(&format!("allow {}", arguments.replace("NETWORK", NETWORK)));
         }
     }
 }

@@ -372,7 +372,11 @@ fn an_invalid_file_allows_reading_and_prevents_writing() {
     {
         let run = environment.run(&format!("{verb} --dir policies"));
         let sound = environment.run(&format!("{verb} --dir sound"));
-        assert_eq!((run.code, &run.stdout), (3, &sound.stdout), "{verb}: {run}");
+        assert_eq!(
+            (run.code, &run.stdout),
+            (3, &sound.stdout.replace("--dir sound", "--dir policies")),
+            "{verb}: {run}"
+        );
     }
     let run = environment.run("diff -f policies --dir sound");
     assert_eq!(run.code, 3, "{run}");
