@@ -50,7 +50,8 @@ fn copy(from: &Path, to: &Path) {
 }
 
 /// The audit left these connections out without saying so.
-const LEFT_OUT: &str = r#"audit --cluster-state state.yaml --dir policies -o json: [0].notes: [] is now ["left out: 1 denied connection with a violation; see kubectl netenf violations -A --dir policies"]"#;
+const LEFT_OUT: &str = r#"audit --cluster-state state.yaml --dir policies -o json: [0].notes: [] is now ["not among the findings: 1 denied connection with a violation; see kubectl netenf violations -A --dir policies"]"#;
+const LEFT_OUT_IN_MAP: &str = r#"map --cluster-state state.yaml --dir policies -o json --output-file -: [0].notes: [] is now ["not among the findings: 1 denied connection with a violation; see kubectl netenf violations -A --dir policies"]"#;
 
 /// JSON, JSON lines and YAML as one list of documents.
 fn documents(path: &Path, text: &str) -> Vec<Value> {
@@ -71,7 +72,7 @@ pub(crate) fn with_files_of(release: &str) -> Environment {
 #[rstest]
 #[case("8909e62", &INTENDED)]
 #[case("42a0bf9a", &[CORRECTED, LAST_USE])]
-#[case("02cbc483", &[LEFT_OUT, RULE_LINE])]
+#[case("02cbc483", &[LEFT_OUT, RULE_LINE, LEFT_OUT_IN_MAP])]
 fn a_released_folder_and_its_commands_still_work(#[case] release: &str, #[case] intended: &[&str]) {
     let environment = with_files_of(release);
     let commands = environment.read("commands.txt");

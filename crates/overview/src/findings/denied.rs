@@ -63,7 +63,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     {
         let command = command(&["violations", "-A"], &[&cluster.input.store_flags]);
         audit.notes.push(format!(
-            "left out: {} with a violation; see {command}",
+            "not among the findings: {} with a violation; see {command}",
             pluralize(count, "denied connection")
         ));
     }
