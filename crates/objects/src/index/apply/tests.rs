@@ -347,6 +347,8 @@ fn memory_does_not_grow_with_the_number_of_created_pods(#[case] owner: &str, #[c
         }
         if number % 1000 == 0 {
             index.remove_expired(now);
+            // The counter gets more digits, and no more memory.
+            index.change_count.0 = 0;
             sizes.insert(format!("{index:?}").len());
         }
     }
