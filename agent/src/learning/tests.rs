@@ -581,3 +581,31 @@ fn closing_old_connections_frees_them_and_changes_no_proposal() {
     assert_eq!((closing.sizes().connections, keeping.sizes().connections), (180, 1000));
     assert_eq!(closing.result().proposals, keeping.result().proposals);
 }
+
+#[rstest::rstest]
+fn a_violation_is_not_counted_as_uncovered_too(
+    #[values(&[][..], &[1][..], &[1, 2][..])] flushes: &[usize],
+) {
+    let mut server = ApiServer::new();
+    let agent = Agent::start(&server);
+    let mut term = Term::new(&agent.learning, Resume::default());
+    for (mut flow, count) in observations(&[("web", "outside", 443); 3]).into_iter().zip(1..) {
+        let world = netenf_learn::ReportedIdentity {
+            entities: netenf_learn::Entities::WORLD,
+            ..Default::default()
+        };
+        (flow.destination.identity, flow.destination.address) =
+            (world.into(), Some([203, 0, 113, 9].into()));
+        term.add_record(Record::Flow(flow));
+        if flushes.contains(&count) || count == 3 {
+            assert!(agent.flush(&mut term, &mut server, periodic()).is_ok());
+        }
+    }
+    assert!(agent.flush(&mut term, &mut server, Flush::Final).is_ok());
+
+    let status = server.policies.into_values().next().unwrap().status.unwrap();
+    assert_eq!(
+        (status.violation_count, status.uncovered.iter().map(|item| item.count).sum::<i64>()),
+        (3, 0)
+    );
+}

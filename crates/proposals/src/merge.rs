@@ -12,7 +12,7 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, Time};
 use netenf_api::{
-    Provenance, RuleEvidence, UncoveredPeer, Violation, WorkloadNetworkPolicy,
+    Provenance, RuleEvidence, UncoveredPeer, UncoveredReason, Violation, WorkloadNetworkPolicy,
     WorkloadNetworkPolicyProposal, WorkloadNetworkPolicyProposalSpec,
     WorkloadNetworkPolicyProposalStatus, WorkloadNetworkPolicyStatus,
 };
@@ -133,16 +133,24 @@ pub fn merge_uncovered(
         return merged;
     }
     let body = PolicyBody::new(namespace, fresh.direction, Body::of_policy(spec));
-    let is_violation = |item: &UncoveredPeer| {
-        violations.iter().any(|one| {
-            one.dst_port == item.port
-                && one.protocol == item.protocol
-                && is_same_or_wider(&item.peer, violation_peer(one))
-        })
+    let is_same = |item: &UncoveredPeer, violation: &Violation| {
+        violation.dst_port == item.port
+            && violation.protocol == item.protocol
+            && is_same_or_wider(&item.peer, violation_peer(violation))
     };
     status.gaps = gap::update(known.gaps, fresh);
     let mut new = render::uncovered(fresh);
-    new.retain(|item| !is_violation(item));
+    new.retain(|item| !violations.iter().any(|violation| is_same(item, violation)));
+    // The agent writes a repeated violation before the counts of the same connections.
+    let acknowledged = known.acknowledged_violations.iter().map(|entry| &entry.violation);
+    let listed = known.violations.iter().chain(acknowledged);
+    for item in &mut new {
+        let is_evaluated =
+            !matches!(item.reason, UncoveredReason::Unanswered | UncoveredReason::Ambiguous);
+        if is_evaluated && listed.clone().any(|violation| is_same(item, violation)) {
+            item.count = 0;
+        }
+    }
     let allowed = status::remove_allowed(&body, &status.rules, &mut new);
     last_use::update(&mut status.rules, fresh, &allowed);
     let mut items = known.uncovered;
