@@ -4,6 +4,7 @@ mod curves;
 mod enforcing;
 
 use std::fs;
+use std::io::{self, Write as _};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -11,7 +12,7 @@ use netenf_testkit::benchmark;
 
 use crate::namespace::{Namespace, POLICY, pod};
 use crate::release::{Agent, Release, await_settled};
-use crate::{REPOSITORY, await_equal, kubectl};
+use crate::{REPOSITORY, await_equal, kubectl, wait};
 use curves::{Curve, Sample};
 
 /// The rounds of the short form: two for each third of the curves.
@@ -53,26 +54,50 @@ fn soak(
 ) -> String {
     let minutes = std::env::var("NETENF_SOAK_MINUTES")
         .map_or(0, |minutes| minutes.parse().expect("MINUTES is a number"));
-    let (leader, start) = (Agent::leader(), Instant::now());
-    let sample = || {
-        let memory = leader.process_status("VmRSS").parse().unwrap();
-        complete(Sample::new(start.elapsed(), memory, &leader.metrics().unwrap()))
-    };
-    let mut samples = vec![sample()];
     let folder = Path::new(REPOSITORY).join("target/soak");
     fs::create_dir_all(&folder).unwrap();
     let file = folder.join(format!("{name}-{minutes}-minutes.csv"));
-    while samples.len() <= MINIMUM_ROUNDS || start.elapsed() < Duration::from_mins(minutes) {
-        round(samples.len());
-        samples.push(sample());
-        fs::write(&file, curves::to_csv(curves, &samples)).unwrap();
-    }
+    let processes =
+        || Agent::all().iter().map(|it| (it.name().to_owned(), it.restarts())).collect::<Vec<_>>();
+    let (before, mut number) = (processes(), 0);
+    // `None` if the leader changes: the curves are those of one process.
+    let mut measure = || {
+        let (leader, start) = (Agent::leader(), Instant::now());
+        let sample = || {
+            let memory = leader.process_status("VmRSS").parse().unwrap();
+            complete(Sample::new(start.elapsed(), memory, &leader.metrics().unwrap()))
+        };
+        let mut samples = vec![sample()];
+        while samples.len() <= MINIMUM_ROUNDS || start.elapsed() < Duration::from_mins(minutes) {
+            number += 1;
+            round(number);
+            assert_eq!(processes(), before);
+            if Agent::leader().name() != leader.name() {
+                let timeouts = leader.count_in_log("the API server did not answer");
+                let _ = writeln!(
+                    io::stderr(),
+                    "the leader changed in round {number}; its log has {timeouts} timeouts of the API server"
+                );
+                wait("the former leader still takes part in the election", || {
+                    leader
+                        .metrics()
+                        .is_ok_and(|it| it.lines().any(|line| line == "netenf_leader 0"))
+                });
+                await_settled();
+                return None;
+            }
+            samples.push(sample());
+            fs::write(&file, curves::to_csv(curves, &samples)).unwrap();
+        }
+        Some(samples)
+    };
+    // The short form runs beside compilers and other suites, which can delay a renewal of the Lease.
+    let attempts = if minutes == 0 { 2 } else { 1 };
+    let samples = (0..attempts).find_map(|_| measure()).expect("one replica keeps the Lease");
 
     let table = curves::to_table(curves, &samples);
     assert_eq!(curves::rising(curves, &samples), [""; 0], "{table}");
     assert_eq!(samples.last().unwrap().losses, samples[0].losses);
-    let now = Agent::leader();
-    assert_eq!((now.name(), now.restarts()), (leader.name(), leader.restarts()));
     await_settled();
     table
 }
