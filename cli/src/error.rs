@@ -219,6 +219,9 @@ fn recording_hint(content: &Content, forced: Option<&Format>) -> &'static str {
             "record flows instead: hubble observe -o json > flows.jsonl; \
              --cluster-state takes objects as YAML: kubectl get -o yaml"
         }
+        Content::CsvHeader => {
+            "write a row for each connection below the header time,client,server,port,protocol"
+        }
         Content::SourceText(_) => "record again as JSON",
         Content::Empty
         | Content::Binary(_)

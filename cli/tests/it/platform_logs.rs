@@ -160,3 +160,32 @@ fn the_documented_line_converts_netobserv(#[case] old: &str, #[case] new: &str) 
     assert_eq!(rules(&environment), RULES);
     assert!(preflight(&environment).contains("the flows are sampled"));
 }
+
+#[rstest]
+#[case("time,client,server,port,protocol\n", "a CSV header\nhint: write a row")]
+#[case(
+    "Time;Client;Target;Port;Protocol\n",
+    "a CSV header: line 1: the header lacks the column server"
+)]
+fn a_table_without_flows_is_named_as_one(#[case] text: &str, #[case] expected: &str) {
+    let environment = Environment::with_testdata("platforms");
+    environment.write("log", text);
+    let output = environment.run("learn --input-file log").to_string();
+    assert!(output.starts_with("exit 3") && output.contains(expected), "{output}");
+}
+
+#[rstest]
+fn each_truncated_file_is_named_once(#[values("", "no,row,of,this,table\n")] bad_line: &str) {
+    let environment = Environment::with_testdata("platforms");
+    environment.write("log", environment.read("logs/plain.csv") + bad_line);
+    let files = ["one.gz", "two.gz"];
+    for file in files {
+        environment.write(file, [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 3, 0xab]);
+    }
+    let output = environment
+        .run(&format!("learn --input-file log --input-file one.gz --input-file two.gz {STATE}"))
+        .to_string();
+    let warnings = files
+        .map(|file| output.matches(&format!("{file}:1: the compressed data is cut off")).count());
+    assert_eq!(warnings, [1, 1], "{output}");
+}

@@ -8,7 +8,7 @@ use serde_json::value::RawValue;
 
 use crate::error::{self, excerpt};
 use crate::format::Keys;
-use crate::{DecodeError, Format};
+use crate::{DecodeError, Format, plain};
 
 /// How many keys of an unknown JSON object a message lists.
 const MAX_KEYS: usize = 4;
@@ -26,6 +26,8 @@ pub enum Content {
     KubernetesObject(String),
     /// A table that `kubectl get` printed.
     KubectlTable,
+    /// The header of a CSV file in the plain format.
+    CsvHeader,
     /// YAML.
     Yaml,
     /// A JSON array.
@@ -78,6 +80,7 @@ impl Content {
             Self::Binary(_) => memmem::find(sample, b"{\"").is_none(),
             Self::Empty
             | Self::Html
+            | Self::CsvHeader
             | Self::Yaml
             | Self::JsonArray
             | Self::JsonObject(_)
@@ -116,6 +119,9 @@ impl Content {
         if let Some(description) = Format::describe_text(line) {
             return Self::SourceText(description);
         }
+        if plain::is_header(line) {
+            return Self::CsvHeader;
+        }
         if is_table_header(line) {
             return Self::KubectlTable;
         }
@@ -140,6 +146,7 @@ impl fmt::Display for Content {
             Self::KubernetesObject(kind) => {
                 write!(formatter, "a Kubernetes object (kind: {kind})")
             }
+            Self::CsvHeader => formatter.write_str("a CSV header"),
             Self::KubectlTable => formatter.write_str("a table of kubectl get"),
             Self::Yaml => formatter.write_str("YAML"),
             Self::JsonArray => formatter.write_str("a JSON array"),

@@ -32,6 +32,8 @@ const MAX_UNKNOWN_BYTES: usize = 16 << 20;
 /// The default of [`Options::max_line`].
 const MAX_LINE: usize = 16 << 20;
 
+const TRUNCATED: &str = "the compressed data is cut off here";
+
 /// Options of a replay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Options {
@@ -259,6 +261,10 @@ impl Replay {
                 Ok(Step::Skipped)
             }
             InputPart::Bad(reason) => self.count_unreadable(reason),
+            InputPart::Truncated => {
+                self.summary.truncated.push(current.location());
+                self.count_unreadable(TRUNCATED.to_owned())
+            }
             InputPart::End => Ok(Step::End),
         }
     }

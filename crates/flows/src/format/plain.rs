@@ -60,6 +60,11 @@ struct Object<'a> {
     sampling: Scalar<'a>,
 }
 
+/// Whether a line is the header of a CSV file, even one with wrong columns.
+pub(crate) fn is_header(line: &str) -> bool {
+    Table::from_header(line).is_some()
+}
+
 impl Decode for Decoder {
     fn decode(&mut self, line: &[u8]) -> Result<Option<Record>, DecodeError> {
         let text = &*log::text(line);

@@ -35,6 +35,8 @@ pub(super) enum InputPart {
     Blank,
     /// A text that cannot be decoded, and why.
     Bad(String),
+    /// The compressed data ends too early.
+    Truncated,
     /// The end of the input.
     End,
 }
@@ -162,7 +164,7 @@ impl InputReader {
             Frame::Text(_) if self.documents.is_some() => InputPart::Text(TextRef::Document),
             Frame::Text(line) => self.remove_prefix(line),
             Frame::TooLong => InputPart::Bad(self.too_long()),
-            Frame::Truncated => InputPart::Bad("the compressed data is cut off here".into()),
+            Frame::Truncated => InputPart::Truncated,
             Frame::End if self.joiner.finish() => InputPart::Bad(
                 "the container runtime split the line, and its end is missing".into(),
             ),
