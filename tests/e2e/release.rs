@@ -168,6 +168,11 @@ impl Agent {
         self.0["status"]["containerStatuses"][0]["restartCount"].as_u64().unwrap()
     }
 
+    /// Changes when the pod is replaced or its container restarts.
+    pub(crate) fn identity(&self) -> (String, u64) {
+        (self.name().to_owned(), self.restarts())
+    }
+
     pub(crate) fn node(&self) -> Node<'static> {
         Cluster::shared().nodes().find(|node| self.0["spec"]["nodeName"] == node.name()).unwrap()
     }

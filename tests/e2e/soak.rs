@@ -57,8 +57,7 @@ fn soak(
     let folder = Path::new(REPOSITORY).join("target/soak");
     fs::create_dir_all(&folder).unwrap();
     let file = folder.join(format!("{name}-{minutes}-minutes.csv"));
-    let processes =
-        || Agent::all().iter().map(|it| (it.name().to_owned(), it.restarts())).collect::<Vec<_>>();
+    let processes = || Agent::all().iter().map(Agent::identity).collect::<Vec<_>>();
     let (before, mut number) = (processes(), 0);
     // `None` if the leader changes: the curves are those of one process.
     let mut measure = || {

@@ -61,7 +61,7 @@ pub(crate) fn report_unreadable(summary: &Summary) {
         };
         report(&escaped(&format!("warning: {location}: {reason}{count}")));
     }
-    for (location, reason) in summary.later_truncations() {
+    for (location, reason) in &summary.later_truncations {
         report(&escaped(&format!("warning: {location}: {reason}")));
     }
     for input in summary.inputs.iter().filter(|input| input.is_abandoned) {

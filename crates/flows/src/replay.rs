@@ -262,7 +262,9 @@ impl Replay {
             }
             InputPart::Bad(reason) => self.count_unreadable(reason),
             InputPart::Truncated => {
-                self.summary.truncated.push(current.location());
+                if self.summary.first_bad.is_some() {
+                    self.summary.later_truncations.push((current.location(), TRUNCATED));
+                }
                 self.count_unreadable(TRUNCATED.to_owned())
             }
             InputPart::End => Ok(Step::End),

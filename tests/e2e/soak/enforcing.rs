@@ -49,8 +49,7 @@ fn the_agents_stay_flat_under_churn() {
         assert!(shop.connects("web", "db:8080"));
     });
 
-    let identity = |agent: &Agent| (agent.name().to_owned(), agent.restarts());
-    assert!(node_agents().iter().map(identity).eq(agents.iter().map(identity)));
+    assert!(node_agents().iter().map(Agent::identity).eq(agents.iter().map(Agent::identity)));
     let log = steady.kubectl("logs witness");
     assert_eq!(log.matches("lost").count(), 0);
     let attempts = steady.kubectl("logs intruder");

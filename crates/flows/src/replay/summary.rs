@@ -3,7 +3,6 @@
 use std::fmt;
 use std::sync::Arc;
 
-use super::TRUNCATED;
 use crate::{Content, Format};
 
 /// The location of a record.
@@ -40,8 +39,9 @@ pub struct Summary {
     pub bad: u64,
     /// The first line that could not be decoded, and what is wrong with it.
     pub first_bad: Option<(Location, String)>,
-    /// Where compressed inputs are cut off. Each counts as one bad line, however much is missing.
-    pub truncated: Vec<Location>,
+    /// The inputs that are cut off after that line, in the same form. Each counts as one bad line,
+    /// however much is missing.
+    pub later_truncations: Vec<(Location, &'static str)>,
     /// The inputs that were opened, in order.
     pub inputs: Vec<InputSummary>,
 }
@@ -72,12 +72,6 @@ impl fmt::Display for Location {
 // === impl Summary ===
 
 impl Summary {
-    /// The cut-off inputs that [`Self::first_bad`] does not name, in its form.
-    pub fn later_truncations(&self) -> impl Iterator<Item = (&Location, &'static str)> {
-        let is_first = self.first_bad.as_ref().is_some_and(|(_, reason)| reason == TRUNCATED);
-        self.truncated.iter().skip(usize::from(is_first)).map(|location| (location, TRUNCATED))
-    }
-
     /// The number of lines that could be decoded, whether they are about flows or not.
     pub const fn decoded(&self) -> u64 {
         self.records + self.ignored
