@@ -1,7 +1,8 @@
 //! The measurements of a soak test, and whether they are flat.
 //!
 //! The first third of a run is the warm-up. A curve rises if the median of its last third is above
-//! that of the second by more than a tenth and the curve's noise.
+//! that of the second by more than a tenth and the curve's noise. A curve that has dips is compared
+//! with the highest value of the second third.
 
 use std::time::Duration;
 
@@ -34,21 +35,31 @@ struct NodeAgents {
 pub(super) struct Curve {
     name: &'static str,
     noise: u64,
+    /// Whether a round can be far below the usual value.
+    has_dips: bool,
     /// Takes the samples before and after a round.
     value: fn(&Sample, &Sample) -> u64,
 }
 
 pub(super) const OF_CONTROLLER: [Curve; 4] = [
-    Curve { name: "RSS in KiB", noise: 1024, value: |_, now| now.memory_kib },
-    Curve { name: "queued objects and log records", noise: 5, value: |_, now| now.queued },
+    Curve { name: "RSS in KiB", noise: 1024, has_dips: false, value: |_, now| now.memory_kib },
+    Curve {
+        name: "queued objects and log records",
+        noise: 5,
+        has_dips: false,
+        value: |_, now| now.queued,
+    },
     Curve {
         name: "API writes per round",
         noise: 15,
+        has_dips: false,
         value: |old, now| now.other_writes - old.other_writes,
     },
     Curve {
         name: "periodic API writes per minute",
         noise: 30,
+        // While Relay restarts, no flows arrive whose counts would be written.
+        has_dips: true,
         value: |old, now| {
             (now.periodic_writes - old.periodic_writes) * 60 / (now.seconds - old.seconds).max(1)
         },
@@ -59,12 +70,19 @@ pub(super) const OF_NODE_AGENTS: [Curve; 3] = [
     Curve {
         name: "RSS of both node agents in KiB",
         noise: 1024,
+        has_dips: false,
         value: |_, now| now.node_agents.memory_kib,
     },
-    Curve { name: "waiting packets", noise: 5, value: |_, now| now.node_agents.waiting_packets },
+    Curve {
+        name: "waiting packets",
+        noise: 5,
+        has_dips: false,
+        value: |_, now| now.node_agents.waiting_packets,
+    },
     Curve {
         name: "addresses in the kernel's sets",
         noise: 4,
+        has_dips: false,
         value: |_, now| now.node_agents.selected_addresses,
     },
 ];
@@ -72,8 +90,10 @@ pub(super) const OF_NODE_AGENTS: [Curve; 3] = [
 /// The names of the curves that rise.
 pub(super) fn rising(curves: &[Curve], samples: &[Sample]) -> Vec<&'static str> {
     let rises = |curve: &&Curve| {
-        let [_, second, last] = medians(&curve.values(samples));
-        last > second + second / 10 + curve.noise
+        let values = curve.values(samples);
+        let [_, second, last] = thirds(&values);
+        let usual = if curve.has_dips { *second.iter().max().unwrap() } else { median(second) };
+        median(last) > usual + usual / 10 + curve.noise
     };
     curves.iter().filter(rises).map(|curve| curve.name).collect()
 }
@@ -94,7 +114,8 @@ pub(super) fn to_csv(curves: &[Curve], samples: &[Sample]) -> String {
 pub(super) fn to_table(curves: &[Curve], samples: &[Sample]) -> String {
     let rows = curves.iter().map(|curve| {
         let values = curve.values(samples);
-        let ([first, second, last], maximum) = (medians(&values), *values.iter().max().unwrap());
+        let ([first, second, last], maximum) =
+            (thirds(&values).map(median), *values.iter().max().unwrap());
         let bar = |part| {
             "▁▂▃▄▅▆▇█".chars().nth((median(part) * 7).div_ceil(maximum.max(1)).try_into().unwrap())
         };
@@ -163,8 +184,8 @@ fn sum(metrics: &str, name: &str, label: &str) -> u64 {
     series.filter(|line| line.contains(label)).map(value).sum()
 }
 
-fn medians(values: &[u64]) -> [u64; 3] {
-    [0, 1, 2].map(|third| median(&values[values.len() * third / 3..values.len() * (third + 1) / 3]))
+fn thirds(values: &[u64]) -> [&[u64]; 3] {
+    [0, 1, 2].map(|third| &values[values.len() * third / 3..values.len() * (third + 1) / 3])
 }
 
 fn median(values: &[u64]) -> u64 {
@@ -181,4 +202,17 @@ fn median(values: &[u64]) -> u64 {
 fn only_lasting_growth_is_rising(#[case] mebibytes: [u64; 7], #[case] expected: &[&str]) {
     let samples = mebibytes.map(|size| Sample { memory_kib: size * 1024, ..Sample::default() });
     assert_eq!(rising(&OF_CONTROLLER, &samples), expected);
+}
+
+#[rstest]
+#[case::one_dip([68, 70, 75, 35, 73, 79], &[])]
+#[case::two_dips([35, 70, 35, 70, 73, 79], &[])]
+#[case::second_writer([68, 70, 75, 35, 140, 140], &["periodic API writes per minute"])]
+fn the_end_of_a_dip_is_no_growth(#[case] per_minute: [u64; 6], #[case] expected: &[&str]) {
+    let after = |minutes: usize| Sample {
+        seconds: 60 * minutes as u64,
+        periodic_writes: per_minute[..minutes].iter().sum(),
+        ..Sample::default()
+    };
+    assert_eq!(rising(&OF_CONTROLLER, &[0, 1, 2, 3, 4, 5, 6].map(after)), expected);
 }
