@@ -1,14 +1,16 @@
 //! Decodes the protobuf messages of Hubble's stream. The result equals that for their JSON.
 
+mod message;
+
 use std::sync::Arc;
 
+use bytes::Bytes;
 use netenf_learn::{FlowEndpoint, Observation};
 use netenf_proto::flow::{self, layer4::Protocol, layer7};
-use netenf_proto::observer::GetFlowsResponse;
-use netenf_proto::observer::get_flows_response::ResponseTypes;
-use prost::Message as _;
+use prost::Message;
 use serde::de::IgnoredAny;
 
+use self::message::{Content, Flow, Response};
 use super::flow::{policy_ref, service_ref};
 use super::{Decoder, endpoint, wire};
 use crate::error::excerpt;
@@ -47,20 +49,19 @@ impl Decoder {
     ];
 
     /// Decodes one `GetFlowsResponse`.
-    pub(crate) fn decode_message(&mut self, message: &[u8]) -> Result<Record, DecodeError> {
-        let message = GetFlowsResponse::decode(message)
-            .map_err(|error| DecodeError::Message(error.to_string()))?;
+    pub(crate) fn decode_message(&mut self, message: &Bytes) -> Result<Record, DecodeError> {
+        let message: Response = decode(message)?;
         let mut response = wire::Response::default();
         response.node_name = text(&message.node_name);
         response.time = message.time.as_ref().and_then(timestamp).map(Time);
-        match &message.response_types {
-            Some(ResponseTypes::Flow(flow)) => self.convert_flow(flow, &response).map(Record::Flow),
-            Some(ResponseTypes::LostEvents(lost)) => {
+        match &message.content {
+            Some(Content::Flow(flow)) => self.convert_flow(flow, &response).map(Record::Flow),
+            Some(Content::LostEvents(lost)) => {
                 let num_events_lost = integer(lost.num_events_lost)?;
                 let lost = wire::Lost { source: enum_value(lost.source), num_events_lost };
                 Ok(Record::Lost(self.lost(&lost, &response)))
             }
-            Some(ResponseTypes::NodeStatus(status)) => {
+            Some(Content::NodeStatus(status)) => {
                 let status = wire::Status {
                     state_change: enum_value(status.state_change),
                     node_names: texts(&status.node_names),
@@ -74,40 +75,52 @@ impl Decoder {
 
     fn convert_flow(
         &mut self,
-        flow: &flow::Flow,
+        flow: &Flow,
         response: &wire::Response<'_>,
     ) -> Result<Observation, DecodeError> {
         let mut observation = self.flow(&packet_fields(flow)?, Some(response), "")?;
-        self.identify(&mut observation.source, flow.source.as_ref());
-        self.identify(&mut observation.destination, flow.destination.as_ref());
+        self.identify(&mut observation.source, flow.source.as_ref())?;
+        self.identify(&mut observation.destination, flow.destination.as_ref())?;
         let mut policies = flow.egress_denied_by.iter().chain(&flow.ingress_denied_by);
         observation.denied_by =
             policies.find_map(|it| policy_ref(&policy(it), &mut self.names)).map(Arc::new);
         let is_reply = observation.reply == Some(true);
         let addressed = if is_reply { &flow.source_service } else { &flow.destination_service };
-        observation.service = addressed
-            .as_ref()
-            .and_then(|it| service_ref(&service(it), &mut self.names))
-            .map(Arc::new);
+        if let Some(encoded) = addressed {
+            observation.service = self.services.try_get_or_insert_with(encoded, || {
+                let decoded = decode(encoded);
+                decoded
+                    .map(|decoded| service_ref(&service(&decoded), &mut self.names).map(Arc::new))
+            })?;
+        }
         Ok(observation)
     }
 
     /// Adds the reported identity to an endpoint that has only its address and resolved names.
-    fn identify(&mut self, endpoint: &mut FlowEndpoint, reported: Option<&flow::Endpoint>) {
-        let Some(reported) = reported else { return };
+    fn identify(
+        &mut self,
+        endpoint: &mut FlowEndpoint,
+        reported: Option<&Bytes>,
+    ) -> Result<(), DecodeError> {
+        let Some(reported) = reported else { return Ok(()) };
         let Self { endpoints, names, .. } = self;
-        let cached = endpoints.get_or_insert_with(&reported.encode_to_vec(), || {
-            endpoint::parse(&identity(reported), names)
-        });
+        let cached = endpoints.try_get_or_insert_with(reported, || {
+            decode(reported).map(|decoded| endpoint::parse(&identity(&decoded), names))
+        })?;
         endpoint.identity = cached.identity;
         if endpoint.names.is_empty() {
             endpoint.names = cached.domains;
         }
+        Ok(())
     }
 }
 
+fn decode<M: Message + Default>(encoded: &Bytes) -> Result<M, DecodeError> {
+    M::decode(encoded.clone()).map_err(|error| DecodeError::Message(error.to_string()))
+}
+
 /// A flow without its endpoints, services and policies.
-fn packet_fields(flow: &flow::Flow) -> Result<wire::Flow<'_>, DecodeError> {
+fn packet_fields(flow: &Flow) -> Result<wire::Flow<'_>, DecodeError> {
     let ip = |ip: &flow::Ip| {
         let (source, destination) = (address(&ip.source)?, address(&ip.destination)?);
         Ok(wire::Ip { source: Some(source), destination: Some(destination) })
