@@ -156,8 +156,8 @@ pub(super) fn key_of(proposal: &Proposal) -> ObjectKey {
 
 /// Whether the policy's status has the violation, acknowledged or not.
 pub(super) fn lists(policy: &WorkloadNetworkPolicy, violation: &Violation) -> bool {
-    policy.status.as_ref().is_some_and(|status| {
-        let acknowledged = status.acknowledged_violations.iter().map(|entry| &entry.violation);
-        status.violations.iter().chain(acknowledged).any(|listed| listed.id == violation.id)
-    })
+    policy
+        .status
+        .as_ref()
+        .is_some_and(|status| status.listed_violations().any(|listed| listed.id == violation.id))
 }

@@ -200,3 +200,11 @@ impl WorkloadNetworkPolicy {
         conditions.any(|condition| condition.reason == ConditionReason::WaitingForNodes.as_str())
     }
 }
+
+impl WorkloadNetworkPolicyStatus {
+    /// The active violations, and then the acknowledged ones.
+    pub fn listed_violations(&self) -> impl Iterator<Item = &Violation> + Clone {
+        let acknowledged = self.acknowledged_violations.iter().map(|entry| &entry.violation);
+        self.violations.iter().chain(acknowledged)
+    }
+}

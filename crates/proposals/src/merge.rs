@@ -142,8 +142,7 @@ pub fn merge_uncovered(
     let mut new = render::uncovered(fresh);
     new.retain(|item| !violations.iter().any(|violation| is_same(item, violation)));
     // The agent writes a repeated violation before the counts of the same connections.
-    let acknowledged = known.acknowledged_violations.iter().map(|entry| &entry.violation);
-    let listed = known.violations.iter().chain(acknowledged);
+    let listed = stored.status.iter().flat_map(WorkloadNetworkPolicyStatus::listed_violations);
     for item in &mut new {
         let is_evaluated =
             !matches!(item.reason, UncoveredReason::Unanswered | UncoveredReason::Ambiguous);
