@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use netenf_testkit::benchmark::release_folder;
 use netenf_testkit::binary::workspace_program;
 use netenf_testkit::compatibility::Release;
 use netenf_testkit::control_plane::{Client, ControlPlane};
@@ -40,15 +42,34 @@ impl Agent {
 
     /// Starts a replica with more arguments.
     pub(crate) fn start_with(client: &Client, name: &str, arguments: &[&str]) -> Self {
+        Self::start_program(&Self::program(), client, name, arguments)
+    }
+
+    /// Starts a replica of this build of the agent.
+    pub(crate) fn start_program(
+        program: &Path,
+        client: &Client,
+        name: &str,
+        arguments: &[&str],
+    ) -> Self {
         let elected = ["--leader-elect", "--namespace=netenf", "--pod-name", name];
-        Self::start_alone(client, &[&elected[..], arguments].concat())
+        Self::start_command(Command::new(program), client, &[&elected[..], arguments].concat())
     }
 
     /// Starts an agent without leader election.
     pub(crate) fn start_alone(client: &Client, arguments: &[&str]) -> Self {
+        Self::start_command(Command::new(Self::program()), client, arguments)
+    }
+
+    /// The build that is tested.
+    pub(crate) fn program() -> PathBuf {
         let released = Release::from_environment().map(|release| release.program("netenf-agent"));
-        let program = released.unwrap_or_else(|| workspace_program("netenf-agent"));
-        Self::start_command(Command::new(program), client, arguments)
+        released.unwrap_or_else(|| workspace_program("netenf-agent"))
+    }
+
+    /// The build of an earlier release, if benchmarks compare with one.
+    pub(crate) fn compared_program() -> Option<PathBuf> {
+        release_folder().map(|folder| folder.join("netenf-agent"))
     }
 
     /// Starts an agent by a command that ends with its program.

@@ -46,6 +46,17 @@ impl Feed {
 
     /// Starts an agent with more arguments.
     pub(crate) fn start_with(&self, account: &Client, name: &str, arguments: &[&str]) -> Agent {
+        self.start_program(&Agent::program(), account, name, arguments)
+    }
+
+    /// The same for this build of the agent.
+    pub(crate) fn start_program(
+        &self,
+        program: &Path,
+        account: &Client,
+        name: &str,
+        arguments: &[&str],
+    ) -> Agent {
         let endpoint = format!("--provider-endpoint={}", self.path.display());
         let intervals = ["--learning-flush-interval", "--wnp-status-update-interval"];
         let is_set = |flag: &&&str| arguments.iter().any(|one| one.starts_with(**flag));
@@ -54,7 +65,7 @@ impl Feed {
         let mut all = vec!["--provider-name=replay", &endpoint];
         all.extend(intervals.iter().map(String::as_str));
         all.extend(arguments);
-        Agent::start_with(account, name, &all)
+        Agent::start_program(program, account, name, &all)
     }
 
     /// Sends a new connection, such as `shop/web > shop/db:5432`; see [`endpoint`].

@@ -9,6 +9,7 @@
 )]
 
 use std::collections::HashMap;
+use std::path::Path;
 use std::time::Duration;
 
 use kube::api::{Api, DynamicObject};
@@ -44,7 +45,7 @@ struct Cluster {
 }
 
 impl Cluster {
-    async fn start(traffic: &Traffic, arguments: &[&str]) -> Self {
+    async fn start(program: &Path, traffic: &Traffic, arguments: &[&str]) -> Self {
         let plane = new_plane(Options::default());
         let client = connect(plane.admin()).await;
         let cluster = GeneratedCluster::of(traffic).unwrap();
@@ -53,7 +54,7 @@ impl Cluster {
         let endpoint = format!("--provider-endpoint={}", feed.path().display());
         let account = account(&plane);
         let replay = ["--provider-name=replay", &endpoint];
-        let agent = Agent::start_with(&account, "one", &[&replay, arguments].concat());
+        let agent = Agent::start_program(program, &account, "one", &[&replay, arguments].concat());
         eventually(LONG, "the agent leads", || count(&agent, "netenf_leader") == 1).await;
         Self { plane, client, agent, feed, pods }
     }
@@ -88,7 +89,7 @@ async fn writes_only_changes_under_load() {
     // Saving the counts is one more flush, up to a status interval after the last flow.
     let intervals = ["--learning-flush-interval=1s", "--wnp-status-update-interval=1h"];
     let Cluster { plane: _plane, client, agent, feed, .. } =
-        Cluster::start(&traffic, &intervals).await;
+        Cluster::start(&Agent::program(), &traffic, &intervals).await;
     let counter = write_counter::WriteCounter::start(proposals(&client)).await;
     let before = agent.writes();
     let flow_writer = feed.write(&traffic);

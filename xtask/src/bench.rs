@@ -34,6 +34,7 @@ mod objects;
 mod overview;
 mod page;
 mod recording;
+mod release;
 mod repository;
 mod verdicts;
 
@@ -63,7 +64,7 @@ const DEFAULT_SECTIONS: [Section; 17] = [
 
 /// The sections that need root, many minutes or an earlier release.
 const OTHER_SECTIONS: [Section; 10] = [
-    ("release", Function(verdicts::compare_with_release)),
+    ("release", Function(release::run)),
     ("review", Test("cluster", "review::benchmark::figures")),
     ("node", Test("kernel", "benchmark::figures")),
     ("sockets", Test("kernel", "sockets::figures")),
@@ -104,6 +105,8 @@ enum Benchmark {
 struct Setup {
     /// Has the measured programs and the generators.
     programs: PathBuf,
+    /// The measured plugin.
+    plugin: PathBuf,
     /// Is empty at the start, and removed at the end.
     work: PathBuf,
 }
@@ -128,7 +131,11 @@ pub fn run(names: &[&str]) -> anyhow::Result<()> {
     };
     run_each(&sections, |name, benchmark| {
         let work = tempfile::Builder::new().prefix("bench-").tempdir_in(&target)?;
-        let setup = Setup { programs: programs.clone(), work: work.path().to_owned() };
+        let setup = Setup {
+            programs: programs.clone(),
+            plugin: programs.join("kubectl-netenf"),
+            work: work.path().to_owned(),
+        };
         let tables = format!("{}\n\n{last_line}", setup.measure(benchmark)?.trim_end());
         let _ = writeln!(std::io::stdout(), "{tables}\n");
         page::write_section(root(), name, &tables)
@@ -279,7 +286,7 @@ impl Setup {
 
     /// The command `kubectl-netenf WORDS` in the folder for the work.
     fn plugin(&self, words: &str) -> Command {
-        self.command(&self.programs.join("kubectl-netenf"), words)
+        self.command(&self.plugin, words)
     }
 
     fn command(&self, program: &Path, words: &str) -> Command {

@@ -2,6 +2,7 @@
 //! docs/performance.md.
 
 use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 /// The variable that names the folder of the measured programs.
@@ -9,6 +10,12 @@ pub const PROGRAMS_VARIABLE: &str = "NETENF_BENCH_PROGRAMS";
 
 /// The variable that names the file for the tables of a benchmark that is a test.
 pub const TABLES_VARIABLE: &str = "NETENF_BENCH_TABLES";
+
+/// The folder with the programs of an earlier release, if this run compares with one.
+pub fn release_folder() -> Option<PathBuf> {
+    let repository = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    env::var_os("NETENF_BENCH_RELEASE").map(|folder| repository.join(folder))
+}
 
 /// The number by which a trial divides the sizes; `None` if this run is no trial.
 ///

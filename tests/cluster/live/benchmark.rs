@@ -4,12 +4,12 @@
 #![expect(clippy::cast_precision_loss, reason = "all counts are small enough")]
 
 use std::fs::{self, File};
+use std::path::Path;
 use std::process::Command;
 use std::time::Instant;
 
 use futures_util::{StreamExt as _, stream};
 use netenf_testkit::benchmark::{self, grouped, median, scaled, table};
-use netenf_testkit::binary::workspace_program;
 use netenf_testkit::control_plane::Client;
 use netenf_testkit::generate::{self, GeneratedCluster, RecordingFormat, Traffic};
 use netenf_testkit::goldmane::{Call, Goldmane, WINDOW_SECONDS, Window, window_start};
@@ -66,22 +66,27 @@ fn figures() {
 
     let cilium = provider("cilium", node.address());
     let istio = provider_with_tls("istio", "127.0.0.1:0", &pki.server());
+    let program = Agent::program();
+    let read_hubble =
+        |program: &Path| cluster.run(program, &cilium, scaled(HUBBLE_FLOWS) as u64, |_| ());
     let round = |_| {
-        [
-            cluster.run(&cilium, scaled(HUBBLE_FLOWS) as u64, |_| ()),
-            observe(node),
-            cluster.run_goldmane(&pki, &windows),
-            cluster.run(&istio, scaled(ZTUNNEL_LINES) as u64, |agent| {
-                export(&agent.address("otlp"), &pki, &requests);
-            }),
-        ]
+        let mut runs = vec![("agent, Hubble", read_hubble(&program))];
+        if let Some(release) = Agent::compared_program() {
+            runs.push(("agent of the release, Hubble", read_hubble(&release)));
+        }
+        runs.push(("`hubble observe -o jsonpb`", observe(node)));
+        runs.push(("agent, Goldmane stand-in", cluster.run_goldmane(&pki, &windows)));
+        let send = |agent: &Agent| export(&agent.address("otlp"), &pki, &requests);
+        runs.push((
+            "agent, OTLP",
+            cluster.run(&program, &istio, scaled(ZTUNNEL_LINES) as u64, send),
+        ));
+        runs
     };
-    let rounds: Vec<[Run; 4]> = (0..benchmark::runs(RUNS)).map(round).collect();
+    let rounds: Vec<Vec<(&str, Run)>> = (0..benchmark::runs(RUNS)).map(round).collect();
 
-    let names =
-        ["agent, Hubble", "`hubble observe -o jsonpb`", "agent, Goldmane stand-in", "agent, OTLP"];
-    let rows = names.into_iter().enumerate().map(|(index, name)| {
-        row_of_medians(name, &rounds.iter().map(|round| &round[index]).collect::<Vec<_>>())
+    let rows = rounds[0].iter().enumerate().map(|(index, (name, _))| {
+        row_of_medians(name, &rounds.iter().map(|round| &round[index].1).collect::<Vec<_>>())
     });
     benchmark::publish(&table(
         "client | flows | wall s | flows/s | CPU µs per flow | flows per CPU s | peak memory MB",
@@ -93,9 +98,15 @@ fn figures() {
 
 impl Cluster {
     /// Measures a new agent in a cluster without proposals, until it has written them.
-    fn run(&self, arguments: &[String], flows: u64, send: impl FnOnce(&Agent)) -> Run {
+    fn run(
+        &self,
+        program: &Path,
+        arguments: &[String],
+        flows: u64,
+        send: impl FnOnce(&Agent),
+    ) -> Run {
         let mut command = Command::new("taskset");
-        command.args(["--cpu-list", "0"]).arg(workspace_program("netenf-agent"));
+        command.args(["--cpu-list", "0"]).arg(program);
         let mut all = vec!["--leader-elect", "--namespace=netenf", "--pod-name=one"];
         all.push("--learning-flush-interval=200ms");
         all.extend(arguments.iter().map(String::as_str));
@@ -117,7 +128,8 @@ impl Cluster {
     fn run_goldmane(&self, pki: &Pki, windows: &[Window]) -> Run {
         let goldmane = Goldmane::start(pki).unwrap();
         let flows = windows.iter().map(|window| window.flow_count() as u64).sum();
-        self.run(&provider_with_tls("calico", &goldmane.address(), &pki.client()), flows, |_| {
+        let calico = provider_with_tls("calico", &goldmane.address(), &pki.client());
+        self.run(&Agent::program(), &calico, flows, |_| {
             let is_open = || goldmane.calls().iter().any(|call| matches!(call, Call::Stream(_)));
             await_that("the stream is open", is_open);
             for window in windows {

@@ -2,9 +2,10 @@
 
 use std::fs::File;
 use std::io::Write as _;
+use std::path::Path;
 use std::time::Duration;
 
-use netenf_testkit::benchmark::{self, grouped, scaled, table};
+use netenf_testkit::benchmark::{self, at_most, grouped, scaled, table, targets};
 use netenf_testkit::generate::{self, RecordingFormat, Traffic};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
@@ -25,9 +26,34 @@ struct Phase<'a> {
     writes: u64,
 }
 
+/// What is measured of one agent.
+struct Run {
+    tables: String,
+    /// The peak memory, in MB.
+    peak: f64,
+    /// The milliseconds for the flush of one new edge.
+    flush: f64,
+}
+
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "a benchmark"]
 async fn figures() {
+    let row = |name, run: &Run| format!("{name} | {:.0} | {:.1}", run.peak, run.flush);
+    let now = measure(&Agent::program()).await;
+    let (mut rows, mut ratios) = (vec![row("now", &now)], String::new());
+    if let Some(program) = Agent::compared_program() {
+        let release = measure(&program).await;
+        rows.push(row("of the release", &release));
+        ratios = targets([
+            at_most("peak memory: % of the release's", 100.0 * now.peak / release.peak, 33.0),
+            at_most("flush: % of the release's", 100.0 * now.flush / release.flush, 1.0),
+        ]);
+    }
+    let agents = table("agent | peak MB | flush of one new edge, ms", rows);
+    benchmark::publish(&(now.tables + &agents + &ratios));
+}
+
+async fn measure(program: &Path) -> Run {
     let traffic = Traffic {
         flows: scaled(1_200_000) as u64,
         workloads: scaled(2_000),
@@ -38,7 +64,8 @@ async fn figures() {
         rate: 20_000,
         ..Traffic::default()
     };
-    let Cluster { plane: _plane, agent, feed, pods, .. } = Cluster::start(&traffic, &[]).await;
+    let Cluster { plane: _plane, agent, feed, pods, .. } =
+        Cluster::start(program, &traffic, &[]).await;
     let mut rows = vec![idle_row(&agent, "idle, nothing learned").await];
 
     let phase = Phase::start(&agent);
@@ -62,10 +89,7 @@ async fn figures() {
     let tables = table("phase | seconds | memory MB | peak MB | cores | write requests", rows)
         + &totals(&agent, pods, traffic.workloads);
     let flush = flush_of_one_edge(&agent, &traffic, &mut pipe).await;
-    benchmark::publish(
-        &(tables
-            + &table("figure | measured", [format!("flush of one new edge: ms | {flush:.0}")])),
-    );
+    Run { tables, peak: Usage::of(agent.id()).peak, flush }
 }
 
 /// The median of the milliseconds, for connections between two known pods to new ports.

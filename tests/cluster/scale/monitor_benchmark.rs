@@ -5,6 +5,7 @@
 //! Then all connections arrive at once.
 
 use std::ops::Range;
+use std::path::Path;
 use std::time::Duration;
 
 use futures_util::{StreamExt as _, stream};
@@ -71,6 +72,8 @@ fn figures() {
         monitored = workloads;
         let recording = recording(admin, workloads);
         let mut runs: [Vec<[f64; 3]>; 2] = Default::default();
+        let release = Agent::compared_program().filter(|_| workloads == scaled(WORKLOADS[0]));
+        let mut of_release = Vec::new();
         for round in 0..benchmark::runs(RUNS) {
             // A round starts with the policies that exist, since changing them takes long.
             for side in if cluster_policies == counts[1] { [1, 0] } else { [0, 1] } {
@@ -78,7 +81,11 @@ fn figures() {
                 create_all(admin, (cluster_policies..counts[side]).map(unmatched_cluster_policy));
                 cluster_policies = counts[side];
                 let feed = Feed::new(admin, &format!("flows-{workloads}-{round}-{side}"));
-                runs[side].push(measure(&account, &feed, &recording, workloads));
+                runs[side].push(measure(&Agent::program(), &account, &feed, &recording, workloads));
+                if let (Some(release), 0) = (&release, side) {
+                    let feed = Feed::new(admin, &format!("release-{round}"));
+                    of_release.push(measure(release, &account, &feed, &recording, workloads));
+                }
             }
         }
         for (index, figure) in FIGURES.into_iter().enumerate() {
@@ -86,8 +93,13 @@ fn figures() {
             let workloads = grouped(workloads);
             rows.push(format!("{figure} | {workloads} | {few:.3} | {many:.3}"));
             if index > 0 {
-                let figure = format!("{figure}, {workloads} workloads: ratio");
-                target_rows.push(at_most(&figure, many / few, 2.0));
+                let figure = format!("{figure}, {workloads} workloads");
+                target_rows.push(at_most(&format!("{figure}: ratio"), many / few, 2.0));
+                if release.is_some() {
+                    let ratio = few / median(of_release.iter().map(|run| run[index]));
+                    let figure = format!("{figure}, beside few: relative to the release");
+                    target_rows.push(at_most(&figure, ratio, 1.0));
+                }
             }
         }
     }
@@ -97,8 +109,14 @@ fn figures() {
 }
 
 /// The seconds of each of the [`FIGURES`], for a new agent.
-fn measure(account: &Client, feed: &Feed, recording: &str, workloads: usize) -> [f64; 3] {
-    let agent = feed.start_with(account, "one", &ARGUMENTS);
+fn measure(
+    program: &Path,
+    account: &Client,
+    feed: &Feed,
+    recording: &str,
+    workloads: usize,
+) -> [f64; 3] {
+    let agent = feed.start_program(program, account, "one", &ARGUMENTS);
     wait_until("the policies are read", || agent.metric("leader") == Some(1) && agent.is_idle());
     feed.connect(&connection(0, 1));
     let compiling = flush_seconds(&agent, 1);

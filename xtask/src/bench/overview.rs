@@ -12,8 +12,8 @@ use super::measure::{self, COLUMNS, Measurement};
 use super::{Setup, output};
 
 const RUNS: usize = 3;
-const WORKLOADS: usize = 2_000;
-const VERBS: [&str; 2] = ["audit", "map"];
+pub(super) const WORKLOADS: usize = 2_000;
+pub(super) const VERBS: [&str; 2] = ["audit", "map"];
 
 /// The figures of one cluster.
 struct Figures {
@@ -60,7 +60,7 @@ pub(super) fn run(setup: &Setup) -> anyhow::Result<String> {
 }
 
 /// Writes a cluster and its folder, and returns the command of each of the [`VERBS`].
-fn prepare(setup: &Setup, workloads: usize) -> anyhow::Result<Vec<Command>> {
+pub(super) fn prepare(setup: &Setup, workloads: usize) -> anyhow::Result<Vec<Command>> {
     let state = format!("state-{workloads}.json");
     fs::write(setup.work.join(&state), with_policies::objects(workloads))?;
     fs::write(setup.work.join("flows.jsonl"), with_policies::flows(workloads))?;

@@ -1,9 +1,8 @@
 //! The section `verdicts`: `violations` and the preflight, beside few and beside many cluster-wide
 //! policies.
 
-use std::{env, fs};
+use std::fs;
 
-use anyhow::Context as _;
 use netenf_testkit::benchmark::{at_most, grouped, scaled, table, targets};
 use netenf_testkit::generate::{Traffic, unmatched_cluster_policy, with_policies};
 use serde_json::{Value, json};
@@ -13,7 +12,7 @@ use super::{Setup, measure, output};
 const RUNS: usize = 3;
 
 /// The numbers of workloads. Each opens ten connections.
-const WORKLOADS: [usize; 2] = [1_000, 10_000];
+pub(super) const WORKLOADS: [usize; 2] = [1_000, 10_000];
 
 /// The files of `ClusterNetworkPolicy` objects that are compared, with the number of objects.
 const POLICIES: [(&str, usize); 2] = [("few.json", 10), ("many.json", 1_000)];
@@ -22,7 +21,7 @@ const PREFLIGHT: &str = "promote --all -A --protect --dry-run \
     --accept window,quiet,enforcer,dns,traffic --accept-uncovered all";
 
 /// The commands, in two parts. The first command only reads the cluster-wide policies.
-const COMMANDS: [(&str, [&str; 2]); 4] = [
+pub(super) const COMMANDS: [(&str, [&str; 2]); 4] = [
     ("reading the policies", ["learn", "--input-file one-flow.jsonl"]),
     ("`violations`", ["violations -A", "--dir folder --input-file flows.jsonl"]),
     ("preflight", [PREFLIGHT, "--dir folder"]),
@@ -61,25 +60,6 @@ pub(super) fn run(setup: &Setup) -> anyhow::Result<String> {
     Ok(table("command | workloads | CPU s beside few | beside many", rows) + &targets(target_rows))
 }
 
-/// The section `release`: the same commands beside the plugin of an earlier release.
-pub(super) fn compare_with_release(setup: &Setup) -> anyhow::Result<String> {
-    let release = env::var_os("NETENF_BENCH_RELEASE")
-        .context("set NETENF_BENCH_RELEASE to the plugin of an earlier release")?;
-    let release = fs::canonicalize(release)?;
-    write_folder_with_objects(setup, scaled(WORKLOADS[0]))?;
-    write_folder(setup, scaled(WORKLOADS[0]))?;
-    let (mut rows, mut target_rows) = (Vec::new(), Vec::new());
-    for (name, words) in &COMMANDS[1..] {
-        let words = words.join(" ");
-        let medians =
-            measure::in_turn(7, &[setup.command(&release, &words), setup.plugin(&words)])?;
-        let (old, new) = (medians[0].cpu, medians[1].cpu);
-        rows.push(format!("{name} | {old:.2} | {new:.2}"));
-        target_rows.push(at_most(&format!("{name}: ratio"), new / old, 1.0));
-    }
-    Ok(table("command | CPU s of the release | now", rows) + &targets(target_rows))
-}
-
 /// Writes a recording, and a folder with its policies in monitor mode.
 pub(super) fn write_folder(setup: &Setup, workloads: usize) -> anyhow::Result<()> {
     let (edges, flows) = (workloads * 10, workloads as u64 * 100);
@@ -92,7 +72,7 @@ pub(super) fn write_folder(setup: &Setup, workloads: usize) -> anyhow::Result<()
 
 /// Writes the objects of a cluster that has NetworkPolicies, and a folder with monitored policies
 /// for it.
-fn write_folder_with_objects(setup: &Setup, workloads: usize) -> anyhow::Result<()> {
+pub(super) fn write_folder_with_objects(setup: &Setup, workloads: usize) -> anyhow::Result<()> {
     fs::write(setup.work.join("state.json"), with_policies::objects(workloads))?;
     fs::write(setup.work.join("flows.jsonl"), with_policies::flows(workloads))?;
     let learn = "learn -A --dir with-objects --input-file flows.jsonl --cluster-state state.json";
