@@ -9,7 +9,7 @@ const LIMIT_FILES: [&str; 2] =
     ["/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"];
 
 /// What an edge needs while it is flushed and its two rules wait to be written.
-const BYTES_PER_EDGE: usize = 1_500;
+const BYTES_PER_EDGE: usize = 2_200;
 
 /// So many edges are learned with any limit.
 const MIN_EDGES: usize = 1_000;

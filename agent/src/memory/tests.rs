@@ -3,10 +3,10 @@ use rstest::rstest;
 use super::*;
 
 #[rstest]
-#[case::at_the_start(1_000, 0, 50, 500_000)]
-#[case::many_policies(1_000, 100_000, 650, 200_000)]
+#[case::at_the_start(1_000, 0, 50, 340_909)]
+#[case::many_policies(1_000, 100_000, 650, 168_181)]
 #[case::full(1_000, 100_000, 900, 100_000)]
-#[case::between_two_flushes(1_000, 500_000, 300, 533_333)]
+#[case::between_two_flushes(1_000, 300_000, 300, 363_636)]
 #[case::tiny(10, 0, 50, 1_000)]
 #[case::huge(100_000, 0, 50, 1_000_000)]
 fn the_edges_follow_from_the_free_megabytes(
