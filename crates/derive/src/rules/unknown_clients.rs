@@ -20,6 +20,9 @@ use crate::workload::{Origin, Workload};
 /// The clients of each workload, with their ports and evidence.
 type Clients<'a> = BTreeMap<&'a WorkloadId, Vec<(&'a EdgeEnd, Option<Port>, &'a Evidence)>>;
 
+/// How certain the edges to each port of a workload are.
+type Confidences = BTreeMap<(WorkloadId, Port), BTreeSet<Confidence>>;
+
 /// A port of the pods behind a Service.
 struct Target<'a, 'b> {
     backend: &'b Workload<'a>,
@@ -53,8 +56,9 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
     });
     let unused: Vec<_> =
         of_services.chain(of_containers).filter(|(.., targets)| !targets.is_empty()).collect();
+    let confidences = confidences(compiler);
     for (subject, document, path, targets) in unused {
-        add_ports(compiler, &subject, (document, &path), &targets);
+        add_ports(compiler, &subject, (document, &path), &targets, &confidences);
     }
 }
 
@@ -63,13 +67,11 @@ fn add_ports(
     subject: &str,
     (document, path): (&Document, &str),
     targets: &[(WorkloadId, Port)],
+    confidences: &Confidences,
 ) {
-    let edges = compiler.edges.iter().filter(|((_, server, port), _)| {
-        matches!(server, EdgeEnd::Workload(id) if targets.iter().any(|(backend, own)| backend == id && Some(*own) == *port))
-    });
-    let (hints, others): (Vec<_>, Vec<_>) = edges
-        .flat_map(|(_, evidence)| evidence)
-        .partition(|place| place.confidence == Confidence::Hint);
+    let known = targets.iter().filter_map(|target| confidences.get(target)).flatten();
+    let (hints, others): (Vec<Confidence>, Vec<Confidence>) =
+        known.copied().partition(|confidence| *confidence == Confidence::Hint);
     let (client, result) = match compiler.options.unknown_clients {
         UnknownClients::Closed if compiler.options.hints == Hints::Accept && !hints.is_empty() => (
             None,
@@ -114,6 +116,17 @@ fn add_ports(
             }
         }
     }
+}
+
+fn confidences(compiler: &Compiler<'_, '_>) -> Confidences {
+    let mut confidences = Confidences::new();
+    for ((_, server, port), evidence) in &compiler.edges {
+        if let (EdgeEnd::Workload(server), Some(port)) = (server, port) {
+            let known = confidences.entry((server.clone(), *port)).or_default();
+            known.extend(evidence.iter().map(|place| place.confidence));
+        }
+    }
+    confidences
 }
 
 /// A hint is no client, accepted or not, and neither is a pod of `helm test`.
