@@ -41,7 +41,7 @@ pub(crate) struct Link<'a> {
     pub(crate) edge: Cow<'a, ObservedEdge>,
     /// The positions of the client and of the server, if they are known workloads.
     pub(crate) members: [Option<usize>; 2],
-    pub(crate) verdict: EdgeVerdict<'a>,
+    pub(crate) verdict: Box<EdgeVerdict<'a>>,
     /// Set for a declared connection between workloads.
     pub(crate) way: Option<Box<Way>>,
     /// Set if this is not a record of traffic.
@@ -133,7 +133,7 @@ impl Link<'_> {
 pub(crate) fn verdicts<'c>(
     cluster: &'c Cluster<'_>,
     edges: &[(&ObservedEdge, Option<&Host>)],
-) -> Vec<(EdgeVerdict<'c>, Option<Box<Way>>)> {
+) -> Vec<(Box<EdgeVerdict<'c>>, Option<Box<Way>>)> {
     let (mut calls, mut others) = (HashMap::default(), Vec::new());
     for (position, &(edge, host)) in edges.iter().enumerate() {
         match host.and_then(|host| call::evaluate(cluster, edge, host)) {
@@ -141,7 +141,7 @@ pub(crate) fn verdicts<'c>(
             None => others.push(edge),
         }
     }
-    let mut others = cluster.monitor.verdicts(cluster.index, &others).into_iter();
+    let mut others = cluster.monitor.verdicts(cluster.index, others);
     let verdicts = edges.iter().enumerate().map_while(|(position, &(edge, host))| {
         calls.remove(&position).or_else(|| {
             let mut verdict = others.next()?;
@@ -155,7 +155,8 @@ pub(crate) fn verdicts<'c>(
             Some((verdict, None))
         })
     });
-    verdicts.collect()
+    // Verdicts are large. In boxes they are not held twice while they move to their links.
+    verdicts.map(|(verdict, way)| (Box::new(verdict), way)).collect()
 }
 
 /// The declared connections whose ends are known.

@@ -129,11 +129,11 @@ impl Translator {
         };
         let peers = peers.filter(|peers| !peers.is_empty()).map(|peers| {
             let translate = |(index, peer)| self.peer(&format!("{path}.{field}[{index}]"), peer);
-            peers.iter().enumerate().filter_map(translate).collect()
+            translate_each(peers, translate)
         });
         let ports = ports.filter(|ports| !ports.is_empty()).map(|ports| {
             let translate = |(index, port)| self.port(&format!("{path}.ports[{index}]"), port);
-            ports.iter().enumerate().filter_map(translate).collect()
+            translate_each(ports, translate)
         });
         Rule::accept(peers, ports)
     }
@@ -258,6 +258,16 @@ pub fn is_port_name(name: &str) -> bool {
         && !name.contains("--")
         && !name.starts_with('-')
         && !name.ends_with('-')
+}
+
+/// Most lists have one item, for which `collect` would reserve the memory of four.
+fn translate_each<'a, T, U>(
+    items: &'a [T],
+    translate: impl FnMut((usize, &'a T)) -> Option<U>,
+) -> Vec<U> {
+    let mut translated = Vec::with_capacity(items.len());
+    translated.extend(items.iter().enumerate().filter_map(translate));
+    translated
 }
 
 #[cfg(test)]

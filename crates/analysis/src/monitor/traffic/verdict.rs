@@ -36,11 +36,15 @@ pub struct SideVerdict {
 
 impl Monitor {
     /// The verdict on each of `edges`.
-    pub fn verdicts<'a>(&'a self, index: &Index, edges: &[&ObservedEdge]) -> Vec<EdgeVerdict<'a>> {
+    pub fn verdicts<'a, 'e>(
+        &'a self,
+        index: &'a Index,
+        edges: impl IntoIterator<Item = &'e ObservedEdge>,
+    ) -> impl Iterator<Item = EdgeVerdict<'a>> {
         let mut evaluator = TrafficEvaluator::new(self, index);
         let policies = &self.engine().cluster().policies;
         let has_conditions = policies.values().any(|policy| policy.conditions().next().is_some());
-        let verdict = |edge: &&ObservedEdge| {
+        let verdict = move |edge: &ObservedEdge| {
             let compiled = evaluator.compile(edge);
             let [egress, ingress] = Direction::BOTH.map(|direction| compiled.verdict(direction));
             let matching = compiled.matching(self);
@@ -50,7 +54,7 @@ impl Monitor {
             }
             verdict
         };
-        edges.iter().map(verdict).collect()
+        edges.into_iter().map(verdict)
     }
 
     /// For each of `edges`, the rules in force by which only some of its HTTP requests pass.
