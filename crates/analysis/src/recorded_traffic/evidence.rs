@@ -169,8 +169,7 @@ fn entries(object: &Resource) -> impl Iterator<Item = StatusEntry<'_>> {
         seen: (item.first_seen.as_ref(), item.last_seen.as_ref()),
         violation: None,
     });
-    let acknowledged = object.acknowledged().iter().map(|entry| &entry.violation);
-    let violations = object.violations().iter().chain(acknowledged).map(|violation| StatusEntry {
+    let violations = object.listed_violations().map(|violation| StatusEntry {
         peer: violation_peer(violation),
         selector: None,
         protocol: violation.protocol,

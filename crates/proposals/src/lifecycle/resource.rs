@@ -272,6 +272,12 @@ impl Resource {
         status.map_or(&[], |status| &status.acknowledged_violations)
     }
 
+    /// The active violations, and then the acknowledged ones.
+    pub fn listed_violations(&self) -> impl Iterator<Item = &Violation> {
+        let status = self.as_policy().and_then(|policy| policy.status.as_ref());
+        status.into_iter().flat_map(netenf_api::WorkloadNetworkPolicyStatus::listed_violations)
+    }
+
     /// When learning began, and the time of the newest counted observation.
     pub fn learned_period(&self) -> (Option<&Time>, Option<&MicroTime>) {
         let since = || either!(self, object => object.status.as_ref()?.learned_since.as_ref());

@@ -16,8 +16,7 @@ type Observed = (i64, Option<Time>, Option<Time>);
 impl Decisions {
     /// The decisions without evidence that the status of `object` does not have.
     pub(super) fn verified(mut self, object: &Resource) -> Self {
-        let acknowledged = object.acknowledged().iter().map(|entry| &entry.violation);
-        let violations: Vec<_> = object.violations().iter().chain(acknowledged).collect();
+        let violations: Vec<_> = object.listed_violations().collect();
         // A violation that is removed first would return with the content of the annotation.
         let is_known = |id: &String| {
             violations.iter().any(|known| known.id == *id) && !self.removed.contains(id)
