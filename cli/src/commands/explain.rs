@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use netenf_analysis::query::{
     PolicyScope, QueryContext, applicable_policies, in_scope, qualified_name,
 };
-use netenf_analysis::reachability::{Link, LinkEndpoint, Reachability};
+use netenf_analysis::reachability::{GroupLink, Link, LinkEndpoint, Reachability};
 use netenf_api::Mode;
 use netenf_learn::Workload;
 use netenf_policy::{AddressRange, Direction, Endpoint, Layer, address_range};
@@ -53,6 +53,9 @@ pub(crate) struct Args {
 /// How many nodes or domain names of an endpoint are printed in text; JSON has all.
 const SHOWN: usize = 2;
 
+/// Follows ports that may be allowed.
+const UNKNOWN: &str = " (unknown; try check)";
+
 /// The rules and allowed connections of one workload.
 struct Explained {
     workload: Workload,
@@ -60,6 +63,8 @@ struct Explained {
     ingress: ExplainedDirection,
     istio: Vec<MeshRules>,
     links: Vec<Link>,
+    /// What may be allowed too.
+    unknown: Vec<Link>,
 }
 
 /// The rules for one direction.
@@ -75,20 +80,28 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let policies = args.input.read(global)?;
     let context = policies.query_context(global);
     let reachability = policies.reachability();
+    let of_nodes: BTreeSet<_> =
+        policies.index.node_policies().iter().map(|(_, policy)| policy.object.whole()).collect();
+    for policy in of_nodes {
+        output::report(&format!(
+            "{policy} also decides about nodes and pods on the host's network"
+        ));
+    }
     let all = context.workloads_with_endpoints();
     if args.workloads.is_empty() {
         let namespace = global.selected_namespace();
         let is_selected = |workload: &Workload| {
             namespace.is_none_or(|namespace| *workload.namespace == *namespace)
         };
+        let unknown = reachability.unknown_links(&policies.index, &all, is_selected);
         match args.output {
             None => {
                 let links = reachability.group_links(&policies.index, &all, is_selected);
-                all_links::print_groups(&links, &all)?;
+                all_links::print_groups(&links, &unknown, &all)?;
             }
             Some(JsonFormat::Json) => {
                 let links = reachability.links(&policies.index, &all, is_selected);
-                all_links::print_json(&links, &policies.ignored())?;
+                all_links::print_json(&links, &unknown, &policies.ignored())?;
             }
         }
     } else {
@@ -167,15 +180,21 @@ fn explain(
         all.push((workload.clone(), endpoints));
     }
     let links = reachability.links(context.index, &all, |other| *other == workload);
-    Ok(Explained { workload, egress, ingress, istio, links })
+    let unknown = reachability.unknown_links(context.index, &all, |other| *other == workload);
+    let unknown = unknown.iter().flat_map(GroupLink::pairs).collect();
+    Ok(Explained { workload, egress, ingress, istio, links, unknown })
 }
 
 // === impl Explained ===
 
 impl Explained {
-    /// The peers that are allowed in a direction, with the allowed ports.
-    fn peers(&self, direction: Direction) -> impl Iterator<Item = (&LinkEndpoint, &Link)> {
-        self.links.iter().filter_map(move |link| {
+    /// The links in a direction, with their peers.
+    fn peers<'a>(
+        &self,
+        links: &'a [Link],
+        direction: Direction,
+    ) -> impl Iterator<Item = (&'a LinkEndpoint, &'a Link)> {
+        links.iter().filter_map(move |link| {
             let (subject, peer) = direction.subject_and_peer(&link.source, &link.destination);
             let is_workload =
                 matches!(subject, LinkEndpoint::Workload(subject) if *subject == self.workload);
@@ -198,12 +217,14 @@ fn text(explained: &Explained) -> String {
             Direction::Ingress => ("from", Table::new(&["", "FROM", "PORTS"])),
             Direction::Egress => ("to", Table::new(&["", "TO", "PORTS"])),
         };
-        for (peer, link) in explained.peers(direction) {
-            table.row(vec![
-                preposition.to_owned(),
-                endpoint_text(peer),
-                output::ports_text(&link.allowed),
-            ]);
+        for (links, mark) in [(&explained.links, ""), (&explained.unknown, UNKNOWN)] {
+            for (peer, link) in explained.peers(links, direction) {
+                table.row(vec![
+                    preposition.to_owned(),
+                    endpoint_text(peer),
+                    output::ports_text(&link.allowed) + mark,
+                ]);
+            }
         }
         text.push_str("  effect:\n");
         if table.is_empty() {
@@ -246,13 +267,15 @@ fn as_json(explained: &Explained) -> Value {
     let direction_json = |direction, explained_direction: &ExplainedDirection| {
         let mut value = explained_direction.rules.json();
         value["monitoring"] = explained_direction.monitoring.monitoring_json();
-        let peers = explained.peers(direction).map(|(peer, link)| {
-            let mut entry = endpoint_json(peer);
-            entry["ports"] = json!(output::ports_json(&link.allowed));
-            entry["allPods"] = json!(!link.allowed.is_partial());
-            entry
-        });
-        value["peers"] = peers.collect();
+        for (field, links) in [("peers", &explained.links), ("unknownPeers", &explained.unknown)] {
+            let peers = explained.peers(links, direction).map(|(peer, link)| {
+                let mut entry = endpoint_json(peer);
+                entry["ports"] = json!(output::ports_json(&link.allowed));
+                entry["allPods"] = json!(!link.allowed.is_partial());
+                entry
+            });
+            value[field] = peers.collect();
+        }
         value
     };
     json!({

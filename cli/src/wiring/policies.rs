@@ -398,7 +398,7 @@ impl LoadedPolicies {
 
     /// The connections that these policies allow.
     pub(crate) fn reachability(&self) -> Reachability {
-        Reachability::new(&self.policies)
+        Reachability::new(&self.policies).with_node_policies(&self.index)
     }
 
     /// The policies, for pods that do not run yet.

@@ -151,17 +151,19 @@ impl Case {
     fn explain(&self) -> Option<&'static str> {
         let port = self.fields["port"].as_u64().filter(|_| self.fields["needs"].is_null())?;
         let output = self.json("explain shop/sts/api -f policy.yaml");
-        let peers = items(&output["items"][0]["ingress"]["peers"]);
-        let mut ports =
-            peers.filter(|peer| peer["name"] == "web").flat_map(|peer| items(&peer["ports"]));
-        let is_listed = ports.any(|range| {
-            let has_port =
-                |first| (first..=range["endPort"].as_u64().unwrap_or(first)).contains(&port);
-            range["protocol"] == "TCP"
-                && range["allPods"] != false
-                && range["port"].as_u64().is_none_or(has_port)
-        });
-        Some(answer(!is_listed, false))
+        let is_in = |list: &str| {
+            let peers = items(&output["items"][0]["ingress"][list]);
+            let mut ports =
+                peers.filter(|peer| peer["name"] == "web").flat_map(|peer| items(&peer["ports"]));
+            ports.any(|range| {
+                let has_port =
+                    |first| (first..=range["endPort"].as_u64().unwrap_or(first)).contains(&port);
+                range["protocol"] == "TCP"
+                    && range["allPods"] != false
+                    && range["port"].as_u64().is_none_or(has_port)
+            })
+        };
+        Some(answer(!is_in("peers") && !is_in("unknownPeers"), is_in("unknownPeers")))
     }
 
     fn map(&self, store: &str) -> &'static str {

@@ -287,7 +287,8 @@ fn json_has_rules_and_peers() {
                 "rule": 1,
                 "tier": "NetworkPolicy"
               }
-            ]
+            ],
+            "unknownPeers": []
           },
           "ingress": {
             "default": "deny",
@@ -362,7 +363,8 @@ fn json_has_rules_and_peers() {
                 "rule": 1,
                 "tier": "NetworkPolicy"
               }
-            ]
+            ],
+            "unknownPeers": []
           },
           "istio": [],
           "workload": {

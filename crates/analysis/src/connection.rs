@@ -14,20 +14,25 @@ use netenf_learn::mesh::AMBIENT_PROBES;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_policy::{
-    DecisionReason, Direction, Doubt, Endpoint, ExplainedDecision, Layer, Protocol, Waypoint,
+    DecisionReason, Direction, Doubt, Endpoint, ExplainedDecision, Protocol, Waypoint,
 };
 
 use crate::hop::{Ports, Proxy};
-use crate::monitor::{EdgeVerdict, SideVerdict};
+use crate::monitor::EdgeVerdict;
 use crate::reachability::{Answer, Reachability};
 
 pub mod bypass;
 pub mod dns;
 pub mod lookup;
 mod node_firewall;
+pub mod recorded;
 mod route;
 pub(crate) mod sidecar;
 mod unknown_address;
+
+/// The namespace and name of the API server's Service.
+pub(crate) const API_SERVICE: (&str, &str) = ("default", "kubernetes");
+const API_SERVICE_PORT: u16 = 443;
 
 /// A port that no rule names.
 pub const UNUSUAL_PORT: (Protocol, u16) = (Protocol::Tcp, 4);
@@ -97,6 +102,14 @@ struct Hop<'a> {
 }
 
 impl Via {
+    /// The Service of the API server, if the network plugin checks its address instead of the server's.
+    pub fn to_api_server(index: &Index) -> Option<Self> {
+        let (namespace, name) = API_SERVICE;
+        let is_checked = index.network_plugin()?.compat.service_ports
+            && !index.service_addresses(namespace, name).is_empty();
+        is_checked.then(|| Self::Service { name: name.into(), port: API_SERVICE_PORT })
+    }
+
     /// The ways in which `clients` that use these host `names` reach a port of `servers`: through
     /// the Services that they name, or else through all that lead there. Never empty.
     pub fn declared(
@@ -105,6 +118,11 @@ impl Via {
         transport: (Protocol, u16),
         names: &[String],
     ) -> Vec<Self> {
+        if let Some(via) =
+            Self::to_api_server(index).filter(|_| is_api_server(index, servers, transport))
+        {
+            return vec![via];
+        }
         // Replicas call each other by their own addresses.
         let are_replicas = names.is_empty() && clients == servers;
         let Some(pod) = servers.iter().find_map(Endpoint::as_pod).filter(|_| !are_replicas) else {
@@ -172,16 +190,7 @@ impl Route<'_> {
             })
         });
         let by_nodes =
-            self.denial_by_nodes(reach).map(|(_, Answer { explanation, doubt, ports, .. })| {
-                let [egress, ingress] = [explanation.egress, explanation.ingress].map(|decision| {
-                    (!decision.is_allowed).then_some(SideVerdict {
-                        decision,
-                        layer: Layer::Network,
-                        is_staged: false,
-                    })
-                });
-                (EdgeVerdict { egress, ingress, doubt, matching: Vec::new() }, ports)
-            });
+            self.denial_by_nodes(reach).map(|(_, denial)| node_firewall::to_verdict(denial));
         EdgeVerdict::strictest(verdicts.chain(by_nodes))
     }
 
@@ -206,7 +215,7 @@ impl Route<'_> {
     }
 
     fn denial_by_nodes(&self, reach: &Reachability) -> Option<(Direction, Answer)> {
-        self.firewalls.as_ref()?.denial(reach)
+        self.firewalls.as_ref()?.denial(&reach.node_firewalls)
     }
 
     fn hops(&self) -> impl Iterator<Item = &Hop<'_>> {
@@ -270,4 +279,15 @@ pub(crate) fn doubt_about(decision: &ExplainedDecision, reason: &str) -> Option<
         | DecisionReason::Default => return None,
     };
     (!decision.is_allowed).then(|| Doubt { policy, rule, reason: reason.to_owned() })
+}
+
+fn is_api_server(index: &Index, servers: &[Endpoint], transport: (Protocol, u16)) -> bool {
+    index.api_server().is_some_and(|known| {
+        let is_known = |server: &Endpoint| {
+            server.addresses().iter().any(|address| known.addresses.contains(address))
+        };
+        transport == (Protocol::Tcp, known.port)
+            && !servers.is_empty()
+            && servers.iter().all(is_known)
+    })
 }

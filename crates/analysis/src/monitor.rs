@@ -102,6 +102,15 @@ impl MonitoredPolicy {
         Some(Self::of_model(object.translate()?.0, mode).with_evidence(object.evidence()))
     }
 
+    /// Its rules as they act in protect mode.
+    pub fn in_protect_mode(&self) -> Arc<Policy> {
+        let mut model = Arc::clone(&self.model);
+        if model.is_staged {
+            Arc::make_mut(&mut model).is_staged = false;
+        }
+        model
+    }
+
     /// Whether it applies to an end of its namespace, or may because the labels are unknown.
     pub(crate) fn may_select(
         &self,
@@ -214,6 +223,15 @@ pub struct ConnectionVerdict {
 }
 
 impl Monitor {
+    /// All endpoints that a recorded one may have been.
+    pub(crate) fn candidates(
+        &self,
+        index: &Index,
+        recorded: &learn::proposal::ObservedEndpoint,
+    ) -> Vec<netenf_policy::Endpoint> {
+        endpoint::EndpointResolver::new(index, &self.compiled).resolve(recorded).0
+    }
+
     /// Evaluates all policies for each of `attempts`, in their order.
     pub fn evaluate_connections(
         &self,
@@ -273,6 +291,16 @@ pub fn find_violations(
         return Vec::new();
     }
     Monitor::new(index, monitored_policies).find_violations(index, outcome)
+}
+
+/// Whether a policy for nodes may decide about the edge too.
+pub(crate) fn may_pass_node_firewall(index: &Index, edge: &ObservedEdge) -> bool {
+    let may_be_node = |end: &learn::proposal::ObservedEndpoint| {
+        end.labels.is_none() && learn::PeerType::from(&end.peer.kind) != learn::PeerType::External
+    };
+    !index.forward_policies().is_empty()
+        || (!index.node_policies().is_empty()
+            && (may_be_node(&edge.source) || may_be_node(&edge.destination)))
 }
 
 fn move_to_violations(funnel: &mut Funnel, edge: &ObservedEdge) {

@@ -28,6 +28,7 @@ mod applying;
 mod change;
 mod equivalence;
 mod external;
+pub(crate) mod firewall;
 mod group;
 mod link;
 mod matrix;
@@ -36,6 +37,7 @@ mod pairs;
 pub mod side;
 mod trust_domain;
 mod tunnel;
+mod unknown;
 pub mod waypoint;
 
 pub use answer::{Answer, Outcome};
@@ -43,6 +45,7 @@ pub use applying::{ApplyingPolicies, ApplyingPolicy, Isolation};
 pub use change::{ReachabilityChange, ReachabilitySnapshot, compare, newly_allowed};
 pub(crate) use equivalence::EquivalenceClass;
 use equivalence::representative_pairs;
+use firewall::NodePolicies;
 pub use group::{Group, GroupLink};
 pub use link::LinkEndpoint;
 use non_workload::NonWorkloadEndpoints;
@@ -70,6 +73,10 @@ pub struct Reachability {
     has_waypoint_policies: bool,
     /// The directions in which the firewalls of nodes decide beside these policies.
     pub(crate) node_firewalls: Vec<Direction>,
+    /// The firewalls of nodes for lists of ports. A route takes them from its index.
+    node_policies: NodePolicies,
+    /// Whether a firewall that may not apply counts in favour of a connection.
+    is_permissive: bool,
 }
 
 /// A workload with its endpoints in groups that policies treat alike.
@@ -132,7 +139,13 @@ impl Reachability {
     }
 
     fn of_engine(engine: Arc<Engine>) -> Self {
-        let policies: Vec<Arc<Policy>> = engine.cluster().policies.values().cloned().collect();
+        Self::of_parts(engine, Vec::new())
+    }
+
+    fn of_parts(engine: Arc<Engine>, node_policies: NodePolicies) -> Self {
+        let of_nodes = node_policies.iter().map(|(_, policy)| policy);
+        let policies: Vec<Arc<Policy>> =
+            engine.cluster().policies.values().chain(of_nodes).cloned().collect();
         let blocks: BTreeSet<_> = policies.iter().flat_map(|policy| policy.blocks()).collect();
         let has = |policy: &Arc<Policy>, is_wanted: fn(&Condition) -> bool| {
             policy.conditions().any(is_wanted)
@@ -153,6 +166,8 @@ impl Reachability {
                 })
             }),
             engine,
+            node_policies,
+            is_permissive: false,
             node_firewalls: Direction::BOTH.to_vec(),
             domains: DomainCache::default(),
             world: address_range::split_at_blocks(&blocks),
@@ -295,7 +310,11 @@ impl Reachability {
             let (tunnel, named_ports) = (pair.tunnel(), pair.destination.named_ports());
             let sides = pair.rules(&self.engine);
             let sides = sides.map(|(_, rules)| tunnel::allowed(rules, layers, tunnel, named_ports));
+            let firewalls = Direction::BOTH
+                .into_iter()
+                .filter_map(|side| self.allowed_by_firewall(&pair, side));
             sides
+                .chain(firewalls.map(AllowedTransports::from))
                 .reduce(|egress, ingress| egress.combine(&ingress, TransportSet::intersection))
                 .unwrap_or_else(|| TransportSet::all().into())
         });

@@ -29,6 +29,8 @@ pub struct UncheckedConnection {
     pub ports: TransportSet,
     /// Endpoints that stand for the other end, if there are any.
     pub stand_ins: Vec<Endpoint>,
+    /// The names that the known end looks up, unless that has a verdict of its own.
+    pub names: Vec<String>,
     /// Its ends and its port, as `derive` prints them.
     pub text: String,
     /// The object and the field that declare it.

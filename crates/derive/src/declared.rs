@@ -160,6 +160,7 @@ fn probes(index: &Index, workload: &Workload) -> impl Iterator<Item = UncheckedC
         ports: crate::audit::to_set(Some(crate::Port::tcp(port))),
         text: format!("{} -> {} {port}/TCP", endpoint_name(&client), qualified_name(workload)),
         stand_ins: vec![client],
+        names: Vec::new(),
         place: "its probes".to_owned(),
         certainty: Certainty::Certain,
         fix: "in Istio's ambient mode the kubelet's probes have this address, so allow it",
@@ -224,6 +225,12 @@ fn unchecked_connections(
             direction,
             ports,
             stand_ins,
+            names: match host(edge) {
+                Host::Names(names) if direction == Direction::Egress && edge.port.is_none() => {
+                    names
+                }
+                Host::Names(_) | Host::Address | Host::ControlPlane | Host::Unknown => Vec::new(),
+            },
             text,
             fix,
             place: edge.evidence.first()?.field(),

@@ -135,7 +135,7 @@ impl Before {
         }
         for object in &(&for_nodes | &node_policies(input)) & &drafted.changed {
             effect.idle.remove(&object);
-            effect.doubts.insert(format!("{object} changes the firewall of nodes, for which only declared connections are compared; try others with kubectl netenf check"));
+            effect.doubts.insert(format!("{object} changes the firewall of nodes, for which only declared and recorded connections are compared; try others with kubectl netenf check"));
         }
         effect
     }

@@ -5,6 +5,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 
 use foldhash::HashMap;
+use netenf_analysis::connection::recorded;
 use netenf_analysis::endpoint::EndpointPattern;
 use netenf_analysis::monitor::EdgeVerdict;
 use netenf_analysis::preflight::{DeclaredConnection, Host, RecordedTime};
@@ -141,7 +142,7 @@ pub(crate) fn verdicts<'c>(
             None => others.push(edge),
         }
     }
-    let mut others = cluster.monitor.verdicts(cluster.index, others);
+    let mut others = recorded::verdicts(&cluster.monitor, cluster.index, &others);
     let verdicts = edges.iter().enumerate().map_while(|(position, &(edge, host))| {
         calls.remove(&position).or_else(|| {
             let mut verdict = others.next()?;

@@ -54,6 +54,10 @@ impl<'e> Candidate<'e> {
             Condition::All(parts) => Truth::all(parts.iter().map(|part| self.meets(part))),
             Condition::Any(parts) => Truth::any(parts.iter().map(|part| self.meets(part))),
             Condition::Not(inner) => self.meets(inner).negated(),
+            Condition::Assuming(value, inner) => match self.meets(inner) {
+                Truth::Maybe(_) => (*value).into(),
+                decided @ (Truth::No | Truth::Yes) => decided,
+            },
             Condition::Pods(pods) => pod.is_some_and(|pod| pods.contains(pod.selectable())).into(),
             Condition::Property(property, test) => {
                 pod.map_or(Truth::No, |pod| has_property(pod, property, test))

@@ -26,6 +26,8 @@ pub enum Condition {
     Any(Vec<Condition>),
     /// This does not hold.
     Not(Box<Condition>),
+    /// This holds; if it is undecided, it has the given value.
+    Assuming(bool, Box<Condition>),
     /// It is one of these pods.
     Pods(PodSet),
     /// It is a pod with this property, and the value passes the test.
@@ -174,7 +176,7 @@ impl Condition {
             loop {
                 match open.pop()? {
                     Self::All(parts) | Self::Any(parts) => open.extend(parts.iter().rev()),
-                    Self::Not(inner) => open.push(inner),
+                    Self::Not(inner) | Self::Assuming(_, inner) => open.push(inner),
                     leaf => return Some(leaf),
                 }
             }

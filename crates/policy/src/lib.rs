@@ -56,6 +56,7 @@ pub mod label;
 mod mesh;
 pub mod packet;
 pub mod peer;
+mod permissive;
 mod pod_set;
 pub mod policy;
 pub mod port;

@@ -93,10 +93,16 @@ impl Args {
                     .with_hint("use -o text, markdown, json or dot"));
             }
         })?;
-        if changes.is_empty() {
+        let is_unsure = reach_before.unknown_links(&before.index, &old, is_selected)
+            != reach_after.unknown_links(&after.index, &new, is_selected);
+        if is_unsure {
+            report(
+                "connections with an unknown verdict differ, and count as denied here; explain lists them",
+            );
+        } else if changes.is_empty() {
             report("no differences");
         }
-        let exit = if changes.is_empty() { Exit::Done } else { Exit::Negative };
+        let exit = if changes.is_empty() && !is_unsure { Exit::Done } else { Exit::Negative };
         Ok(after.fail_if_unreadable(before.fail_if_unreadable(exit)))
     }
 }

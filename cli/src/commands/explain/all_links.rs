@@ -1,6 +1,7 @@
 //! Prints the allowed connections of all workloads.
 
 use std::collections::BTreeMap;
+use std::iter::repeat;
 
 use netenf_analysis::query::qualified_name;
 use netenf_analysis::reachability::{Group, GroupLink, Link};
@@ -8,7 +9,7 @@ use netenf_learn::Workload;
 use netenf_policy::Endpoint;
 use serde_json::{Value, json};
 
-use super::{endpoint_json, endpoint_text};
+use super::{UNKNOWN, endpoint_json, endpoint_text};
 use crate::error::CommandError;
 use crate::output::{self, BufferedPrinter, Table, print, report};
 
@@ -21,21 +22,22 @@ type Namespaces<'a> = BTreeMap<&'a str, usize>;
 /// Prints a table of groups that policies treat alike. `all` are the known workloads.
 pub(super) fn print_groups(
     links: &[GroupLink],
+    unknown: &[GroupLink],
     all: &[(Workload, Vec<Endpoint>)],
 ) -> Result<(), CommandError> {
-    if links.is_empty() {
+    if links.is_empty() && unknown.is_empty() {
         report("no connection is allowed, or no workload is known");
         return Ok(());
     }
     let namespaces = count_by_namespace(all.iter().map(|(workload, _)| workload));
     let mut table = Table::new(&["FROM", "TO", "PORTS"]);
     let mut is_shortened = false;
-    for link in links {
+    for (link, mark) in links.iter().zip(repeat("")).chain(unknown.iter().zip(repeat(UNKNOWN))) {
         let groups =
             [&link.sources, &link.destinations].map(|group| group_text(group, &namespaces));
         is_shortened |= groups.iter().any(|text| text.contains(",+"));
         let [sources, destinations] = groups;
-        table.row(vec![sources, destinations, output::ports_text(&link.allowed)]);
+        table.row(vec![sources, destinations, output::ports_text(&link.allowed) + mark]);
     }
     print(&table.text(true))?;
     if is_shortened {
@@ -45,21 +47,35 @@ pub(super) fn print_groups(
 }
 
 /// Prints each pair as JSON, in blocks, since there can be millions.
-pub(super) fn print_json(links: &[Link], left_out: &[&str]) -> Result<(), CommandError> {
+pub(super) fn print_json(
+    links: &[Link],
+    unknown: &[GroupLink],
+    left_out: &[&str],
+) -> Result<(), CommandError> {
     let mut printer = BufferedPrinter::default();
-    printer.add("{\n  \"items\": [")?;
-    for (number, link) in links.iter().enumerate() {
-        printer.add(if number == 0 { "\n" } else { ",\n" })?;
-        let item = output::json(&link_json(link))?;
-        for (number, line) in item.trim_end().lines().enumerate() {
-            printer.add(if number == 0 { "    " } else { "\n    " })?;
+    printer.add("{\n  \"items\": ")?;
+    add_list(&mut printer, links.iter().map(link_json))?;
+    printer.add(",\n  \"leftOut\": ")?;
+    add_list(&mut printer, left_out.iter().map(|name| json!(name)))?;
+    printer.add(",\n  \"unknown\": ")?;
+    add_list(&mut printer, unknown.iter().flat_map(GroupLink::pairs).map(|link| link_json(&link)))?;
+    printer.add("\n}\n")?;
+    printer.finish()
+}
+
+fn add_list(
+    printer: &mut BufferedPrinter,
+    items: impl Iterator<Item = Value>,
+) -> Result<(), CommandError> {
+    let mut is_empty = true;
+    for item in items {
+        printer.add(if std::mem::take(&mut is_empty) { "[" } else { "," })?;
+        for line in output::json(&item)?.trim_end().lines() {
+            printer.add("\n    ")?;
             printer.add(line)?;
         }
     }
-    let end = if links.is_empty() { "]" } else { "\n  ]" };
-    let left_out = output::json(&json!(left_out))?.trim_end().replace('\n', "\n  ");
-    printer.add(&format!("{end},\n  \"leftOut\": {left_out}\n}}\n"))?;
-    printer.finish()
+    printer.add(if is_empty { "[]" } else { "\n  ]" })
 }
 
 fn count_by_namespace<'a>(all: impl Iterator<Item = &'a Workload>) -> Namespaces<'a> {

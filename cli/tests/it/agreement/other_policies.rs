@@ -4,7 +4,8 @@ use rstest::rstest;
 use serde_json::{Value, json};
 
 use super::networks::{case, on_cilium};
-use super::{Case, items};
+use super::{Case, answer, items};
+use crate::environment::Environment;
 
 const PREFLIGHT: &str = "promote api -n shop --protect --dry-run --dir monitored";
 
@@ -81,10 +82,19 @@ fn the_preflight_names_a_policy_that_closes_the_dns_pods(#[case] rule: &str, #[c
 }
 
 #[rstest]
-#[case("8080", "works")]
-#[case("22", "fails")]
-fn the_firewall_of_a_node_decides_about_declared_calls(#[case] port: &str, #[case] right: &str) {
+#[case("8080", true, "works")]
+#[case("8080", false, "works")]
+#[case("22", true, "fails")]
+#[case("22", false, "unknown")]
+fn the_firewall_of_a_node_decides_in_all_commands(
+    #[case] port: &str,
+    #[case] has_settings: bool,
+    #[case] right: &str,
+) {
     let case = on_cilium("v1.20.0", "enable-host-firewall: 'true'");
+    if !has_settings {
+        case.replace("objects.yaml", "cilium-config", "other");
+    }
     case.replace(
         "objects.yaml",
         "serviceAccountName: web",
@@ -97,10 +107,81 @@ fn the_firewall_of_a_node_decides_about_declared_calls(#[case] port: &str, #[cas
         "spec": {"nodeSelector": {}, "egress": [{"toEntities": ["all"], "toPorts": [{"ports": [{"port": port}, {"port": "53"}]}]}]},
     }).to_string());
     case.add_monitored_policy();
-    assert_eq!([case.check(), case.map(""), case.preflight("api")], [right; 3]);
+    assert_eq!([case.check(), case.map(""), case.explain().unwrap()], [right; 3]);
+    if has_settings {
+        assert_eq!(case.preflight("api"), right);
+    }
     assert_eq!(case.preflight_check("declared"), None);
     assert_eq!(case.run("diff --draft policy.yaml").0, 0);
     assert_eq!(case.run("diff --delete ccnp/nodes").0, 1);
+
+    case.replace("objects.yaml", "http://api.shop.svc.cluster.local", "");
+    case.environment.write(
+        "flows.csv",
+        "time,client,server,port,protocol\n2026-09-01T08:00:00Z,10.0.0.1,10.244.2.10,8080,TCP\n",
+    );
+    let map = case.json("map --input-file flows.csv --output-file -");
+    let has = |state| items(&map["edges"]).any(|edge| edge["state"] == state);
+    assert_eq!(answer(has("would-deny"), has("unknown")), right, "{map}");
+}
+
+#[rstest]
+#[case::may_allow("Allow?", "unknown")]
+#[case::may_deny("Deny? Allow", "unknown")]
+#[case::may_pass("Pass? Deny", "unknown")]
+#[case::allowed_anyway("Allow? Allow", "works")]
+#[case::denied_anyway("Deny?", "fails")]
+#[case::denied_before("Deny Allow?", "fails")]
+fn explain_lists_what_is_unknown(#[case] actions: &str, #[case] right: &str) {
+    let case = case("control-allowed", |objects| objects, "");
+    let rules: Vec<_> = actions
+        .split(' ')
+        .map(|action| match action.strip_suffix('?') {
+            Some(action) => {
+                json!({"action": action, "protocol": "TCP", "source": {"ports": [40_000]}})
+            }
+            None => json!({"action": action}),
+        })
+        .collect();
+    case.environment.write("policy.yaml", json!({
+        "apiVersion": "projectcalico.org/v3", "kind": "NetworkPolicy", "metadata": {"name": "api", "namespace": "shop"},
+        "spec": {"selector": "app == 'api'", "ingress": rules},
+    }).to_string());
+    assert_eq!([case.check(), case.map(""), case.explain().unwrap()], [right; 3]);
+    assert_eq!(case.json("explain -A -f policy.yaml")["unknown"] != json!([]), right == "unknown");
+    case.environment.write("old/policy.yaml", case.environment.read("policy.yaml"));
+    case.environment
+        .write("new/namespace.yaml", "{apiVersion: v1, kind: Namespace, metadata: {name: shop}}");
+    let run = case
+        .environment
+        .run("diff --connectivity -A --base old --dir new --cluster-state objects.yaml");
+    assert_eq!(run.stderr.contains("unknown verdict differ"), right == "unknown", "{run}");
+    for workload in ["-A", "shop/sts/web"] {
+        let run = case
+            .environment
+            .run(&format!("explain {workload} -f policy.yaml --cluster-state objects.yaml"));
+        assert_eq!(run.stdout.contains("(unknown;"), right == "unknown", "{run}");
+    }
+}
+
+#[rstest]
+#[case::closed_dns_pods("dns-ingress", "db.acme.com", true)]
+#[case::unlisted_name("cilium-dns-rule", "db.acme.org", true)]
+#[case::listed_name("cilium-dns-rule", "db.acme.com", false)]
+fn a_draft_checks_the_lookup_of_a_host_without_a_port(
+    #[case] name: &str,
+    #[case] host: &str,
+    #[case] warns: bool,
+) {
+    let environment = Environment::with_testdata(&format!("agreement/{name}"));
+    let policy = environment.read("policy.yaml").replace("example", "acme");
+    environment
+        .write("policy.yaml", policy.replace("  egress:\n", "  egress:\n  - toEntities: [all]\n"));
+    let case = Case { environment, fields: json!({}) };
+    case.replace("objects.yaml", "http://api.shop.svc.cluster.local", host);
+    case.replace("objects.yaml", "API_URL", "API_HOST");
+    let run = case.environment.run("diff --draft policy.yaml --cluster-state objects.yaml");
+    assert_eq!(run.to_string().contains("allow the DNS lookup of its host"), warns, "{run}");
 }
 
 #[test]
@@ -214,4 +295,35 @@ fn a_client_that_was_only_denied_can_be_allowed() {
         case.json("check --from shop/sts/web --to shop/svc/api:80 --dir monitored")["verdict"],
         "allow"
     );
+}
+
+#[rstest]
+#[case("aws-vpc-cni", "10.96.0.1", "works")]
+#[case("aws-vpc-cni", "172.16.0.2", "fails")]
+#[case("calico", "10.96.0.1", "fails")]
+#[case("calico", "172.16.0.2", "works")]
+fn the_plugin_decides_which_address_of_the_api_server_counts(
+    #[case] enforcer: &str,
+    #[case] address: &str,
+    #[case] right: &str,
+) {
+    let environment = Environment::with_testdata("agreement/aws-service-port");
+    let case = Case {
+        environment,
+        fields: json!({"to": "apiserver:443", "flags": format!("--enforcer {enforcer}")}),
+    };
+    case.add_object("{apiVersion: v1, kind: Service, metadata: {name: kubernetes, namespace: default}, spec: {clusterIP: 10.96.0.1, ports: [{name: https, port: 443}]}}");
+    case.add_object("{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, metadata: {name: kubernetes, namespace: default, labels: {kubernetes.io/service-name: kubernetes}}, \
+         addressType: IPv4, endpoints: [{addresses: [172.16.0.2]}], ports: [{name: https, port: 443}]}");
+    if enforcer == "calico" {
+        case.replace("objects.yaml", "aws-node", "calico-node");
+    }
+    case.replace("objects.yaml", "http://api.shop", "https://kubernetes.default");
+    case.replace(
+        "policy.yaml",
+        "  egress:\n",
+        &format!("  egress:\n  - to: [{{ipBlock: {{cidr: {address}/32}}}}]\n"),
+    );
+    let answers = case.answers();
+    assert!(answers.iter().all(|(_, answer)| *answer == right), "{answers:?}");
 }

@@ -1,15 +1,16 @@
-//! The policies of network plugins for nodes themselves, which include pods on the host's network.
-//!
-//! Policies of the model apply to pods, so a pod on the node stands for it.
+//! What the firewalls of the nodes at its ends decide about a call.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use netenf_objects::Index;
-use netenf_policy::{Direction, Doubt, Endpoint, PodEndpoint, Protocol, Truth};
+use netenf_policy::{Connection, Direction, Endpoint, Layer, Policies, Protocol, Truth};
 
 use super::{Call, Route, Via, doubt_about};
-use crate::reachability::{Answer, Reachability, in_direction};
+use crate::hop::Ports;
+use crate::monitor::{EdgeVerdict, SideVerdict};
+use crate::reachability::firewall::Firewall;
+use crate::reachability::{Answer, Reachability};
 
 /// The firewalls at the ends of a call.
 #[derive(Debug)]
@@ -26,9 +27,9 @@ impl<'a> NodeFirewalls<'a> {
     }
 
     /// The most certain denial, with its direction.
-    pub(super) fn denial(&self, reach: &Reachability) -> Option<(Direction, Answer)> {
+    pub(super) fn denial(&self, directions: &[Direction]) -> Option<(Direction, Answer)> {
         let Call { clients, servers, transport, .. } = self.call;
-        let denials = reach.node_firewalls.iter().flat_map(|&direction| {
+        let denials = directions.iter().flat_map(|&direction| {
             let (subjects, peers) = direction.subject_and_peer(clients, servers);
             let mut by_node: BTreeMap<_, Vec<Endpoint>> = BTreeMap::new();
             for subject in subjects.iter().filter(|subject| {
@@ -52,6 +53,20 @@ impl<'a> NodeFirewalls<'a> {
     }
 }
 
+/// A denial as a verdict, with its ports.
+pub(super) fn to_verdict(
+    Answer { explanation, doubt, ports, .. }: Answer,
+) -> (EdgeVerdict<'static>, Ports) {
+    let [egress, ingress] = [explanation.egress, explanation.ingress].map(|decision| {
+        (!decision.is_allowed).then_some(SideVerdict {
+            decision,
+            layer: Layer::Network,
+            is_staged: false,
+        })
+    });
+    (EdgeVerdict { egress, ingress, doubt, matching: Vec::new() }, ports)
+}
+
 /// The denial by the node of some pods. It is never certain: the objects do not show the node's routes.
 fn denial_on_forward(
     index: &Index,
@@ -69,6 +84,21 @@ fn denial_on_forward(
     let is_remote = |peer: &&Endpoint| pod.node().is_none() || peer.node() != pod.node();
     let peers: Vec<Endpoint> = peers.iter().filter(is_remote).cloned().collect();
     let (sources, destinations) = direction.subject_and_peer(pods, &peers);
+    // Most calls pass, and compiling the policies takes much longer than this.
+    let interpreter = Policies::new(policies.iter().map(|policy| &**policy));
+    let passes = |source: &Endpoint, destination: &Endpoint| {
+        let (protocol, port) = transport;
+        let connection =
+            Connection { source: source.clone(), destination: destination.clone(), protocol, port };
+        [source, destination].iter().all(|end| end.addresses().len() == 1)
+            && interpreter.explain_direction(direction, &connection).is_allowed
+    };
+    if sources
+        .iter()
+        .all(|source| destinations.iter().all(|destination| passes(source, destination)))
+    {
+        return None;
+    }
     let reach = Reachability::of_direction(&policies, direction);
     let answer = check(index, reach, [sources, destinations], transport)?;
     let (side, _) =
@@ -84,29 +114,20 @@ fn denial_by(
     (node, peers): (&Endpoint, &[Endpoint]),
     transport: (Protocol, u16),
 ) -> Option<Answer> {
-    let (mut certain, mut possible, mut doubt) = (Vec::new(), Vec::new(), None);
-    for (nodes, policy) in index.node_policies() {
-        let Some(policy) = in_direction(policy, direction) else { continue };
-        match nodes.evaluate(node) {
-            Truth::No => continue,
-            Truth::Maybe(reason) => {
-                let (policy, reason) = (policy.object.whole(), reason.to_owned());
-                doubt.get_or_insert(Doubt { policy, rule: None, reason });
-            }
-            Truth::Yes => certain.push(Arc::clone(&policy)),
-        }
-        possible.push(policy);
-    }
-    if possible.is_empty() {
-        return None;
-    }
+    let Firewall { policies, doubt, stand_in } =
+        Firewall::of(index.node_policies(), node, direction)?;
     let is_itself = |peer: &&Endpoint| peer.as_pod().is_none() && peer.node() == node.node();
     let peers: Vec<Endpoint> = peers.iter().filter(|peer| !is_itself(peer)).cloned().collect();
-    let stand_in =
-        [Endpoint::Pod(PodEndpoint { node: node.node().cloned(), ..PodEndpoint::default() })];
+    let stand_in = [stand_in];
     let (sources, destinations) = direction.subject_and_peer(&stand_in[..], &peers[..]);
-    let [with_certain, with_possible] = [certain, possible].map(|policies| {
-        let answer = check(index, Reachability::new(&policies), [sources, destinations], transport);
+    let [with_certain, with_possible] = policies.map(|policies| {
+        let policies: Vec<_> = policies.into_iter().cloned().collect();
+        let answer = check(
+            index,
+            Reachability::of_direction(&policies, direction),
+            [sources, destinations],
+            transport,
+        );
         answer.filter(|answer| answer.denied > 0)
     });
     let mut answer = match (with_certain, with_possible) {

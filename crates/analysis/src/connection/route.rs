@@ -10,7 +10,7 @@ use netenf_policy::{DEFAULT_TRUST_DOMAIN, Endpoint, PodEndpoint, Protocol, Waypo
 
 use super::node_firewall::NodeFirewalls;
 use super::unknown_address::Name;
-use super::{Call, Hop, Route, Via};
+use super::{API_SERVICE, Call, Hop, Route, Via, is_api_server};
 use crate::hop::{Detour, LINKERD_OPAQUE_PORTS, Ports, Proxy, with_family};
 use crate::reachability::waypoint::{at, behind, pods_of};
 
@@ -97,12 +97,15 @@ impl<'a> Router<'a> {
     fn split_at_service(&self, direct: &mut Hop<'a>, client: Proxy) -> Option<Hop<'a>> {
         let Via::Service { name, port } = self.call.via else { return None };
         let is_proxied = self.call.transport.0 == Protocol::Tcp && client != Proxy::None;
-        let pod = direct
-            .servers
-            .first()?
-            .as_pod()
-            .filter(|_| self.plugin.compat.service_ports && !is_proxied)?;
-        let service = Endpoint::Pod(self.index.as_service(pod, name)?);
+        let server =
+            direct.servers.first().filter(|_| self.plugin.compat.service_ports && !is_proxied)?;
+        let service = match server.as_pod() {
+            Some(pod) => Endpoint::Pod(self.index.as_service(pod, name)?),
+            None if is_api_server(self.index, &direct.servers, self.call.transport) => {
+                Endpoint::Address(*self.index.service_addresses(API_SERVICE.0, name).first()?)
+            }
+            None => return None,
+        };
         let detour = Some(Detour::ServicePort(*port));
         let ports = Ports {
             egress: direct.ports.egress.take(),

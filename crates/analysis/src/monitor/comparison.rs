@@ -9,7 +9,7 @@ use netenf_policy::{DecisionReason, Direction, RuleId};
 use netenf_proposals::render;
 
 use super::traffic::TrafficEvaluator;
-use super::{Monitor, MonitoredPolicy, attempted, denial_by_others};
+use super::{Monitor, MonitoredPolicy, attempted, denial_by_others, may_pass_node_firewall};
 
 /// The result of the comparison.
 #[derive(Debug, Default)]
@@ -64,6 +64,7 @@ impl Monitor {
         for denial in &learned.denials {
             let Some(edge) = attempted(index, denial) else { continue };
             match evaluator.denial_in_force(&edge, &sides(denial.direction)) {
+                None if may_pass_node_firewall(index, &edge) => {}
                 None => comparison.only_reported.push(edge),
                 Some((direction, reason)) if denial.by.is_none() && is_of_others(&reason) => {
                     let by = DenyingPolicy::new(direction, reason);

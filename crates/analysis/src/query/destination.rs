@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use netenf_learn::ClusterLookup as _;
 use netenf_objects::index::{ExternalClients, NoRoute, NoRouteReason, Route, RouteKind, Server};
 use netenf_objects::object::Kind;
 use netenf_policy::{Endpoint, Protocol};
@@ -10,15 +11,12 @@ use netenf_proposals::render;
 
 use super::cluster_name::ClusterName;
 use super::{QueryContext, qualified_name};
-use crate::connection::Via;
+use crate::connection::{API_SERVICE, Via};
 use crate::endpoint::{EndpointPattern, endpoint_name};
 use crate::error::{Hint, QueryError};
 
 /// The maximum number of names that are followed from one `ExternalName` to the next.
 const MAX_NAMES: usize = 8;
-
-/// Namespace and name of the API server's Service.
-const API_SERVICE: (&str, &str) = ("default", "kubernetes");
 
 /// The destination of a query.
 #[derive(Debug, Clone, PartialEq)]
@@ -145,9 +143,12 @@ impl QueryContext<'_> {
         let note = name.as_ref().filter(|name| name.contains(".svc.")).map(|name| {
 format!("{name} is not in the cluster's domain {}, so it counts as a name outside the cluster", self.index.cluster_domain())
 });
+        let is_api_server = pattern == EndpointPattern::ApiServer
+            && self.index.api_server().is_some_and(|server| server.port == transport.1);
+        let via = Via::to_api_server(self.index).filter(|_| is_api_server).unwrap_or(Via::Address);
         let targets = vec![(Target::Pattern(pattern), transport.1)];
         let external_clients = ExternalClients::Alike;
-        Ok(Destination { text, targets, via: Via::Address, note, name, external_clients })
+        Ok(Destination { text, targets, via, note, name, external_clients })
     }
 
     /// Where connections to an address or node go, if something forwards them.

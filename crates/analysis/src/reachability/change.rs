@@ -28,6 +28,14 @@ pub struct ReachabilityChange {
     pub after: AllowedTransports,
 }
 
+/// The same change from each of some workloads to each of some others.
+pub(super) struct GroupChange {
+    pub(super) sources: Vec<Workload>,
+    pub(super) destinations: Vec<Workload>,
+    pub(super) before: AllowedTransports,
+    pub(super) after: AllowedTransports,
+}
+
 /// Policies and workloads at one point in time.
 #[derive(Clone, Copy)]
 pub struct ReachabilitySnapshot<'a> {
@@ -69,6 +77,31 @@ fn changes(
     wanted: impl Fn(&Workload) -> bool,
     is_change: IsChange,
 ) -> Vec<ReachabilityChange> {
+    let (mut changes, groups) = changes_in_groups(snapshots, wanted, is_change);
+    for GroupChange { sources, destinations, before, after } in groups {
+        for source in &sources {
+            for destination in destinations.iter().filter(|other| *other != source) {
+                let [source, destination] =
+                    [source, destination].map(|end| LinkEndpoint::Workload(end.clone()));
+                changes.push(ReachabilityChange {
+                    source,
+                    destination,
+                    before: before.clone(),
+                    after: after.clone(),
+                });
+            }
+        }
+    }
+    changes.sort();
+    changes
+}
+
+/// The changes with nodes, domain names and external addresses, and those between workloads.
+pub(super) fn changes_in_groups(
+    snapshots: [ReachabilitySnapshot<'_>; 2],
+    wanted: impl Fn(&Workload) -> bool,
+    is_change: IsChange,
+) -> (Vec<ReachabilityChange>, Vec<GroupChange>) {
     let ranges = ranges(snapshots);
     let groups = node_groups(snapshots);
     let known = snapshots.map(|snapshot| snapshot.reach.classify(snapshot.workloads));
@@ -101,9 +134,7 @@ fn changes(
     for end in changes.iter_mut().flat_map(|change| [&mut change.source, &mut change.destination]) {
         end.name_all_nodes(&groups);
     }
-    changes.extend(between_workloads(snapshots, &known, wanted, is_change));
-    changes.sort();
-    changes
+    (changes, between_workloads(snapshots, &known, wanted, is_change))
 }
 
 /// The changes between two workloads. Most pairs do not change, so only the others are kept.
@@ -112,7 +143,7 @@ fn between_workloads(
     known: &[Vec<ClassifiedWorkload<'_>>; 2],
     wanted: impl Fn(&Workload) -> bool,
     is_change: IsChange,
-) -> Vec<ReachabilityChange> {
+) -> Vec<GroupChange> {
     let mut numbers: BTreeMap<&Workload, [Option<usize>; 2]> = BTreeMap::new();
     for (side, known) in known.iter().enumerate() {
         for (number, (workload, _)) in known.iter().enumerate() {
@@ -135,21 +166,26 @@ fn between_workloads(
         });
         is_changed.then_some(sets)
     });
-    let mut changes = Vec::new();
-    for block in blocks {
-        for pair in block.pairs() {
-            let (_, before, after) = outcomes[&block.value].clone();
-            let [source, destination] =
-                pair.map(|number| LinkEndpoint::Workload(workloads[number].clone()));
-            changes.push(ReachabilityChange { source, destination, before, after });
+    let all = |numbers: &[usize]| numbers.iter().map(|number| workloads[*number].clone()).collect();
+    let changes = blocks.iter().filter(|block| block.pairs().next().is_some()).map(|block| {
+        let (_, before, after) = outcomes[&block.value].clone();
+        GroupChange {
+            sources: all(&block.sources),
+            destinations: all(&block.destinations),
+            before,
+            after,
         }
-    }
-    changes
+    });
+    changes.collect()
 }
 
 /// External addresses, in ranges that the policies of both snapshots treat alike.
 fn ranges(snapshots: [ReachabilitySnapshot<'_>; 2]) -> Vec<AddressRange> {
-    let blocks = snapshots.map(|snapshot| snapshot.reach.policies().blocks());
+    let blocks = snapshots.map(|ReachabilitySnapshot { reach, .. }| {
+        let mut blocks = reach.policies().blocks();
+        blocks.extend(reach.node_policies.iter().flat_map(|(_, policy)| policy.blocks()));
+        blocks
+    });
     let mut families =
         snapshots.iter().flat_map(|snapshot| snapshot.reach.external_ranges(snapshot.index));
     let has_v6 = families.any(|range| range.first.is_ipv6());

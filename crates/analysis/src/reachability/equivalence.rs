@@ -16,7 +16,7 @@ use netenf_policy::dns::DomainName;
 use netenf_policy::endpoint::unrestricted_reason;
 use netenf_policy::{
     CompiledEndpoint, Direction, Endpoint, Engine, Labels, NamedPort, PairRules, Peer, PodEndpoint,
-    PodTraits, Policy, Selector, Transport,
+    PodTraits, Policy, Selector, Transport, Truth,
 };
 
 use super::Reachability;
@@ -57,6 +57,8 @@ pub(super) enum VisibleProperties {
     Node {
         /// For each node selector of the policies, whether it matches.
         selectors: Vec<bool>,
+        /// For each policy for nodes, whether it applies, and whether it does not.
+        firewall: Vec<[bool; 2]>,
         /// Its name, if policies depend on that.
         name: Option<Arc<str>>,
         ranges: BTreeSet<usize>,
@@ -172,6 +174,13 @@ impl Reachability {
                 ranges: self.ranges_of(&pod.addresses),
             },
             Endpoint::Node { name, labels, addresses } => VisibleProperties::Node {
+                firewall: self
+                    .node_policies
+                    .iter()
+                    .map(|(nodes, _)| {
+                        [Truth::Yes, Truth::No].map(|truth| nodes.evaluate(endpoint) == truth)
+                    })
+                    .collect(),
                 name: self.names_nodes.then(|| name.clone()),
                 selectors: self
                     .node_selectors

@@ -1,7 +1,6 @@
 //! Groups links of workloads that policies treat alike, so that a large cluster fits on a screen.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use netenf_learn::Workload;
 use netenf_objects::index::Index;
@@ -29,6 +28,32 @@ pub enum Group {
     Workloads(Vec<Workload>),
     /// Nodes, domain names or external addresses.
     Outside(LinkEndpoint),
+}
+
+impl GroupLink {
+    /// A link for each pair of different members.
+    pub fn pairs(&self) -> impl Iterator<Item = Link> {
+        self.sources.members().into_iter().flat_map(move |source| {
+            self.destinations.members().into_iter().filter_map(move |destination| {
+                (source != destination).then(|| Link {
+                    source: source.clone(),
+                    destination,
+                    allowed: self.allowed.clone(),
+                })
+            })
+        })
+    }
+}
+
+impl Group {
+    fn members(&self) -> Vec<LinkEndpoint> {
+        match self {
+            Self::Workloads(workloads) => {
+                workloads.iter().cloned().map(LinkEndpoint::Workload).collect()
+            }
+            Self::Outside(endpoint) => vec![endpoint.clone()],
+        }
+    }
 }
 
 impl Reachability {
@@ -65,14 +90,19 @@ impl Reachability {
             });
         let mut links: Vec<GroupLink> = links.collect();
         let nodes = self.node_groups(index);
-        links.extend(group_outside(self.links_to_others(index, &known, &nodes, &wanted), &nodes));
+        links.extend(group_outside(self.links_to_others(index, &known, &nodes, &wanted), |end| {
+            end.name_all_nodes(&nodes);
+        }));
         links.sort();
         links
     }
 }
 
 /// Groups the workloads that have equal links to nodes, domain names and external addresses.
-fn group_outside(links: Vec<Link>, nodes: &[Vec<Arc<str>>]) -> impl Iterator<Item = GroupLink> {
+pub(super) fn group_outside(
+    links: Vec<Link>,
+    complete: impl Fn(&mut LinkEndpoint),
+) -> impl Iterator<Item = GroupLink> {
     let mut groups: BTreeMap<(bool, LinkEndpoint, AllowedTransports), Vec<Workload>> =
         BTreeMap::new();
     for Link { source, destination, allowed } in links {
@@ -83,8 +113,8 @@ fn group_outside(links: Vec<Link>, nodes: &[Vec<Arc<str>>]) -> impl Iterator<Ite
         };
         groups.entry((is_egress, other, allowed)).or_default().push(workload);
     }
-    groups.into_iter().map(|((is_egress, mut other, allowed), workloads)| {
-        other.name_all_nodes(nodes);
+    groups.into_iter().map(move |((is_egress, mut other, allowed), workloads)| {
+        complete(&mut other);
         let (workloads, other) = (Group::Workloads(workloads), Group::Outside(other));
         let (sources, destinations) =
             if is_egress { (workloads, other) } else { (other, workloads) };

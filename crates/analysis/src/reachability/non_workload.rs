@@ -168,7 +168,10 @@ impl Reachability {
     ) -> impl Iterator<Item = &Peer> {
         let policies =
             endpoints.iter().flat_map(move |class| self.engine.selecting(side, &class.compiled));
-        policies.flat_map(move |policy| Policy::peers(policy, side))
+        let has_node = endpoints.iter().any(|class| class.endpoints()[0].as_pod().is_none());
+        let of_nodes =
+            self.node_policies.iter().filter(move |_| has_node).map(|(_, policy)| policy);
+        policies.chain(of_nodes).flat_map(move |policy| Policy::peers(policy, side))
     }
 
     /// What is allowed from `endpoints` to `others`, or the other way round for ingress.

@@ -143,9 +143,9 @@ impl<'e> Pairs<'e> {
     pub(super) fn allowed(&mut self, source: usize, destination: usize) -> Option<Allowed> {
         let (sources, destinations) = (&self.workloads[source].1, &self.workloads[destination].1);
         let ways = self.ways.get(destination).map_or(&[][..], Vec::as_slice);
-        if self.has_own_pods[source] || !ways.is_empty() {
-            let is_to_pods =
-                destinations.iter().all(|class| class.endpoints()[0].as_pod().is_some());
+        let is_to_pods = destinations.iter().all(|class| class.endpoints()[0].as_pod().is_some());
+        let has_firewall = !is_to_pods && !self.reach.node_policies.is_empty();
+        if self.has_own_pods[source] || !ways.is_empty() || has_firewall {
             let sources = self.tunnelled.get(&source).filter(|_| is_to_pods).unwrap_or(sources);
             let allowed = self.reach.allowed_on_any_way([sources, destinations], ways);
             let any = self.transports.number(allowed.any_pair);

@@ -159,7 +159,11 @@ impl Translator<'_> {
                 egress: has_egress.then(Vec::new),
                 ..condition::policy(document.object(), Tier::NETWORK_POLICY, Condition::ALWAYS)
             };
-            self.findings.add_for_nodes(&spec, &nodes, is_in_force.then_some(isolating));
+            self.findings.skip(
+                spec.problem("selects nodes"),
+                "their verdicts are unknown, and lists of peers leave out applyOnForward",
+            );
+            self.findings.add_for_nodes(&nodes, is_in_force.then_some(isolating));
         }
         Ok(policy)
     }

@@ -296,11 +296,11 @@ impl Translator<'_> {
                 selector.problem("needs the setting enable-host-firewall"),
                 "the rules for nodes decide nothing",
             ),
-            Some(true) => self.findings.add_for_nodes(&selector, &nodes, policies),
+            Some(true) => self.findings.add_for_nodes(&nodes, policies),
             None => {
                 let reason = "the setting enable-host-firewall is in the ConfigMap cilium-config, which is not among the objects";
                 let nodes = Condition::all([nodes, Condition::Unknown(reason.into())]);
-                self.findings.add_for_nodes(&selector, &nodes, policies);
+                self.findings.add_for_nodes(&nodes, policies);
             }
         }
         Ok(Vec::new())

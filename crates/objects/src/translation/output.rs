@@ -120,18 +120,12 @@ impl Findings {
         self.report(problem, effect);
     }
 
-    /// Adds policies for the nodes that meet `nodes`, which `selector` selects. Their subject is every
-    /// pod.
+    /// Adds policies for the nodes that meet `nodes`. Their subject is every pod.
     pub(super) fn add_for_nodes(
         &mut self,
-        selector: &Field<'_>,
         nodes: &Condition,
         policies: impl IntoIterator<Item = Policy>,
     ) {
-        self.skip(
-            selector.problem("selects nodes"),
-            "the firewall of nodes is left out for recorded traffic and for lists of peers",
-        );
         self.node_policies.extend(policies.into_iter().map(|policy| (nodes.clone(), policy)));
     }
 

@@ -4,6 +4,7 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use netenf_analysis::connection::{Verdict, lookup};
 use netenf_analysis::reachability::{Reachability, waypoint};
 use netenf_analysis::unchecked::{UncheckedConnection, UncheckedKind};
 use netenf_learn::Workload;
@@ -24,6 +25,8 @@ pub(super) struct Snapshot {
     /// The same without the mesh's policies.
     network_reach: OnceCell<Reachability>,
     pods: BTreeMap<Workload, Vec<Pod>>,
+    /// By the text of a connection: whether its host can be resolved.
+    lookups: BTreeMap<String, Verdict>,
 }
 
 #[derive(PartialEq)]
@@ -45,6 +48,9 @@ pub(super) fn warnings(
         let fix = match lost.and_then(|[pod, _]| pod.as_pod()) {
             Some(pod) => format!("check that the peer is not in namespace {}", pod.namespace),
             None if may_deny(connection, snapshots) => connection.fix.to_owned(),
+            None if may_lose_lookup(connection, snapshots) => {
+                "allow the DNS lookup of its host".to_owned()
+            }
             None => return None,
         };
         Some(format!("the draft may deny the declared connection {}; {fix}", connection.text))
@@ -71,12 +77,15 @@ impl Snapshot {
         let known =
             operands.iter().chain(workloads).filter(|(workload, _)| ends.contains(workload));
         let pods = known.map(|(workload, pods)| (workload.clone(), pods.iter().map(pod).collect()));
-        Self {
-            reach: Reachability::new(&policies),
-            policies,
-            network_reach: OnceCell::new(),
-            pods: pods.collect(),
-        }
+        let (pods, reach): (BTreeMap<_, Vec<Pod>>, _) =
+            (pods.collect(), Reachability::new(&policies));
+        let named = connections.iter().filter(|connection| !connection.names.is_empty());
+        let lookups = named.map(|UncheckedConnection { workload, names, text, .. }| {
+            let clients: Vec<_> =
+                pods.get(workload).into_iter().flatten().map(|pod| pod.endpoint.clone()).collect();
+            (text.clone(), lookup::verdict(index, &reach, &clients, names))
+        });
+        Self { lookups: lookups.collect(), reach, policies, network_reach: OnceCell::new(), pods }
     }
 
     fn chain(
@@ -131,6 +140,11 @@ impl Pod {
         });
         passed.map(|(waypoint, _)| waypoint).collect()
     }
+}
+
+fn may_lose_lookup(connection: &UncheckedConnection, snapshots: [&Snapshot; 2]) -> bool {
+    let [before, after] = snapshots.map(|side| side.lookups.get(&connection.text).copied());
+    before != after && before != Some(Verdict::Denied) && after != Some(Verdict::Allowed)
 }
 
 fn may_deny(connection: &UncheckedConnection, snapshots @ [before, after]: [&Snapshot; 2]) -> bool {

@@ -4,9 +4,9 @@ use netenf_analysis::connection::{Call, Route, Via, lookup};
 use netenf_analysis::hop::{Ports, tunnelled_clients};
 use netenf_analysis::monitor::EdgeVerdict;
 use netenf_analysis::preflight::Host;
-use netenf_learn::AMBIENT_TUNNEL_PORT;
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::proposal::{ObservedEdge, Peer};
+use netenf_learn::{AMBIENT_TUNNEL_PORT, PeerType};
 use netenf_policy::dns::DomainName;
 use netenf_policy::{Doubt, Endpoint, MeshMode};
 
@@ -27,7 +27,11 @@ pub(crate) fn evaluate<'c>(
     edge: &ObservedEdge,
     host: &Host,
 ) -> Option<(EdgeVerdict<'c>, Way)> {
-    let servers = &endpoints(cluster, &edge.destination.peer)?;
+    let (index, server) = (cluster.index, &edge.destination.peer);
+    let is_api_service =
+        PeerType::from(&server.kind) == PeerType::ApiServer && Via::to_api_server(index).is_some();
+    let servers =
+        &if is_api_service { index.api_server_endpoints() } else { endpoints(cluster, server)? };
     let clients = &endpoints(cluster, &edge.source.peer)?;
     let (context, transport) = (&cluster.input.context, (edge.protocol, edge.port));
     let verdicts =

@@ -35,7 +35,7 @@ pub struct SideVerdict {
 }
 
 impl Monitor {
-    /// The verdict on each of `edges`.
+    /// The verdict of the policies for pods on each of `edges`.
     pub fn verdicts<'a, 'e>(
         &'a self,
         index: &'a Index,

@@ -89,6 +89,23 @@ proptest! {
     }
 
     #[test]
+    fn permissive_policies_allow_what_is_allowed_or_unknown(
+        written in vec(conditional_policy(), 1..6),
+        pairs in vec((endpoint(), endpoint()), 6),
+        packets in packets(),
+    ) {
+        let permissive: Vec<_> = written.iter().map(Policy::permissive).collect();
+        let [written, permissive] = [&written, &permissive].map(Policies::new);
+        for ((source, destination), packet) in pairs.into_iter().zip(packets) {
+            let Transport::Port(protocol, port) = packet.transport else { continue };
+            let connection = Connection { source, destination, protocol, port };
+            let may_work = written.explain(&connection).is_allowed() || written.doubt(&connection).is_some();
+            prop_assert!(!may_work || permissive.explain(&connection).is_allowed());
+            prop_assert_eq!(permissive.doubt(&connection), None);
+        }
+    }
+
+    #[test]
     fn an_engine_that_got_other_policies_decides_like_the_interpreter(
         before in cluster(),
         after in cluster(),

@@ -1,0 +1,65 @@
+//! Lists the connections whose verdict depends on something that is not known.
+
+use std::sync::Arc;
+
+use netenf_learn::Workload;
+use netenf_objects::Index;
+use netenf_policy::{Endpoint, Engine};
+
+use super::change::changes_in_groups;
+use super::group::group_outside;
+use super::{AllowedTransports, Group, GroupLink, Link, Reachability, ReachabilitySnapshot};
+
+impl Reachability {
+    /// The ports of `wanted` workloads that [`Self::links`] leaves out, and that may be allowed.
+    pub fn unknown_links(
+        &self,
+        index: &Index,
+        workloads: &[(Workload, Vec<Endpoint>)],
+        wanted: impl Fn(&Workload) -> bool,
+    ) -> Vec<GroupLink> {
+        if !self.has_conditions && self.node_policies.is_empty() {
+            return Vec::new();
+        }
+        let permissive = self.permissive();
+        let snapshots =
+            [self, &permissive].map(|reach| ReachabilitySnapshot { reach, index, workloads });
+        let (outside, inside) = changes_in_groups(snapshots, wanted, |certain, possible| {
+            !undecided(certain, possible).is_empty()
+        });
+        let outside = outside.into_iter().map(|change| Link {
+            allowed: undecided(&change.before, &change.after),
+            source: change.source,
+            destination: change.destination,
+        });
+        let inside = inside.into_iter().map(|change| GroupLink {
+            allowed: undecided(&change.before, &change.after),
+            sources: Group::Workloads(change.sources),
+            destinations: Group::Workloads(change.destinations),
+        });
+        let mut links: Vec<_> = inside.chain(group_outside(outside.collect(), |_| ())).collect();
+        links.sort();
+        links
+    }
+
+    fn permissive(&self) -> Self {
+        let policies =
+            self.engine.cluster().policies.values().map(|policy| Arc::new(policy.permissive()));
+        let of_nodes = self
+            .node_policies
+            .iter()
+            .map(|(nodes, policy)| (nodes.clone(), policy.permissive().into()));
+        Self {
+            is_permissive: true,
+            ..Self::of_parts(Engine::of_policies(policies).into(), of_nodes.collect())
+        }
+    }
+}
+
+fn undecided(certain: &AllowedTransports, possible: &AllowedTransports) -> AllowedTransports {
+    let every_pair = possible.every_pair.difference(&certain.every_pair);
+    AllowedTransports {
+        any_pair: possible.any_pair.difference(&certain.any_pair).union(&every_pair),
+        every_pair,
+    }
+}
