@@ -1,7 +1,7 @@
 //! Keeps objects that are seldom read in little memory.
 //!
-//! The agent holds every proposal. Decoded, a rule takes 4 kB of memory; compressed, it takes a few
-//! bytes. There may be 100,000 rules.
+//! The agent holds every proposal and policy. Decoded, a rule takes 4 kB of memory; compressed, it
+//! takes a few bytes. There may be 100,000 rules.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -26,13 +26,21 @@ pub(crate) struct Compressed<K> {
 
 // === impl Compressed ===
 
-impl<K: Resource + Serialize + DeserializeOwned> Compressed<K> {
+impl<K: Serialize + DeserializeOwned> Compressed<K> {
     /// Compresses the object; `None` if it has no JSON text, which objects of the API server always
     /// have.
-    pub(crate) fn new(object: &K) -> Option<Self> {
+    pub(crate) fn new(object: &K) -> Option<Self>
+    where
+        K: Resource,
+    {
+        Self::with_metadata(object, object.meta())
+    }
+
+    /// Compresses a part of the object with this metadata.
+    pub(crate) fn with_metadata(object: &K, metadata: &ObjectMeta) -> Option<Self> {
         let text = serde_json::to_vec(object).ok()?;
-        let bytes = zstd::bulk::compress(&text, LEVEL).ok()?.into_boxed_slice();
-        let metadata = object.meta().clone();
+        let bytes = zstd::bulk::compress(&text, LEVEL).ok()?.as_slice().into();
+        let metadata = metadata.clone();
         Some(Self { metadata, bytes, text_length: text.len(), kind: PhantomData })
     }
 

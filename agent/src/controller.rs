@@ -191,7 +191,7 @@ impl Controller {
         let (cache, now) = (self.cache.lock(), now_in_seconds());
         let policies = cache.policies.iter();
         let due = policies.filter(|(_, policy)| {
-            policy.waits_for_nodes() || !reconcile_revert(policy, &now).is_empty()
+            policy.outline.waits_for_nodes() || !reconcile_revert(&policy.outline, &now).is_empty()
         });
         let keys = due.map(|(key, _)| key.clone()).collect();
         drop(cache);
@@ -203,12 +203,14 @@ impl Controller {
     fn enqueue_possibly_stale(&mut self) {
         let changed = std::mem::take(&mut self.changed_namespaces);
         let cache = self.cache.lock();
-        self.metrics.update(&cache.policies.values());
+        self.metrics.update(&cache.policies.values().map(|policy| &policy.outline));
         let affected = cache.policies.iter().filter(|(key, policy)| {
-            let rules = policy.status.iter().flat_map(|status| &status.rules);
-            let peers = rules.filter_map(|rule| rule.peer.namespace.as_ref());
-            policy.mode_in_force() == Mode::Protect
-                && peers.chain([&key.namespace]).any(|namespace| changed.contains(namespace))
+            policy.outline.mode_in_force() == Mode::Protect
+                && policy
+                    .peer_namespaces
+                    .iter()
+                    .chain([&key.namespace])
+                    .any(|namespace| changed.contains(namespace))
         });
         let keys = affected.map(|(key, _)| key.clone()).collect();
         drop(cache);

@@ -55,7 +55,7 @@ mod wiring;
 use arguments::{Arguments, Command};
 
 /// Each flush allocates thousands of proposals on one thread and frees them on others. The system's
-/// allocator would keep that memory (docs/performance.md).
+/// allocator would keep that memory.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use k8s_openapi::api::networking::v1::NetworkPolicy;
+use kube::api::ObjectMeta;
 use netenf_api::metadata::APPLICATION_LABEL;
 use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_cluster::Kind;
@@ -22,6 +23,10 @@ use crate::micro_time::end_of_microsecond;
 use crate::object_key::ObjectKey;
 use crate::pending_changes::{PendingChanges, SavedObject};
 
+mod policy;
+
+pub(crate) use policy::CachedPolicy;
+
 /// An object cache behind a lock. Clones share it.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct SharedObjectCache(Arc<Mutex<ObjectCache>>);
@@ -30,8 +35,9 @@ pub(crate) struct SharedObjectCache(Arc<Mutex<ObjectCache>>);
 #[derive(Debug, Default)]
 pub(crate) struct ObjectCache {
     pub(crate) proposals: BTreeMap<ObjectKey, Compressed<WorkloadNetworkPolicyProposal>>,
-    pub(crate) policies: BTreeMap<ObjectKey, WorkloadNetworkPolicy>,
-    native_policies: BTreeMap<(NativePolicyKind, ObjectKey), NativePolicy>,
+    pub(crate) policies: BTreeMap<ObjectKey, CachedPolicy>,
+    /// Their specs.
+    native_policies: BTreeMap<(NativePolicyKind, ObjectKey), Compressed<Value>>,
     /// Proposals and policies that this version of the agent cannot read. A newer version wrote
     /// them.
     unreadable: BTreeMap<(Kind, ObjectKey), UnreadableObject>,
@@ -61,8 +67,28 @@ impl ObjectCache {
         &self,
         kind: NativePolicyKind,
         key: &ObjectKey,
-    ) -> Option<&NativePolicy> {
-        self.native_policies.get(&(kind, key.clone()))
+    ) -> Option<NativePolicy> {
+        let spec = self.native_policies.get(&(kind, key.clone()))?;
+        Some(NativePolicy { kind, metadata: spec.metadata.clone(), spec: spec.decompress()? })
+    }
+
+    /// The metadata of that native policy.
+    pub(crate) fn native_metadata(
+        &self,
+        kind: NativePolicyKind,
+        key: &ObjectKey,
+    ) -> Option<&ObjectMeta> {
+        Some(&self.native_policies.get(&(kind, key.clone()))?.metadata)
+    }
+
+    /// The policy with that key.
+    pub(crate) fn policy(&self, key: &ObjectKey) -> Option<WorkloadNetworkPolicy> {
+        self.policies.get(key)?.whole.decompress()
+    }
+
+    /// The [outline](CachedPolicy::outline) of that policy.
+    pub(crate) fn outline(&self, key: &ObjectKey) -> Option<&WorkloadNetworkPolicy> {
+        Some(&self.policies.get(key)?.outline)
     }
 
     /// The proposal with that key.
@@ -82,9 +108,8 @@ impl ObjectCache {
 
     /// Whether a NetworkPolicy for an application has this key.
     pub(crate) fn is_for_application(&self, key: &ObjectKey) -> bool {
-        let policy = self.native_policy(NativePolicyKind::NetworkPolicy, key);
-        policy
-            .and_then(|policy| policy.metadata.labels.as_ref())
+        self.native_metadata(NativePolicyKind::NetworkPolicy, key)
+            .and_then(|metadata| metadata.labels.as_ref())
             .is_some_and(|labels| labels.contains_key(APPLICATION_LABEL))
     }
 
@@ -101,7 +126,7 @@ impl ObjectCache {
         // As in the plans of the reconciler, the policy comes first.
         let stored_until = |key: &ObjectKey| {
             let until = match (policies.get(key), proposals.get(key)) {
-                (Some(policy), _) => policy.status.as_ref()?.learned_until.clone(),
+                (Some(policy), _) => policy.outline.status.as_ref()?.learned_until.clone(),
                 (None, proposal) => proposal?.decompress()?.status?.learned_until,
             };
             end_of_microsecond(&until?)
@@ -155,13 +180,16 @@ impl ObjectCache {
                 let key = ObjectKey::of(&policy.metadata)?;
                 self.pending.object_changed(&key, policy.metadata.resource_version.as_deref());
                 self.unreadable.remove(&(Kind::Policy, key.clone()));
-                self.policies.insert(key.clone(), policy.clone());
+                self.policies.insert(key.clone(), CachedPolicy::new(policy)?);
                 Some(key)
             }
             other => {
                 let policy = to_native_policy(other)?;
                 let key = owner_key(&policy)?;
-                self.native_policies.insert((policy.kind, key.clone()), policy);
+                self.native_policies.insert(
+                    (policy.kind, key.clone()),
+                    Compressed::with_metadata(&policy.spec, &policy.metadata)?,
+                );
                 Some(key)
             }
         }

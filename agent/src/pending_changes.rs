@@ -132,7 +132,7 @@ impl PendingChanges {
             Some(SavedObject::new(key, until, counts))
         });
         let mut objects: Vec<_> = objects.collect();
-        objects.sort_by_cached_key(SavedObject::key);
+        objects.sort_unstable_by(|a, b| (&a.namespace, &a.name).cmp(&(&b.namespace, &b.name)));
         objects
     }
 

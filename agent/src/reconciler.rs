@@ -27,7 +27,7 @@ use crate::pending_changes::{Draft, DraftOutcome};
 use crate::unconfirmed_writes::{self, UnconfirmedWrites};
 
 #[cfg(test)]
-pub(crate) use plan::plan_learned;
+pub(crate) use plan::{Stored, plan_learned};
 
 pub(crate) use plan::Plan;
 

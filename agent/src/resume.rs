@@ -109,7 +109,7 @@ fn objects_counted_until(cache: &ObjectCache) -> impl Iterator<Item = (&ObjectKe
         (key, proposal.decompress().and_then(|proposal| proposal.status?.learned_until))
     });
     let policies = cache.policies.iter().map(|(key, policy)| {
-        (key, policy.status.as_ref().and_then(|status| status.learned_until.clone()))
+        (key, policy.outline.status.as_ref().and_then(|status| status.learned_until.clone()))
     });
     proposals.chain(policies).filter_map(|(key, time)| Some((key, end_of_microsecond(&time?)?)))
 }

@@ -111,7 +111,7 @@ impl SavedCounts {
         let is_unchanged = |until: &Option<MicroTime>| {
             until.as_ref().and_then(end_of_microsecond).map(|time| time.0) == saved.stored_until
         };
-        match (cache.proposal(&key), cache.policies.get(&key).cloned()) {
+        match (cache.proposal(&key), cache.policy(&key)) {
             (Some(mut proposal), None) => {
                 let status = proposal
                     .status

@@ -67,7 +67,7 @@ impl SchedulingGates {
                 .policies
                 .range(ObjectKey::new(namespace, "")..)
                 .take_while(|(key, _)| key.namespace == namespace);
-            may_schedule(&pod.metadata, own.map(|(_, policy)| policy))
+            may_schedule(&pod.metadata, own.map(|(_, policy)| &policy.outline))
         }
     }
 }

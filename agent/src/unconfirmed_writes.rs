@@ -123,8 +123,8 @@ fn metadata<'a>(
 ) -> Option<&'a ObjectMeta> {
     match kind {
         ObjectKind::Proposal => cache.proposals.get(key).map(|proposal| &proposal.metadata),
-        ObjectKind::Policy => cache.policies.get(key).map(|policy| &policy.metadata),
-        ObjectKind::Native(kind) => cache.native_policy(kind, key).map(|policy| &policy.metadata),
+        ObjectKind::Policy => cache.outline(key).map(|policy| &policy.metadata),
+        ObjectKind::Native(kind) => cache.native_metadata(kind, key),
     }
 }
 

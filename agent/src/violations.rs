@@ -64,10 +64,11 @@ pub(crate) struct Differences {
 /// The policies of `backend` in the cache that are not being deleted, ready to evaluate
 /// connections.
 pub(crate) fn monitored_policies(cache: &ObjectCache, backend: Backend) -> Vec<MonitoredPolicy> {
-    let policies = cache.policies.iter().filter(|(_, policy)| {
-        policy.metadata.deletion_timestamp.is_none() && policy.spec.backend == backend
+    let policies = cache.policies.values().filter(|policy| {
+        policy.outline.metadata.deletion_timestamp.is_none()
+            && policy.outline.spec.backend == backend
     });
-    policies.filter_map(|(_, policy)| MonitoredPolicy::of(policy)).collect()
+    policies.filter_map(|policy| policy.monitored.clone()).collect()
 }
 
 impl ViolationTracker {

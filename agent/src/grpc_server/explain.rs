@@ -7,7 +7,7 @@ use netenf_analysis::error::{Hint, QueryError, QueryErrorKind};
 use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_analysis::query::{
     ApplicablePolicies, NoRecordedSelectors, PolicyScope, Query, QueryAnswer, QueryContext,
-    applicable_policies, in_scope, trust_domain, without_rules,
+    in_scope, trust_domain, without_rules,
 };
 use netenf_analysis::reachability::Reachability;
 use netenf_policy::{Direction, Endpoint, ExplainedDecision, Layer, Protocol};
@@ -107,7 +107,7 @@ pub(super) fn response(
 
 /// Our proposals and policies, as a query needs them.
 pub(super) struct OwnObjects {
-    /// All objects, proposals without their rules.
+    /// All objects, without their rules.
     pub(super) resources: Vec<Resource>,
     /// The policies that the query evaluates.
     pub(super) applicable: ApplicablePolicies,
@@ -136,11 +136,15 @@ pub(super) fn own_objects(service: &Service, scope: PolicyScope) -> OwnObjects {
     applicable.remove_where(|namespace, name| {
         cache.policies.contains_key(&ObjectKey::new(namespace, name))
     });
-    let policies: Vec<Resource> = cache.policies.values().cloned().map(Resource::from).collect();
+    resources.extend(cache.policies.values().map(|policy| policy.outline.clone().into()));
+    let policies: Vec<_> =
+        cache.policies.values().filter_map(|policy| policy.monitored.clone()).collect();
     let monitored_policies = monitored_policies(&cache, service.backend);
     drop(cache);
-    applicable.extend(applicable_policies(&policies, scope));
-    resources.extend(policies);
+    let applying = policies.iter().filter(|policy| {
+        scope == PolicyScope::AssumeProtect || policy.mode == netenf_api::Mode::Protect
+    });
+    applicable.policies.extend(applying.map(MonitoredPolicy::in_protect_mode));
     OwnObjects { resources, applicable, monitored_policies }
 }
 

@@ -20,7 +20,10 @@ fn cache() -> ObjectCache {
         cache.proposals.insert(ObjectKey::new("shop", name), proposal);
     }
     let policy: WorkloadNetworkPolicy = object("WorkloadNetworkPolicy", "api");
-    cache.policies.insert(ObjectKey::new("shop", "api"), policy);
+    cache.policies.insert(
+        ObjectKey::new("shop", "api"),
+        crate::object_cache::CachedPolicy::new(&policy).unwrap(),
+    );
     cache
 }
 
@@ -67,8 +70,7 @@ fn a_query_evaluates_the_rules_of_proposals_but_does_not_keep_them() {
     let policy = ("WorkloadNetworkPolicy", "api", Some(1));
     assert_eq!(egress_rules.collect::<Vec<_>>(), [proposal, policy]);
     for resource in &own.resources {
-        let has_rules = resource.body().unwrap().has_rules();
-        assert_eq!(has_rules, resource.as_policy().is_some(), "{resource:?}");
+        assert!(!resource.body().unwrap().has_rules(), "{resource:?}");
     }
     assert_eq!(own.resources.len(), 3);
 }

@@ -33,8 +33,6 @@ pub(super) struct FlushTask {
     pub(super) flush: Flush,
     /// Whether the counts that wait are saved.
     pub(super) saves_counts: bool,
-    /// Whether answers to the latest attempts may still be reported.
-    pub(super) expects_answers: bool,
 }
 
 /// What the next flush needs of a finished one.
@@ -54,18 +52,10 @@ impl FlushTask {
     /// Adds the learned proposals and violations to the pending changes, and queues those that have
     /// to be written.
     pub(super) fn run(self) -> FinishedFlush {
-        let Self {
-            learning,
-            mut snapshot,
-            mut violations,
-            mut built,
-            receipts,
-            flush,
-            saves_counts,
-            expects_answers,
-        } = self;
+        let Self { learning, snapshot, mut violations, mut built, receipts, flush, saves_counts } =
+            self;
         let started = Instant::now();
-        let has_waiting_attempts = expects_answers && snapshot.wait_for_answers(ANSWER_DELAY);
+        let has_waiting_attempts = snapshot.has_waiting_attempts();
         let limits = learning.config.limits;
         built.require(learning.cache.lock().pending.needed_proposals(flush));
         let mut proposals = snapshot.changed_proposals(&mut built);
@@ -84,8 +74,7 @@ impl FlushTask {
         changed.sort_unstable();
         for (key, violations) in violations_by_policy {
             let is_urgent = cache
-                .policies
-                .get(&key)
+                .outline(&key)
                 .is_some_and(|policy| has_new_unexpected_denial(policy, &violations));
             cache.pending.add_violations(key.clone(), violations);
             if is_urgent {
@@ -94,16 +83,20 @@ impl FlushTask {
             }
         }
         cache.pending.finish_flush(until);
-        let waiting = cache.waiting_counts();
-        cache.pending.last_counts.clone_from(&waiting);
+        cache.pending.last_counts = cache.waiting_counts();
+        let waiting = saves_counts.then(|| cache.pending.last_counts.clone());
         drop(cache);
         learning.enqueue(changed);
         learning.status.set_learned(&funnel, edges, until, now());
         learning.metrics.set_learned(learning.source.name(), &funnel, edges, proposals);
         learning.metrics.set_differences(violations.differences);
         learning.metrics.observe_flush(started.elapsed());
-        let counts = SavedCounts { collected: now(), until, is_final: false, objects: waiting };
-        let counts = saves_counts.then_some(counts);
+        let counts = waiting.map(|objects| SavedCounts {
+            collected: now(),
+            until,
+            is_final: false,
+            objects,
+        });
         FinishedFlush { violations, built, receipts, counts, has_waiting_attempts }
     }
 }
@@ -138,7 +131,7 @@ pub(super) fn evaluate(
     for (key, violations) in &mut found {
         // A connection that stays open may have been counted before the policy existed.
         let is_new = |violation: &Violation| {
-            cache.policies.get(key).is_some_and(|policy| !lists(policy, violation))
+            cache.outline(key).is_some_and(|policy| !lists(policy, violation))
         };
         violations.retain(|violation| violation.count > 0 || is_new(violation));
         for violation in violations {

@@ -250,7 +250,7 @@ impl Term {
         for (key, mut violations) in violations {
             if self.resume.is_evaluated(&key, checkpoint) {
                 // A server's flow before the checkpoint may not have reached the earlier leader.
-                let policy = cache.policies.get(&key).filter(|_| may_be_late);
+                let policy = cache.outline(&key).filter(|_| may_be_late);
                 violations.retain(|found| policy.is_some_and(|policy| !lists(policy, found)));
             }
             if !violations.is_empty() {
@@ -306,7 +306,11 @@ impl Term {
             && self.learning.count_store.is_some()
             && self.counts_collected.elapsed() >= self.learning.status_interval;
         if has_news || saves_counts {
-            return Some(FlushTask { expects_answers, ..self.flush_task(flush, saves_counts) });
+            return Some(self.flush_task(
+                flush,
+                saves_counts,
+                expects_answers.then_some(ANSWER_DELAY),
+            ));
         }
         let receipts = mem::take(&mut self.received);
         self.record_flushed(receipts);
@@ -380,7 +384,7 @@ impl Term {
         }
         self.fit_to_memory();
         self.built.refresh_all();
-        let finished = self.flush_task(Flush::Final, false).run();
+        let finished = self.flush_task(Flush::Final, false, None).run();
         self.finish_flush(finished);
         let keys = self.learning.cache.lock().pending.release_all();
         self.learning.enqueue(keys);
@@ -388,13 +392,18 @@ impl Term {
     }
 
     /// Takes a snapshot, for which learning pauses.
-    fn flush_task(&mut self, flush: Flush, saves_counts: bool) -> FlushTask {
+    fn flush_task(
+        &mut self,
+        flush: Flush,
+        saves_counts: bool,
+        answer_delay: Option<Duration>,
+    ) -> FlushTask {
         if saves_counts {
             (self.counts_collected, self.has_new_counts) = (Instant::now(), false);
         }
         let started = Instant::now();
         self.learner.resolve_unknown_pods();
-        let snapshot = self.learner.snapshot();
+        let snapshot = self.learner.snapshot(answer_delay);
         self.learning.metrics.observe_pause(started.elapsed());
         FlushTask {
             learning: Arc::clone(&self.learning),
@@ -404,7 +413,6 @@ impl Term {
             receipts: mem::take(&mut self.received),
             flush,
             saves_counts,
-            expects_answers: false,
         }
     }
 

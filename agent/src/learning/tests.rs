@@ -18,9 +18,10 @@ use proptest::sample::Index as Position;
 
 use super::*;
 use crate::compressed::Compressed;
+use crate::object_cache::CachedPolicy;
 use crate::object_cache::ObjectCache;
 use crate::pending_changes::DraftOutcome;
-use crate::reconciler::{Plan, plan_learned};
+use crate::reconciler::{Plan, Stored, plan_learned};
 use crate::source::{Client, Recording, Server};
 use crate::test_flow::opened_connection;
 
@@ -64,7 +65,11 @@ impl Agent {
         for (key, proposal) in &server.proposals {
             cache.proposals.insert(key.clone(), Compressed::new(proposal).unwrap());
         }
-        cache.policies = server.policies.clone();
+        cache.policies = server
+            .policies
+            .iter()
+            .map(|(key, policy)| (key.clone(), CachedPolicy::new(policy).unwrap()))
+            .collect();
         let queue = Queue::new(Limits::default(), queue::Metrics::new(&mut registry));
         let learning = Learning {
             source: Arc::new(Recording("/recording".into())),
@@ -158,7 +163,11 @@ impl Agent {
         for key in cache.pending.release_all() {
             while let Some(Plan { steps, draft: Some(draft) }) = {
                 let proposal = cache.proposal(&key);
-                plan_learned(&mut cache, &key, proposal.as_ref())
+                let policy = cache.policy(&key);
+                plan_learned(
+                    &mut cache,
+                    Stored { key: &key, proposal: proposal.as_ref(), policy: policy.as_ref() },
+                )
             } {
                 let mut is_answered = true;
                 for step in steps {
@@ -237,7 +246,7 @@ impl ApiServer {
             cache.proposals.insert(key.clone(), Compressed::new(proposal).unwrap());
         }
         if let Some(policy) = self.policies.get(key) {
-            cache.policies.insert(key.clone(), policy.clone());
+            cache.policies.insert(key.clone(), CachedPolicy::new(policy).unwrap());
         }
     }
 

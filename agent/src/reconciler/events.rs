@@ -45,7 +45,7 @@ impl Reconciler {
         }
         match object.kind {
             ResourceKind::Proposal => cache.proposals.get(&key)?.metadata.uid.clone(),
-            ResourceKind::Policy => cache.policies.get(&key)?.metadata.uid.clone(),
+            ResourceKind::Policy => cache.outline(&key)?.metadata.uid.clone(),
         }
     }
 }

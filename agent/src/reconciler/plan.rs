@@ -31,6 +31,14 @@ pub(crate) struct Plan {
     pub(crate) draft: Option<Draft>,
 }
 
+/// The objects with one key.
+#[derive(Clone, Copy)]
+pub(crate) struct Stored<'a> {
+    pub(crate) key: &'a ObjectKey,
+    pub(crate) proposal: Option<&'a WorkloadNetworkPolicyProposal>,
+    pub(crate) policy: Option<&'a WorkloadNetworkPolicy>,
+}
+
 /// What the objects of the cluster show about the enforcement of a policy.
 struct ClusterState {
     enforcer: Enforcer,
@@ -74,24 +82,23 @@ impl Reconciler {
             return Plan { steps, draft: None };
         }
         let is_refused = cache.pending.is_refused(key);
-        let proposal = cache.proposal(key);
-        let proposal = proposal.as_ref();
-        let steps = self.plan_annotated(&cache, (key, proposal), &cluster);
+        let (proposal, policy) = (cache.proposal(key), cache.policy(key));
+        let stored = Stored { key, proposal: proposal.as_ref(), policy: policy.as_ref() };
+        let steps = self.plan_annotated(&cache, stored, &cluster);
         if !steps.is_empty() {
             return Plan { steps, draft: None };
         }
-        if !is_refused && let Some(plan) = plan_learned(&mut cache, key, proposal) {
+        if !is_refused && let Some(plan) = plan_learned(&mut cache, stored) {
             return plan;
         }
-        let steps = self.plan_requested(&cache, (key, proposal), &cluster);
+        let steps = self.plan_requested(&cache, stored, &cluster);
         if !steps.is_empty() {
             return Plan { steps, draft: None };
         }
-        if is_refused && let Some(plan) = plan_learned(&mut cache, key, proposal) {
+        if is_refused && let Some(plan) = plan_learned(&mut cache, stored) {
             return plan;
         }
-        let policy = cache.policies.get(key).filter(|policy| reconcile::has_violations(policy));
-        let policy = policy.cloned();
+        let policy = policy.filter(reconcile::has_violations);
         drop(cache);
         let steps = policy.map(|policy| self.enforcement.clear_allowed_violations(&policy));
         Plan { steps: steps.unwrap_or_default(), draft: None }
@@ -106,9 +113,9 @@ impl Reconciler {
         let own = rest.take_while(|(other, _)| other.namespace == key.namespace);
         // A foreign NetworkPolicy of that name, such as an exported one, stays in force.
         let ending = own.filter(|(other, policy)| {
-            let native = cache.native_policy(NativePolicyKind::NetworkPolicy, other);
-            policy.mode_in_force() == Mode::Monitor
-                && native.is_none_or(|native| native.metadata.owner_references.is_some())
+            let native = cache.native_metadata(NativePolicyKind::NetworkPolicy, other);
+            policy.outline.mode_in_force() == Mode::Monitor
+                && native.is_none_or(|native| native.owner_references.is_some())
         });
         let ending: Vec<String> = ending.map(|(other, _)| other.name.clone()).collect();
         drop(cache);
@@ -120,10 +127,9 @@ impl Reconciler {
     fn plan_annotated(
         &self,
         cache: &ObjectCache,
-        (key, proposal): (&ObjectKey, Option<&WorkloadNetworkPolicyProposal>),
+        Stored { key, proposal, policy }: Stored<'_>,
         cluster: &ClusterState,
     ) -> Vec<Step> {
-        let policy = cache.policies.get(key);
         // Blocking must end even if the API server refuses the steps after these.
         let end_blocking = || {
             let monitoring = policy.filter(|policy| policy.mode_in_force() == Mode::Monitor);
@@ -149,10 +155,9 @@ impl Reconciler {
     fn plan_requested(
         &self,
         cache: &ObjectCache,
-        (key, proposal): (&ObjectKey, Option<&WorkloadNetworkPolicyProposal>),
+        Stored { key, proposal, policy }: Stored<'_>,
         cluster: &ClusterState,
     ) -> Vec<Step> {
-        let policy = cache.policies.get(key);
         let (now, refusal) = (now_in_seconds(), self.refusals().get(key).cloned());
         let refusal = refusal.as_deref();
         // A promotion copies the proposal's status, so what was learned is written first. The label
@@ -203,13 +208,13 @@ impl Reconciler {
             .filter(|kind| wanted.is_none_or(|wanted| wanted == *kind));
         reconcile::reconcile_policy(&reconcile::PolicyState {
             policy,
-            native: cache.native_policy(NativePolicyKind::of(policy.spec.backend), key),
+            native: cache.native_policy(NativePolicyKind::of(policy.spec.backend), key).as_ref(),
             backend: self.backend,
             enforcer: cluster.enforcer,
             dry_run: cluster.dry_run,
             extended: reconcile::ExtendedState {
                 enforcer,
-                companion: kinds.find_map(|kind| cache.native_policy(kind, key)),
+                companion: kinds.find_map(|kind| cache.native_policy(kind, key)).as_ref(),
                 companion_refusal: cluster.companion_refusal.as_deref(),
                 outdated_nodes: &cluster.outdated_nodes,
             },
@@ -251,20 +256,18 @@ impl Reconciler {
     }
 }
 
-/// Plans to write the pending changes of a key. `proposal` is the stored proposal. Returns `None`
-/// if there are none, or only counts that may wait.
+/// Plans to write the pending changes of a key. Returns `None` if there are none, or only counts
+/// that may wait.
 pub(crate) fn plan_learned(
     cache: &mut ObjectCache,
-    key: &ObjectKey,
-    proposal: Option<&WorkloadNetworkPolicyProposal>,
+    Stored { key, proposal, policy }: Stored<'_>,
 ) -> Option<Plan> {
-    let stored_until = learned_until(cache.policies.get(key), proposal);
+    let stored_until = learned_until(policy, proposal);
     cache.pending.resolve_unanswered(key, stored_until);
     let draft = cache.pending.draft(key, stored_until);
     if draft.is_empty() {
         return None;
     }
-    let policy = cache.policies.get(key);
     let learned = draft.learned.as_ref();
     let (change, steps) = reconcile::reconcile_learned(&reconcile::LearnedInput {
         proposal,

@@ -107,7 +107,7 @@ impl Reconciler {
     }
 
     pub(super) fn policy(&self, key: &ObjectKey) -> Option<WorkloadNetworkPolicy> {
-        self.cache.lock().policies.get(key).cloned()
+        self.cache.lock().policy(key)
     }
 
     /// Records a write, so that the key is not planned again before the watches report it.

@@ -55,7 +55,7 @@ enum Tuple {
 }
 
 /// Stores connections in one vector and reuses free slots.
-#[derive(Debug, Clone)]
+#[derive(Debug)]
 struct Pool {
     connections: Vec<Connection>,
     free: Vec<u32>,
@@ -177,20 +177,15 @@ impl ConnectionTable {
 
     /// Calls `visit` for each connection.
     pub(crate) fn for_each(&self, mut visit: impl FnMut(&Connection)) {
-        let mut free = self.pool.free.clone();
-        free.sort_unstable();
-        let mut free = free.into_iter().peekable();
-        for (index, connection) in (0u32..).zip(&self.pool.connections) {
-            if free.next_if_eq(&index).is_none() {
+        let mut is_used = vec![true; self.pool.connections.len()];
+        for index in &self.pool.free {
+            is_used[*index as usize] = false;
+        }
+        for (connection, is_used) in self.pool.connections.iter().zip(is_used) {
+            if is_used {
                 visit(connection);
             }
         }
-    }
-
-    /// A copy that can be read, but receives no more reports.
-    pub(crate) fn snapshot(&self) -> Self {
-        let (tuples, ranks, corrections) = (HashMap::default(), Vec::new(), Vec::new());
-        Self { tuples, pool: self.pool.clone(), ranks, window: self.window, corrections }
     }
 
     fn set_rank(&mut self, endpoint: HashedEndpoint) {

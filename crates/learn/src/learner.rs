@@ -260,6 +260,12 @@ impl<D: ClusterLookup> Learner<D> {
         !self.node_reports.logs.is_empty()
     }
 
+    /// Whether a node that saw attempts of the edge reports answers.
+    pub(crate) fn reports_answers_of(&self, edge: &EdgeTotals) -> bool {
+        edge.reporting_nodes
+            .has_any(|node| self.reporting_nodes[node as usize].answers.contains(edge.key.protocol))
+    }
+
     pub(crate) fn count_context(&self) -> CountContext<'_> {
         count_context(&self.config, &self.edges, (&self.icmp_errors, &self.answered_pairs))
     }

@@ -24,6 +24,7 @@ use crate::time::Timestamp;
 use crate::totals::ConnectionTotals;
 
 mod assignment;
+mod build_cache;
 mod denial;
 mod dns;
 mod draft;
@@ -35,7 +36,7 @@ mod small_map;
 mod traffic;
 mod unassigned;
 
-pub use assignment::BuildCache;
+pub use build_cache::BuildCache;
 pub use traffic::{Traffic, TrafficState, client_in_rules, describe_endpoint, resolve_endpoint};
 
 use assignment::{Assigner, Assignments, Subject};
@@ -98,23 +99,18 @@ impl<D: ClusterLookup> Learner<D> {
         let context = self.count_context();
         self.connections.for_each(|connection| totals.to_mut().add(connection, &context));
         let groups = IdentityGroups::new(self);
-        let merged = edge::merge(self, &groups, &totals);
-        (Assigner::new(self, groups, merged), self.funnel(&totals))
+        let merged = edge::merge(self, &groups, &totals, |_| true);
+        (Assigner::new(self, Arc::new(groups), merged, std::iter::empty()), self.funnel(&totals))
     }
 
     fn build<'a>(&'a self, mut cache: Option<&'a mut BuildCache>) -> Proposals<'a, D> {
-        // A known gap that grows is as little urgent as a changed object.
-        let revision = self.cluster.revision().wrapping_add(self.counters.lost);
-        let (assigner, funnel) = self.assigner();
+        let (assigner, funnel) = match &mut cache {
+            Some(cache) => (cache.start(self), self.funnel(&self.connection_totals)),
+            None => self.assigner(),
+        };
         let denials = denial::merge(self, assigner.groups());
         let mut unassigned = UnassignedTraffic::default();
-        let assignments = match &mut cache {
-            Some(cache) => {
-                assigner.mark_changed(cache, revision);
-                assigner.assign_all(&mut unassigned, cache.outcomes())
-            }
-            None => assigner.assign_all(&mut unassigned, |_| None),
-        };
+        let assignments = assigner.assign_all(&mut unassigned, cache.as_deref());
         Proposals {
             learner: self,
             assigner,
@@ -160,7 +156,7 @@ impl<D: ClusterLookup> Snapshot<D> {
     /// Builds the proposals that changed since the last build with this `cache`, which must have been
     /// finished. The result has all counters and denials, but only the edges, the unassigned traffic and
     /// the uncovered entries of what changed.
-    pub fn changed_proposals<'a>(&'a mut self, cache: &'a mut BuildCache) -> Proposals<'a, D> {
+    pub fn changed_proposals<'a>(&'a self, cache: &'a mut BuildCache) -> Proposals<'a, D> {
         self.learner().build(Some(cache))
     }
 }
@@ -183,10 +179,16 @@ impl<D: ClusterLookup> Proposals<'_, D> {
         let proposals = self.by_ref().collect();
         let window = self.window();
         let Self { learner, assigner, assignments, mut funnel, cache, .. } = self;
-        assigner.count(&assignments, &mut funnel);
-        let count = assignments.proposal_count()
-            + cache.as_deref().map_or(0, BuildCache::unchanged_proposals);
-        let listed = cache.map(|cache| assigner.remember(cache, &assignments));
+        let edges = assigner.observed_edges(&assignments, |edge| {
+            cache.as_ref().is_none_or(|cache| cache.is_listed(edge))
+        });
+        let count = match cache {
+            Some(cache) => cache.finish(&assigner, &assignments, &mut funnel),
+            None => {
+                assigner.assigned(&assignments).for_each(|traffic| traffic.count(&mut funnel));
+                assignments.proposal_count()
+            }
+        };
         let over_limit = count.saturating_sub(learner.config.limits.proposals);
         LearningResult {
             proposals,
@@ -195,9 +197,7 @@ impl<D: ClusterLookup> Proposals<'_, D> {
             unassigned: self.unassigned.into_list(),
             proposals_over_limit: over_limit,
             funnel,
-            edges: assigner.observed_edges(&assignments, |client| {
-                listed.as_ref().is_none_or(|listed| listed[client as usize])
-            }),
+            edges,
             denials: self.denials,
             nodes: learner.node_reports.states().collect(),
             entries_over_limit: learner.entries_over_limit.clone(),

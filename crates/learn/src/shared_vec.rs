@@ -1,19 +1,31 @@
 //! A vector whose copies share their items until one of them changes some.
 
-use std::iter::FlatMap;
-use std::ops::{Index, IndexMut};
-use std::slice::Iter;
+use std::mem::take;
+use std::ops::{Index, IndexMut, Range};
 use std::sync::Arc;
 
-/// Number of items that are copied together.
+/// Number of items that are shared together.
 const CHUNK: usize = 256;
 
-/// A list that is cheap to copy, however long it is. Changing an item that a copy shares first
-/// copies up to [`CHUNK`] items.
+/// A list that is cheap to copy, however long it is. Changing an item that a copy shares copies
+/// only that item.
 #[derive(Debug, Clone)]
 pub(crate) struct SharedVec<T> {
     /// All chunks except the last one are full.
-    chunks: Vec<Arc<Vec<T>>>,
+    chunks: Vec<Chunk<T>>,
+}
+
+#[derive(Debug, Clone)]
+struct Chunk<T> {
+    items: Arc<Vec<T>>,
+    /// What replaces some of them because they were shared, sorted by position.
+    changed: Vec<(usize, T)>,
+}
+
+/// The items in their order.
+pub(crate) struct Iter<'a, T> {
+    list: &'a SharedVec<T>,
+    positions: Range<usize>,
 }
 
 // === impl SharedVec ===
@@ -27,26 +39,34 @@ impl<T> Default for SharedVec<T> {
 impl<T> SharedVec<T> {
     pub(crate) fn len(&self) -> usize {
         let Some((last, full)) = self.chunks.split_last() else { return 0 };
-        full.len() * CHUNK + last.len()
+        full.len() * CHUNK + last.items.len()
     }
 
-    pub(crate) fn iter(&self) -> <&Self as IntoIterator>::IntoIter {
-        self.into_iter()
+    pub(crate) fn iter(&self) -> Iter<'_, T> {
+        Iter { list: self, positions: 0..self.len() }
     }
 }
 
 impl<T: Clone> SharedVec<T> {
     /// Keeps the items for which `keep` is true. Returns its result for each item.
     pub(crate) fn retain(&mut self, mut keep: impl FnMut(&mut T) -> bool) -> Vec<bool> {
-        let items = std::mem::take(&mut self.chunks).into_iter().flat_map(Arc::unwrap_or_clone);
+        let items = take(&mut self.chunks).into_iter().flat_map(|mut chunk| take(chunk.own()));
         items.map(|mut item| keep(&mut item).then(|| self.push(item)).is_some()).collect()
     }
 
     pub(crate) fn push(&mut self, item: T) {
         match self.chunks.last_mut() {
-            Some(last) if last.len() < CHUNK => Arc::make_mut(last).push(item),
-            _ => self.chunks.push(Arc::new(vec![item])),
+            Some(last) if last.items.len() < CHUNK => last.own().push(item),
+            _ => self.chunks.push(Chunk { items: Arc::new(vec![item]), changed: Vec::new() }),
         }
+    }
+
+    /// A copy that shares all items.
+    pub(crate) fn share(&mut self) -> Self {
+        for chunk in self.chunks.iter_mut().filter(|chunk| !chunk.changed.is_empty()) {
+            chunk.own();
+        }
+        self.clone()
     }
 }
 
@@ -54,22 +74,63 @@ impl<T> Index<usize> for SharedVec<T> {
     type Output = T;
 
     fn index(&self, index: usize) -> &T {
-        &self.chunks[index / CHUNK][index % CHUNK]
+        let (chunk, position) = (&self.chunks[index / CHUNK], index % CHUNK);
+        chunk.find_changed(position).map_or(&chunk.items[position], |found| &chunk.changed[found].1)
     }
 }
 
 impl<T: Clone> IndexMut<usize> for SharedVec<T> {
     fn index_mut(&mut self, index: usize) -> &mut T {
-        &mut Arc::make_mut(&mut self.chunks[index / CHUNK])[index % CHUNK]
+        let (chunk, position) = (&mut self.chunks[index / CHUNK], index % CHUNK);
+        if Arc::strong_count(&chunk.items) == 1 || chunk.changed.len() >= CHUNK / 2 {
+            return &mut chunk.own()[position];
+        }
+        let found = chunk.find_changed(position).unwrap_or_else(|place| {
+            chunk.changed.insert(place, (position, chunk.items[position].clone()));
+            place
+        });
+        &mut chunk.changed[found].1
     }
 }
 
 impl<'a, T> IntoIterator for &'a SharedVec<T> {
     type Item = &'a T;
-    type IntoIter = FlatMap<Iter<'a, Arc<Vec<T>>>, Iter<'a, T>, fn(&'a Arc<Vec<T>>) -> Iter<'a, T>>;
+    type IntoIter = Iter<'a, T>;
 
     fn into_iter(self) -> Self::IntoIter {
-        self.chunks.iter().flat_map(|chunk| chunk.iter())
+        self.iter()
+    }
+}
+
+impl<'a, T> Iterator for Iter<'a, T> {
+    type Item = &'a T;
+
+    fn next(&mut self) -> Option<&'a T> {
+        Some(&self.list[self.positions.next()?])
+    }
+
+    fn size_hint(&self) -> (usize, Option<usize>) {
+        self.positions.size_hint()
+    }
+}
+
+// === impl Chunk ===
+
+impl<T> Chunk<T> {
+    fn find_changed(&self, position: usize) -> Result<usize, usize> {
+        self.changed.binary_search_by_key(&position, |(own, _)| *own)
+    }
+
+    /// The current items, which no copy shares any more.
+    fn own(&mut self) -> &mut Vec<T>
+    where
+        T: Clone,
+    {
+        let items = Arc::make_mut(&mut self.items);
+        for (position, item) in take(&mut self.changed) {
+            items[position] = item;
+        }
+        items
     }
 }
 
@@ -79,14 +140,24 @@ mod tests {
 
     #[test]
     fn a_change_does_not_affect_copies() {
-        let mut list = SharedVec::default();
-        let count = 2 * CHUNK + 3;
-        (0..count).for_each(|number| list.push(number));
-        let copy = list.clone();
-        list[CHUNK] = 7;
-        list.push(9);
-        assert_eq!((list[CHUNK], list.len(), list[count]), (7, count + 1, 9));
-        assert!(copy.iter().copied().eq(0..count));
-        assert_eq!((copy.len(), SharedVec::<u8>::default().len()), (count, 0));
+        for changes in [1, CHUNK / 4, 4 * CHUNK] {
+            let (mut list, mut expected) =
+                (SharedVec::default(), (0..2 * CHUNK + 3).collect::<Vec<_>>());
+            for number in &expected {
+                list.push(*number);
+            }
+            for round in 0..3 {
+                let (copy, earlier) = (list.share(), expected.clone());
+                for position in (round..changes).map(|number| number * 77 % earlier.len()) {
+                    list[position] += 1;
+                    expected[position] += 1;
+                }
+                list.push(9);
+                expected.push(9);
+                assert!(copy.iter().eq(&earlier) && list.iter().eq(&expected), "{changes} changes");
+            }
+            list.retain(|number| *number % 2 == 0);
+            assert!(list.iter().eq(expected.iter().filter(|number| *number % 2 == 0)));
+        }
     }
 }

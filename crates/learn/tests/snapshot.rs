@@ -51,7 +51,7 @@ fn a_snapshot_of_a_large_cluster_copies_little() {
     let learned = allocation_counter::measure(|| observe_all(&mut learner, 1_800_000_000));
     assert_eq!(learner.sizes().edges, usize::try_from(EDGES).unwrap());
     let mut snapshot = None;
-    let taken = allocation_counter::measure(|| snapshot = Some(learner.snapshot()));
+    let taken = allocation_counter::measure(|| snapshot = Some(learner.snapshot(None)));
     assert!(taken.count_total < 100, "{taken:?}");
     assert!(taken.bytes_current < learned.bytes_current / 2, "{taken:?} of {learned:?}");
 

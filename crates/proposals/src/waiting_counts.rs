@@ -4,6 +4,8 @@
 //! An entry is identified by a short hash, so that the counts of many objects fit into one. The hash
 //! is part of a stored format and must not change.
 
+use std::sync::Arc;
+
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{PeerRef, Protocol, RuleEvidence, UncoveredPeer};
 use netenf_learn::Timestamp;
@@ -17,7 +19,7 @@ use crate::render;
 /// Number of connections by rule and by uncovered item of one object.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct WaitingCounts(pub Vec<(u32, u64)>);
+pub struct WaitingCounts(pub Arc<[(u32, u64)]>);
 
 // === impl WaitingCounts ===
 
@@ -60,7 +62,7 @@ impl WaitingCounts {
         uncovered: &mut [UncoveredPeer],
         until: Option<Timestamp>,
     ) {
-        let mut counts = self.0.clone();
+        let mut counts = self.0.to_vec();
         let mut add = |key: u32, count: &mut i64, last_seen: &mut Option<Time>| {
             let Some(position) = counts.iter().position(|(own, _)| *own == key) else { return };
             *count = count.saturating_add_unsigned(counts.swap_remove(position).1);

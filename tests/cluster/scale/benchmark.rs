@@ -5,6 +5,11 @@ use std::io::Write as _;
 use std::path::Path;
 use std::time::Duration;
 
+use k8s_openapi::api::networking::v1::NetworkPolicy;
+use kube::api::{ListParams, Patch, PatchParams};
+use kube::{Api, ResourceExt as _};
+use netenf_api::WorkloadNetworkPolicyProposal;
+use netenf_api::metadata::PROMOTE_LABEL;
 use netenf_testkit::benchmark::{self, at_most, grouped, scaled, table, targets};
 use netenf_testkit::generate::{self, RecordingFormat, Traffic};
 use serde_json::{Value, json};
@@ -33,12 +38,15 @@ struct Run {
     peak: f64,
     /// The milliseconds for the flush of one new edge.
     flush: f64,
+    /// The kB that a rule adds in protect mode.
+    rule: f64,
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "a benchmark"]
 async fn figures() {
-    let row = |name, run: &Run| format!("{name} | {:.0} | {:.1}", run.peak, run.flush);
+    let row =
+        |name, run: &Run| format!("{name} | {:.0} | {:.1} | {:.1}", run.peak, run.flush, run.rule);
     let now = measure(&Agent::program()).await;
     let (mut rows, mut ratios) = (vec![row("now", &now)], String::new());
     if let Some(program) = Agent::compared_program() {
@@ -49,7 +57,8 @@ async fn figures() {
             at_most("flush: % of the release's", 100.0 * now.flush / release.flush, 1.0),
         ]);
     }
-    let agents = table("agent | peak MB | flush of one new edge, ms", rows);
+    let agents =
+        table("agent | peak MB | flush of one new edge, ms | kB for a protecting rule", rows);
     benchmark::publish(&(now.tables + &agents + &ratios));
 }
 
@@ -64,8 +73,7 @@ async fn measure(program: &Path) -> Run {
         rate: 20_000,
         ..Traffic::default()
     };
-    let Cluster { plane: _plane, agent, feed, pods, .. } =
-        Cluster::start(program, &traffic, &[]).await;
+    let Cluster { plane, agent, feed, pods, .. } = Cluster::start(program, &traffic, &[]).await;
     let mut rows = vec![idle_row(&agent, "idle, nothing learned").await];
 
     let phase = Phase::start(&agent);
@@ -89,7 +97,44 @@ async fn measure(program: &Path) -> Run {
     let tables = table("phase | seconds | memory MB | peak MB | cores | write requests", rows)
         + &totals(&agent, pods, traffic.workloads);
     let flush = flush_of_one_edge(&agent, &traffic, &mut pipe).await;
-    Run { tables, peak: Usage::of(agent.id()).peak, flush }
+    let peak = Usage::of(agent.id()).peak;
+    drop((pipe, agent, plane));
+    Run { tables, peak, flush, rule: memory_of_a_rule(program).await }
+}
+
+/// Protects all workloads of a smaller cluster, and lets the agent evaluate some connections.
+async fn memory_of_a_rule(program: &Path) -> f64 {
+    let traffic = Traffic {
+        flows: scaled(100_000) as u64,
+        workloads: scaled(200),
+        edges: scaled(200) * scaled(50),
+        namespaces: scaled(10),
+        ..Traffic::default()
+    };
+    let Cluster { plane: _plane, client, agent, feed, .. } =
+        Cluster::start(program, &traffic, &["--learning-flush-interval=1s"]).await;
+    let mut pipe = File::options().write(true).open(feed.path()).unwrap();
+    let flow_writer = feed.write(&traffic);
+    eventually(LONG, "all is written", || {
+        count(&agent, "netenf_flows_received") == traffic.flows && agent.is_idle()
+    })
+    .await;
+    flow_writer.join().unwrap();
+    let (before, mut rules) = (Usage::of(agent.id()).memory, 0);
+    let promotion = Patch::Merge(json!({"metadata": {"labels": {PROMOTE_LABEL: "protect"}}}));
+    let all: Api<WorkloadNetworkPolicyProposal> = Api::all(client.clone());
+    for proposal in all.list(&ListParams::default()).await.unwrap() {
+        let api: Api<WorkloadNetworkPolicyProposal> =
+            Api::namespaced(client.clone(), &proposal.namespace().unwrap());
+        api.patch(&proposal.name_any(), &PatchParams::default(), &promotion).await.unwrap();
+        rules += proposal.status.unwrap().rules.len();
+    }
+    eventually(LONG, "all is promoted", || agent.is_idle()).await;
+    flush_of_one_edge(&agent, &traffic, &mut pipe).await;
+    let native: Api<NetworkPolicy> = Api::all(client);
+    let protected = native.list_metadata(&ListParams::default()).await.unwrap().items.len();
+    assert!(protected >= traffic.workloads, "only {protected} policies protect");
+    (Usage::of(agent.id()).memory - before) * 1e3 / rules as f64
 }
 
 /// The median of the milliseconds, for connections between two known pods to new ports.
@@ -108,8 +153,8 @@ async fn flush_of_one_edge(agent: &Agent, traffic: &Traffic, pipe: &mut File) ->
             && ["source", "destination"].iter().all(|end| flow[end]["pod_name"].is_string())
     };
     let mut line = lines.find(|line| is_opening(&line["flow"])).unwrap();
-    let (seconds, mut times) =
-        (|| agent.value("netenf_flush_duration_seconds_sum").unwrap(), Vec::new());
+    let sum = |part| agent.value(&format!("netenf_flush_{part}_seconds_sum")).unwrap();
+    let (seconds, mut times) = (|| sum("pause") + sum("duration"), Vec::new());
     for port in 1..=5 {
         let (before, flushes) = (seconds(), count(agent, FLUSHES));
         line["flow"]["l4"]["TCP"]["destination_port"] = port.into();

@@ -139,7 +139,7 @@ fn outcome(case: &Path, records: &[Record]) -> LearningResult {
 fn learn(
     case: &Path,
     records: &[Record],
-    mut after_each: impl FnMut(&Learner<Arc<Index>>),
+    mut after_each: impl FnMut(&mut Learner<Arc<Index>>),
 ) -> LearningResult {
     let wanted = wanted(case);
     let istio = records.iter().any(|record| {
@@ -153,7 +153,7 @@ fn learn(
             Record::Lost(lost) => learner.add_loss(lost),
             Record::NodeStatus(status) => learner.update_nodes(status),
         }
-        after_each(&learner);
+        after_each(&mut learner);
     }
     learner.result()
 }
@@ -288,8 +288,25 @@ fn the_changed_proposals_of_all_flushes_are_those_of_one_build() {
         let (mut cache, mut parts) =
             (netenf_learn::BuildCache::default(), netenf_learn::proposal::SharedParts::default());
         let (records, mut latest) = (records(&case), std::collections::BTreeMap::new());
+        let mut edges = std::collections::BTreeMap::new();
         let all = learn(&case, &records[..records.len().min(60)], |learner| {
-            for proposal in learner.snapshot().changed_proposals(&mut cache).finish().proposals {
+            let (changed, all) =
+                (learner.snapshot(None).changed_proposals(&mut cache).finish(), learner.result());
+            let [listed, expected] = [&changed, &all].map(|result| {
+                let mut totals = std::collections::BTreeMap::<u64, u64>::new();
+                for edge in &result.edges {
+                    *totals.entry(edge.key()).or_default() += edge.observations;
+                }
+                totals
+            });
+            edges.extend(listed);
+            assert!(
+                expected.iter().all(|(key, total)| edges.get(key) >= Some(total)),
+                "{}",
+                case.display()
+            );
+            assert_eq!(changed.funnel, all.funnel, "{}", case.display());
+            for proposal in changed.proposals {
                 latest.insert((proposal.subject.clone(), proposal.direction), parts.pack(proposal));
             }
             parts.remove_unused();

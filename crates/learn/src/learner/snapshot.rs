@@ -1,9 +1,11 @@
 //! What a learner knows at one time, from which proposals are built while it continues to learn.
 
+use std::collections::HashSet;
 use std::time::Duration;
 
-use super::{Learner, count_context};
+use super::Learner;
 use crate::cluster_lookup::ClusterLookup;
+use crate::connection_table::{ConnectionTable, IcmpErrors};
 use crate::totals::{CountContext, Map};
 
 /// Everything that a learner observed until the snapshot was taken.
@@ -15,20 +17,24 @@ pub struct Snapshot<D>(Learner<D>);
 // === impl Learner ===
 
 impl<D: ClusterLookup + Clone> Learner<D> {
-    /// Takes a snapshot. This is fast enough to do it between two observations: building the
-    /// proposals takes a hundred times as long.
-    pub fn snapshot(&self) -> Snapshot<D> {
+    /// Takes a snapshot. This is fast enough to do it between two observations.
+    ///
+    /// Attempts within the last `answer_delay` are not reported as unanswered, since a live source
+    /// may report their answers later.
+    pub fn snapshot(&mut self, answer_delay: Option<Duration>) -> Snapshot<D> {
+        let delay = self.last_observed.zip(answer_delay);
+        let waiting_since = delay.map_or(i64::MAX, |(newest, delay)| newest.minus(delay).0);
+        let context = CountContext { waiting_since, ..self.count_context() };
+        let mut connection_totals = self.connection_totals.copy_for(self.edges.len());
+        self.connections.for_each(|connection| connection_totals.add(connection, &context));
         Snapshot(Self {
             config: self.config.clone(),
             cluster: self.cluster.clone(),
-            identities: self.identities.clone(),
-            edges: self.edges.clone(),
-            connections: self.connections.snapshot(),
-            icmp_errors: self.icmp_errors.clone(),
-            answered_pairs: self.answered_pairs.clone(),
-            connection_totals: self.connection_totals.clone(),
+            identities: self.identities.share(),
+            edges: self.edges.share(),
+            connection_totals,
             counters: self.counters.clone(),
-            denials: self.denials.clone(),
+            denials: self.denials.share(),
             denial_ids: self.denial_ids.clone(),
             unsupported_protocols: self.unsupported_protocols.clone(),
             probes: self.probes.clone(),
@@ -41,6 +47,9 @@ impl<D: ClusterLookup + Clone> Learner<D> {
             first_observed: self.first_observed,
             last_observed: self.last_observed,
             // Only needed to add observations.
+            connections: ConnectionTable::new(0, 0),
+            icmp_errors: IcmpErrors::default(),
+            answered_pairs: HashSet::default(),
             identity_ids: Map::default(),
             identity_cache: Map::default(),
             edge_ids: Map::default(),
@@ -54,24 +63,13 @@ impl<D: ClusterLookup + Clone> Learner<D> {
 // === impl Snapshot ===
 
 impl<D: ClusterLookup> Snapshot<D> {
-    /// Does not report attempts of the last `time` as unanswered, since a live source may report
-    /// their answers later. Returns whether any attempt waits like this.
-    pub fn wait_for_answers(&mut self, time: Duration) -> bool {
-        let learner = &mut self.0;
-        let Some(newest) = learner.last_observed else { return false };
-        let answers = (&learner.icmp_errors, &learner.answered_pairs);
-        let context = CountContext {
-            waiting_since: newest.minus(time).0,
-            ..count_context(&learner.config, &learner.edges, answers)
-        };
-        let totals = &mut learner.connection_totals;
-        learner.connections.drain(|connection| totals.add(connection, &context));
-        totals.attempts.iter().any(|attempts| attempts.waiting > 0)
+    /// Whether an attempt waits for the report of its answer.
+    pub fn has_waiting_attempts(&self) -> bool {
+        self.0.connection_totals.has_waiting_attempts
     }
 
     /// The learner of that time. All its connections are closed.
-    pub(crate) fn learner(&mut self) -> &Learner<D> {
-        self.0.close_connections();
+    pub(crate) fn learner(&self) -> &Learner<D> {
         &self.0
     }
 }

@@ -28,7 +28,7 @@ fn learn_with(config: &Config, packets: &[Observation]) -> LearningResult {
     for packet in packets {
         closed.observe(packet);
     }
-    let mut snapshot = closed.snapshot();
+    let snapshot = closed.snapshot(None);
     let mut continued = Learner::new(config.clone(), NoObjects);
     std::mem::swap(&mut closed, &mut continued);
     for packet in packets {

@@ -27,9 +27,11 @@ pub struct SharedParts {
     ports: Shared<Ports>,
     peers: Shared<(RulePeer, Peer)>,
     details: Shared<Details>,
+    pods: Shared<PodName>,
 }
 
 type Shared<T> = HashSet<Arc<T>, RandomState>;
+type PodName = Arc<str>;
 type Ports = Vec<(Protocol, u16)>;
 
 /// Protocol, port, provenance, services and notes.
@@ -40,9 +42,9 @@ struct PackedEvidence {
     peer: Arc<(RulePeer, Peer)>,
     details: Arc<Details>,
     count: u64,
-    first: Option<Timestamp>,
-    last: Option<Timestamp>,
-    example: Option<(Arc<str>, Arc<str>)>,
+    /// [`i64::MIN`] stands for none.
+    times: [i64; 2],
+    example: Option<[Arc<PodName>; 2]>,
 }
 
 impl SharedParts {
@@ -69,8 +71,13 @@ impl SharedParts {
         {
             let peer = share(&mut self.peers, (rule, peer));
             let details = share(&mut self.details, (protocol, port, provenance, services, notes));
-            evidence.push(PackedEvidence { peer, details, count, first, last, example });
+            let times = [first, last].map(|time| time.map_or(i64::MIN, |time| time.0));
+            let example =
+                example.map(|pods| <[_; 2]>::from(pods).map(|pod| share(&mut self.pods, pod)));
+            evidence.push(PackedEvidence { peer, details, count, times, example });
         }
+        proposal.uncovered.shrink_to_fit();
+        proposal.denials.shrink_to_fit();
         PackedProposal { rules: rules.collect(), evidence: evidence.into(), rest: proposal }
     }
 
@@ -80,6 +87,7 @@ impl SharedParts {
         self.ports.retain(is_used);
         self.peers.retain(is_used);
         self.details.retain(is_used);
+        self.pods.retain(is_used);
     }
 }
 
@@ -89,17 +97,21 @@ impl PackedProposal {
         let evidence = self.evidence.iter().map(|packed| {
             let (rule, peer) = (*packed.peer).clone();
             let (protocol, port, provenance, services, notes) = (*packed.details).clone();
-            let (PackedEvidence { count, first, last, .. }, example) =
-                (packed, packed.example.clone());
+            let [first, last] =
+                packed.times.map(|time| (time != i64::MIN).then_some(Timestamp(time)));
+            let example = packed
+                .example
+                .as_ref()
+                .map(|pods| pods.each_ref().map(|pod| PodName::clone(pod)).into());
             Evidence {
                 rule,
                 peer,
                 protocol,
                 port,
                 provenance,
-                count: *count,
-                first: *first,
-                last: *last,
+                count: packed.count,
+                first,
+                last,
                 services,
                 notes,
                 example,

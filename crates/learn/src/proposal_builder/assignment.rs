@@ -10,15 +10,13 @@ use crate::identity::Workload;
 use crate::learner::Learner;
 use crate::observation::Direction;
 use crate::proposal::{Provenance, Reason};
-use crate::proposal_builder::Sorted;
 use crate::proposal_builder::dns::ClusterDns;
 use crate::proposal_builder::draft::{RulePort, TrafficDetails};
-use crate::proposal_builder::edge::{EdgeState, MergedEdge, MergedEdges};
+use crate::proposal_builder::edge::{EdgeState, MergedEdge, MergedEdges, UnsupportedKey};
 use crate::proposal_builder::identity_group::IdentityGroups;
 use crate::totals::{AmbiguousKey, AmbiguousTotals, EdgeKey, ObservationTotals};
 
 mod ambient;
-mod build_cache;
 mod dns_rule;
 mod draft_content;
 mod extended_rule;
@@ -27,29 +25,22 @@ mod outcome;
 mod peer_rule;
 mod sidecar;
 
-pub use build_cache::BuildCache;
-pub(super) use outcome::{Assignments, Subject};
+pub(super) use outcome::{AssignedTraffic, Assignments, Subject};
 
 use peer_rule::PeerRules;
 
 const NOT_ENFORCEABLE: &str = "egress is seen but not enforceable by this backend";
 
-/// Source, destination and name of a protocol that no rule can express.
-type UnsupportedKey = (u32, u32, Arc<str>);
-
 /// All observed traffic, and the information that decides its assignment.
 pub(super) struct Assigner<'a, D> {
     learner: &'a Learner<D>,
-    groups: IdentityGroups,
+    groups: Arc<IdentityGroups>,
     merged: MergedEdges,
     /// Of each merged edge.
     states: Vec<EdgeState>,
-    unsupported: Vec<(UnsupportedKey, ObservationTotals)>,
     probes: draft_content::Probes,
     dns: ClusterDns,
     api_server: Option<ApiServerTarget>,
-    /// By identity: the namespace of Linkerd's control plane, if its pods have the proxy.
-    linkerd: Vec<Option<Arc<str>>>,
 }
 
 /// Traffic of one kind between two endpoints.
@@ -60,13 +51,14 @@ enum TrafficEntry<'a> {
 }
 
 /// The part of a traffic entry that decides its assignment.
-#[derive(Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct TrafficSummary {
     pub(super) source: u32,
     pub(super) destination: u32,
     /// Protocol and port, if a rule can express them.
     pub(super) port: Option<RulePort>,
     observations: u64,
+    connections: u64,
     /// Whether the connections work; `None` for traffic that is not an edge.
     pub(super) state: Option<EdgeState>,
     /// Why there is no rule, whatever the peer is.
@@ -94,22 +86,28 @@ enum Assignment {
 // === impl Assigner ===
 
 impl<'a, D: ClusterLookup> Assigner<'a, D> {
+    /// `others` are the edges that `merged` leaves out.
     pub(super) fn new(
         learner: &'a Learner<D>,
-        groups: IdentityGroups,
+        groups: Arc<IdentityGroups>,
         merged: MergedEdges,
+        others: impl Iterator<Item = EdgeKey>,
     ) -> Self {
+        let edges = merged.edges.iter().map(|(key, _)| *key).chain(others);
         Self {
             learner,
             states: merged.edges.iter().map(|(_, edge)| merged.state(edge, learner)).collect(),
-            dns: ClusterDns::find(learner, &groups, &merged),
+            dns: ClusterDns::find(learner, &groups, edges),
             api_server: learner.cluster.api_server(),
-            unsupported: merge_unsupported(learner, &groups),
             probes: draft_content::group_probes(learner, &groups),
-            linkerd: sidecar::find_control_planes(learner, &groups),
             groups,
             merged,
         }
+    }
+
+    /// What any proposal may get rules for.
+    pub(super) fn infrastructure(&self) -> impl std::hash::Hash {
+        (&self.dns, &self.api_server)
     }
 
     pub(super) fn groups(&self) -> &IdentityGroups {
@@ -118,11 +116,11 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
 
     /// The number of traffic entries: edges, then ambiguous packets, then unsupported protocols.
     pub(super) fn entry_count(&self) -> usize {
-        self.merged.edges.len() + self.merged.ambiguous.len() + self.unsupported.len()
+        self.merged.edges.len() + self.merged.ambiguous.len() + self.merged.unsupported.len()
     }
 
     fn entry(&self, index: u32) -> TrafficEntry<'_> {
-        let MergedEdges { edges, ambiguous, .. } = &self.merged;
+        let MergedEdges { edges, ambiguous, unsupported, .. } = &self.merged;
         let index = index as usize;
         if let Some((key, edge)) = edges.get(index) {
             return TrafficEntry::Edge(key, edge);
@@ -130,7 +128,7 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
         match ambiguous.get(index - edges.len()) {
             Some((key, totals)) => TrafficEntry::Ambiguous(key, totals),
             None => {
-                let (key, totals) = &self.unsupported[index - edges.len() - ambiguous.len()];
+                let (key, totals) = &unsupported[index - edges.len() - ambiguous.len()];
                 TrafficEntry::Unsupported(key, totals)
             }
         }
@@ -145,6 +143,7 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
                     destination: key.destination,
                     port: Some((key.protocol, key.port)),
                     observations: edge.observations,
+                    connections: edge.connections,
                     state: Some(state),
                     reason: (state == EdgeState::Unanswered).then_some(Reason::Unanswered),
                 }
@@ -154,6 +153,7 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
                 destination: key.server,
                 port: Some((key.protocol, key.port)),
                 observations: totals.observations,
+                connections: totals.connections,
                 state: None,
                 reason: Some(Reason::Ambiguous),
             },
@@ -162,6 +162,7 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
                 destination: *destination,
                 port: None,
                 observations: totals.observations,
+                connections: 0,
                 state: None,
                 reason: Some(Reason::Protocol),
             },
@@ -279,23 +280,25 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
 // === impl TrafficSummary ===
 
 impl TrafficSummary {
+    /// Identifies the entry. Protocols that no rule can express share a key, and their outcomes.
+    pub(super) fn key(&self) -> impl Ord + use<> {
+        (self.source, self.destination, self.port, self.state.is_some())
+    }
+
+    /// The edge, if the entry is one.
+    pub(super) fn edge(&self) -> Option<EdgeKey> {
+        let (protocol, port) = self.state.and(self.port)?;
+        Some(EdgeKey {
+            source: self.source,
+            destination: self.destination,
+            port,
+            protocol,
+            before_translation: false,
+        })
+    }
+
     fn side(&self, direction: Direction) -> Side {
         let (subject, peer) = direction.subject_and_peer(self.source, self.destination);
         Side { subject, peer, direction }
     }
-}
-
-/// Traffic in protocols that no rule can express, by merged identities, sorted.
-fn merge_unsupported<D>(
-    learner: &Learner<D>,
-    groups: &IdentityGroups,
-) -> Vec<(UnsupportedKey, ObservationTotals)> {
-    let mut merged: Sorted<UnsupportedKey, ObservationTotals> = Sorted::new();
-    for ((source, destination, protocol), totals) in &learner.unsupported_protocols {
-        let (source, destination) =
-            (groups.representative(*source), groups.representative(*destination));
-        let key = (source, destination, protocol.clone());
-        merged.entry(key).or_insert(ObservationTotals::EMPTY).merge(totals);
-    }
-    merged.into_iter().collect()
 }

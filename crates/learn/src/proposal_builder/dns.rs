@@ -9,7 +9,6 @@ use crate::cluster_dns::{self, NAMESPACE, PORT, UNPRIVILEGED_PORT, UsualLabel};
 use crate::cluster_lookup::{ClusterLookup, DnsTarget};
 use crate::identity::Identity;
 use crate::learner::Learner;
-use crate::proposal_builder::edge::MergedEdges;
 use crate::proposal_builder::identity_group::IdentityGroups;
 use crate::resolve::is_link_local;
 use crate::totals::{EdgeKey, IdentityRecord};
@@ -37,7 +36,7 @@ impl ClusterDns {
     pub(super) fn find<D: ClusterLookup>(
         learner: &Learner<D>,
         groups: &IdentityGroups,
-        merged: &MergedEdges,
+        edges: impl Iterator<Item = EdgeKey>,
     ) -> Self {
         let in_objects = learner.cluster.dns();
         let mut queried = QueriedPorts::new();
@@ -45,7 +44,8 @@ impl ClusterDns {
         let may_be_query = |key: &EdgeKey| {
             key.protocol == Protocol::Udp || [PORT, UNPRIVILEGED_PORT].contains(&key.port)
         };
-        for (key, _) in merged.edges.iter().filter(|(key, _)| may_be_query(key)) {
+        let queries: Vec<_> = edges.filter(may_be_query).collect();
+        for key in &queries {
             if matches!(key.protocol, Protocol::Udp | Protocol::Tcp) {
                 queried.entry(key.destination).or_default().insert((key.protocol, key.port));
             }
@@ -68,7 +68,7 @@ impl ClusterDns {
             .or_else(|| is_behind_cache.then(usual));
         let platform = learner.cluster.platform();
         node_addresses.extend(platform.resolvers);
-        let asked = default_resolvers(learner, merged).filter_map(|server| match server {
+        let asked = default_resolvers(learner, &queries).filter_map(|server| match server {
             Identity::External(address) => Some(*address),
             Identity::Node { name, .. } => name.parse().ok(),
             _ => None,
@@ -114,10 +114,10 @@ pub(super) fn is_host_resolver(address: &str) -> bool {
 /// What pods without their own DNS settings have asked. The other pods will ask it too.
 fn default_resolvers<'a, D: ClusterLookup>(
     learner: &'a Learner<D>,
-    merged: &'a MergedEdges,
+    edges: &'a [EdgeKey],
 ) -> impl Iterator<Item = &'a Identity> {
     let identity = |id: u32| &learner.identities[id as usize].identity;
-    let queries = merged.edges.iter().map(|(key, _)| key).filter(move |key| {
+    let queries = edges.iter().filter(move |key| {
         key.port == PORT
             && identity(key.destination).namespace().is_none()
             && identity(key.source).workload().is_some_and(|client| {

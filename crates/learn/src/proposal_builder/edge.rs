@@ -12,11 +12,14 @@ use crate::proposal_builder::Sorted;
 use crate::proposal_builder::identity_group::IdentityGroups;
 use crate::totals::{
     AmbiguousKey, AmbiguousTotals, AttemptCounts, ConnectionTotals, EdgeKey, EdgeTotals,
-    MAX_SET_SIZE, keep_smallest,
+    MAX_SET_SIZE, ObservationTotals, keep_smallest,
 };
 
 mod answer;
 mod direction;
+
+/// Source, destination and name of a protocol that no rule can express.
+pub(super) type UnsupportedKey = (u32, u32, Arc<str>);
 
 /// All connections between merged identities.
 ///
@@ -27,6 +30,8 @@ pub(super) struct MergedEdges {
     pub(super) edges: Vec<(EdgeKey, MergedEdge)>,
     /// Packets whose direction is unknown, sorted by key.
     pub(super) ambiguous: Vec<(AmbiguousKey, AmbiguousTotals)>,
+    /// Sorted by key.
+    pub(super) unsupported: Vec<(UnsupportedKey, ObservationTotals)>,
     /// Indexes of the learner's edges. Those that were merged are next to each other.
     members: Vec<u32>,
 }
@@ -67,12 +72,14 @@ struct EdgeMap {
     inferred: Sorted<EdgeKey, MergedEdge>,
 }
 
-/// Merges the learner's edges by their merged identities.
+/// Merges the learner's edges by their merged identities, if one of these is wanted.
 pub(super) fn merge<D: ClusterLookup>(
     learner: &Learner<D>,
     groups: &IdentityGroups,
     totals: &ConnectionTotals,
+    is_wanted: impl Fn(u32) -> bool,
 ) -> MergedEdges {
+    let has_wanted_end = |client: u32, server: u32| is_wanted(client) || is_wanted(server);
     let merged_key = |key: EdgeKey| EdgeKey {
         source: groups.representative(key.source),
         destination: groups.representative(key.destination),
@@ -80,8 +87,10 @@ pub(super) fn merge<D: ClusterLookup>(
         ..key
     };
     let ids = learner.edges.iter().zip(0u32..);
-    let mut ids: Vec<(EdgeKey, u32)> =
-        ids.map(|(totals, id)| (merged_key(totals.key), id)).collect();
+    let mut ids: Vec<(EdgeKey, u32)> = ids
+        .map(|(totals, id)| (merged_key(totals.key), id))
+        .filter(|(key, _)| has_wanted_end(key.source, key.destination))
+        .collect();
     ids.sort_unstable();
     let members: Vec<u32> = ids.iter().map(|(_, id)| *id).collect();
     let mut edges = EdgeMap { learned: Vec::new(), inferred: Sorted::new() };
@@ -97,7 +106,10 @@ pub(super) fn merge<D: ClusterLookup>(
         for id in overlapping.edges() {
             let own = learner.edges[*id as usize].key;
             let key = merged_key(own);
-            if let (false, Some(edge)) = (seen.insert(key), edges.get_mut(&key)) {
+            if has_wanted_end(key.source, key.destination)
+                && !seen.insert(key)
+                && let Some(edge) = edges.get_mut(&key)
+            {
                 let connections = edge.connections_of(own);
                 *connections = connections.saturating_sub(*count);
             }
@@ -114,10 +126,29 @@ pub(super) fn merge<D: ClusterLookup>(
             server: groups.representative(key.server),
             ..*key
         };
-        ambiguous.entry(key).or_default().add(totals);
+        if has_wanted_end(key.client, key.server) {
+            ambiguous.entry(key).or_default().add(totals);
+        }
     }
     let ambiguous = direction::infer(learner, ambiguous, &mut edges).into_iter().collect();
-    MergedEdges { ambiguous, edges: edges.into_sorted(), members }
+    let mut unsupported = merge_unsupported(learner, groups);
+    unsupported.retain(|(key, _)| has_wanted_end(key.0, key.1));
+    MergedEdges { unsupported, ambiguous, edges: edges.into_sorted(), members }
+}
+
+/// Traffic in protocols that no rule can express, by merged identities, sorted.
+fn merge_unsupported<D>(
+    learner: &Learner<D>,
+    groups: &IdentityGroups,
+) -> Vec<(UnsupportedKey, ObservationTotals)> {
+    let mut merged: Sorted<UnsupportedKey, ObservationTotals> = Sorted::new();
+    for ((source, destination, protocol), totals) in &learner.unsupported_protocols {
+        let (source, destination) =
+            (groups.representative(*source), groups.representative(*destination));
+        let key = (source, destination, protocol.clone());
+        merged.entry(key).or_insert(ObservationTotals::EMPTY).merge(totals);
+    }
+    merged.into_iter().collect()
 }
 
 // === impl MergedEdges ===
@@ -135,8 +166,7 @@ impl MergedEdges {
         let would_report_answers = || {
             let mut members = self.members(edge, learner);
             members.any(|totals| {
-                let answers = |node: u32| learner.reporting_nodes[node as usize].answers;
-                totals.reporting_nodes.has_any(|node| answers(node).contains(totals.key.protocol))
+                learner.reports_answers_of(totals)
                     || (totals.may_lack_answer && is_undeclared(learner, &totals.key))
             })
         };
@@ -275,19 +305,6 @@ impl MergedEdge {
             members: position..position,
             inferred: None,
         }
-    }
-
-    /// What changes with its traffic.
-    pub(super) fn totals(&self) -> impl std::hash::Hash {
-        (
-            self.first,
-            self.last,
-            self.observations,
-            self.connections,
-            self.before_translation,
-            self.attempts.direct,
-            &self.inferred,
-        )
     }
 
     /// Whether at least one attempt was not refused.

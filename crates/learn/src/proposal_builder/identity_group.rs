@@ -12,6 +12,7 @@ use netenf_policy::Labels;
 use crate::cluster_lookup::ClusterLookup;
 use crate::identity::{Identity, WorkloadSelector};
 use crate::learner::Learner;
+use crate::mesh::linkerd_namespace;
 use crate::proposal::Reason;
 
 mod label_index;
@@ -20,6 +21,7 @@ mod selector;
 use label_index::RarestLabelIndex;
 
 /// All identities, grouped. Each group has one representative. The lists are indexed by identity.
+#[derive(Debug, Default)]
 pub(super) struct IdentityGroups {
     representatives: Vec<u32>,
     selectors: Vec<Result<WorkloadSelector, Reason>>,
@@ -28,6 +30,7 @@ pub(super) struct IdentityGroups {
     /// By server: the names that each client asked for.
     asked_names: BTreeMap<u32, BTreeMap<u32, BTreeSet<Arc<str>>>>,
     labels: Vec<Option<Labels>>,
+    linkerd: Vec<Option<Arc<str>>>,
 }
 
 // === impl IdentityGroups ===
@@ -57,7 +60,15 @@ impl IdentityGroups {
         }
         let ids = (0..).take(learner.identities.len());
         let deleted = ids.map(|id| learner.deleted_workload(id).is_some()).collect();
-        Self { representatives, selectors, deleted, names, asked_names, labels }
+        let linkerd = labels
+            .iter()
+            .zip(&learner.identities)
+            .map(|(labels, record)| {
+                let reported = labels.as_ref().and_then(linkerd_namespace).map(Arc::from);
+                reported.or_else(|| learner.cluster.linkerd_namespace(record.identity.workload()?))
+            })
+            .collect();
+        Self { representatives, selectors, deleted, names, asked_names, labels, linkerd }
     }
 
     /// The identity that represents the group of `id`.
@@ -72,7 +83,18 @@ impl IdentityGroups {
 
     /// All that was found for `id`.
     pub(super) fn facts(&self, id: u32) -> impl std::hash::Hash {
-        (self.selector(id), self.is_deleted(id), self.names(id, None), self.asked_names.get(&id))
+        (
+            self.selector(id),
+            self.is_deleted(id),
+            self.names(id, None),
+            self.asked_names.get(&id),
+            self.linkerd(id),
+        )
+    }
+
+    /// The namespace of Linkerd's control plane, if the pods of `id` have its proxy.
+    pub(super) fn linkerd(&self, id: u32) -> Option<&Arc<str>> {
+        self.linkerd[id as usize].as_ref()
     }
 
     /// Whether `id` is a workload that no longer exists.

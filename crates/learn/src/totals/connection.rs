@@ -16,17 +16,18 @@ use crate::shared_vec::SharedVec;
 /// Totals of the connections that receive no more reports.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ConnectionTotals {
-    /// By edge. The list ends at the last edge with a connection.
+    /// By edge. The list may end at the last edge with a connection.
     pub(crate) attempts: Vec<AttemptCounts>,
     pub(crate) ambiguous: Map<AmbiguousKey, AmbiguousTotals>,
     /// How many connections were counted for several edges at once.
     pub(crate) overlaps: Map<OverlappingEdges, u64>,
     /// Packets of unknown direction that were skipped later.
     pub(crate) skipped: BTreeMap<SkipReason, u64>,
+    pub(crate) has_waiting_attempts: bool,
 }
 
 /// The results of an edge's attempts.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct AttemptCounts {
     pub(crate) answered: u32,
     /// Attempts for which an answer was reported that may also belong to another port.
@@ -55,7 +56,7 @@ pub(crate) struct AmbiguousKey {
 }
 
 /// A group of packets of unknown direction.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Hash)]
 pub(crate) struct AmbiguousTotals {
     pub(crate) observations: u64,
     pub(crate) connections: u64,
@@ -92,6 +93,15 @@ pub(crate) struct CountContext<'a> {
 // === impl ConnectionTotals ===
 
 impl ConnectionTotals {
+    /// A copy with room for this number of edges.
+    pub(crate) fn copy_for(&self, edges: usize) -> Self {
+        let mut attempts = Vec::with_capacity(edges);
+        attempts.extend_from_slice(&self.attempts);
+        attempts.resize(edges, AttemptCounts::default());
+        let (ambiguous, overlaps) = (self.ambiguous.clone(), self.overlaps.clone());
+        Self { attempts, ambiguous, overlaps, skipped: self.skipped.clone(), ..*self }
+    }
+
     /// Adds a connection that receives no more reports.
     pub(crate) fn add(&mut self, connection: &Connection, context: &CountContext<'_>) {
         let opened_edges = self.add_attempts(connection, context);
@@ -134,6 +144,7 @@ impl ConnectionTotals {
             };
             *results = results.saturating_add(1);
             attempts.direct |= !connection.via_service;
+            self.has_waiting_attempts |= attempts.waiting > 0;
             // Of several edges the one with the lowest rank gets the ambiguous packets.
             if opened_edges[opener].is_none_or(|known| rank(count.edge) < rank(known)) {
                 opened_edges[opener] = Some(count.edge);

@@ -33,7 +33,7 @@ proptest! {
         let (mut cache, mut proposals, mut edges) = (BuildCache::default(), BTreeMap::new(), BTreeMap::new());
         for flow in &flows {
             learner.observe(flow);
-            let (changed, all) = (learner.snapshot().changed_proposals(&mut cache).finish(), learner.result());
+            let (changed, all) = (learner.snapshot(None).changed_proposals(&mut cache).finish(), learner.result());
             proposals.extend(changed.proposals.into_iter().map(|new| ((new.subject.clone(), new.direction), new)));
             edges.extend(changed.edges.iter().map(|edge| (edge.key(), (edge.count, edge.observations))));
             prop_assert_eq!((changed.funnel, changed.proposal_count, cache.working_edges()), (all.funnel, all.proposal_count, all.edges.len()));
@@ -75,7 +75,7 @@ fn a_new_edge_builds_only_the_proposals_of_its_ends() {
     let built =
         ["web:40000 > db:1 SYN", "api:40000 > web:1 SYN", "db:40000 > api:1 SYN"].map(|text| {
             learner.observe(&packet(text));
-            let result = learner.snapshot().changed_proposals(&mut cache).finish();
+            let result = learner.snapshot(None).changed_proposals(&mut cache).finish();
             (result.proposals.len(), result.edges.len(), result.proposal_count)
         });
     assert_eq!(built, [(2, 1, 2), (2, 1, 4), (2, 1, 6)]);

@@ -1,12 +1,13 @@
 //! Lists the working edges with both endpoints, for evaluating policies.
 
+use std::cmp::Ordering;
 use std::collections::HashMap;
 use std::sync::Arc;
 
 use foldhash::fast::RandomState;
 
 use super::outcome::{Assignments, Outcome, SideOutcomes};
-use super::{Assigner, TrafficEntry};
+use super::{Assigner, TrafficEntry, TrafficSummary};
 use crate::cluster_lookup::ClusterLookup;
 use crate::proposal::{ObservedEdge, ObservedEndpoint};
 use crate::proposal_builder::edge::EdgeState;
@@ -17,24 +18,25 @@ use crate::totals::EdgeKey;
 type Endpoints = HashMap<u32, Arc<ObservedEndpoint>, RandomState>;
 
 impl<D: ClusterLookup> Assigner<'_, D> {
-    /// The working edges of the clients that are listed, sorted.
+    /// The working edges that are listed, sorted.
     pub(in crate::proposal_builder) fn observed_edges(
         &self,
         assignments: &Assignments,
-        is_listed: impl Fn(u32) -> bool,
+        is_listed: impl Fn(&TrafficSummary) -> bool,
     ) -> Vec<ObservedEdge> {
         let mut endpoints = Endpoints::default();
         let mut edges: Vec<ObservedEdge> = assignments
-            .outcomes().filter(|(entry, _)| matches!(self.entry(*entry), TrafficEntry::Edge(key, _) if is_listed(key.source)))
+            .outcomes()
+            .filter(|(entry, _)| is_listed(&self.summary(*entry)))
             .filter_map(|(entry, sides)| self.observed_edge(entry, sides, &mut endpoints))
             .collect();
+        let order = |a: &Arc<ObservedEndpoint>, b: &Arc<ObservedEndpoint>| {
+            if Arc::ptr_eq(a, b) { Ordering::Equal } else { a.cmp(b) }
+        };
         edges.sort_by(|a, b| {
-            (&a.source, &a.destination, a.protocol, a.port).cmp(&(
-                &b.source,
-                &b.destination,
-                b.protocol,
-                b.port,
-            ))
+            order(&a.source, &b.source)
+                .then_with(|| order(&a.destination, &b.destination))
+                .then((a.protocol, a.port).cmp(&(b.protocol, b.port)))
         });
         edges
     }

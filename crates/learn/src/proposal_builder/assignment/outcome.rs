@@ -17,6 +17,7 @@ use crate::identity::Workload;
 use crate::name::policy_name;
 use crate::observation::Direction;
 use crate::proposal::{Funnel, Reason, RulePeer};
+use crate::proposal_builder::BuildCache;
 use crate::proposal_builder::draft::Draft;
 use crate::proposal_builder::peer;
 use crate::proposal_builder::unassigned::UnassignedTraffic;
@@ -38,6 +39,13 @@ pub(in crate::proposal_builder) struct Assignments {
     entries: Vec<(u32, u32)>,
 }
 
+/// A traffic entry with its outcomes.
+#[derive(Debug, Clone, Copy)]
+pub(in crate::proposal_builder) struct AssignedTraffic {
+    pub(in crate::proposal_builder) traffic: TrafficSummary,
+    sides: SideOutcomes,
+}
+
 /// The outcomes of both sides of a traffic entry.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct SideOutcomes {
@@ -47,7 +55,7 @@ pub(super) struct SideOutcomes {
 
 /// The outcome of one side of a traffic entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::proposal_builder) enum SideOutcome {
+pub(super) enum SideOutcome {
     /// A rule allows it.
     Rule,
     Uncovered,
@@ -65,11 +73,11 @@ pub(super) enum Outcome {
 
 impl<D: ClusterLookup> Assigner<'_, D> {
     /// Assigns all traffic. What belongs to no proposal is added to `unassigned`. A subject
-    /// with `known` outcomes gets no proposal.
+    /// that is unchanged in `cache` gets no proposal.
     pub(in crate::proposal_builder) fn assign_all(
         &self,
         unassigned: &mut UnassignedTraffic,
-        mut known: impl FnMut(Subject) -> Option<SideOutcome>,
+        cache: Option<&BuildCache>,
     ) -> Assignments {
         let count = u32::try_from(self.entry_count()).unwrap_or(u32::MAX);
         let mut outcomes = Vec::with_capacity(self.entry_count());
@@ -80,8 +88,16 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             let mut assign_side = |direction| {
                 let side = traffic.side(direction);
                 let subject = Subject { identity: side.subject, direction };
-                if let Some(outcome) = known(subject) {
-                    return outcome;
+                if let Some(cache) = cache.filter(|cache| !cache.is_changed(subject)) {
+                    return match cache
+                        .earlier(&traffic)
+                        .filter(|known| known.traffic.state == traffic.state)
+                    {
+                        Some(AssignedTraffic { sides, .. }) => {
+                            direction.subject_and_peer(sides.egress, sides.ingress).0
+                        }
+                        None => SideOutcome::new(&self.assign(&traffic, side), &traffic),
+                    };
                 }
                 let assignment = self.assign(&traffic, side);
                 let outcome = SideOutcome::new(&assignment, &traffic);
@@ -180,15 +196,14 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         }
     }
 
-    /// Counts all observations. Call it after all drafts are limited.
-    pub(in crate::proposal_builder) fn count(
+    /// All traffic with its outcomes. Call it after all drafts are limited.
+    pub(in crate::proposal_builder) fn assigned(
         &self,
         assignments: &Assignments,
-        funnel: &mut Funnel,
-    ) {
-        for (entry, sides) in assignments.outcomes() {
-            sides.count(self.summary(entry).observations, funnel);
-        }
+    ) -> impl Iterator<Item = AssignedTraffic> {
+        assignments
+            .outcomes()
+            .map(|(entry, sides)| AssignedTraffic { traffic: self.summary(entry), sides: *sides })
     }
 
     /// Counts the traffic with an identity that is not kept. Returns the subjects of the other traffic.
@@ -245,6 +260,15 @@ impl Assignments {
     /// The outcomes of each traffic entry.
     pub(super) fn outcomes(&self) -> impl Iterator<Item = (u32, &SideOutcomes)> {
         (0..).zip(&self.outcomes)
+    }
+}
+
+// === impl AssignedTraffic ===
+
+impl AssignedTraffic {
+    /// Counts its observations.
+    pub(in crate::proposal_builder) fn count(&self, funnel: &mut Funnel) {
+        self.sides.count(self.traffic.observations, funnel);
     }
 }
 

@@ -1,18 +1,14 @@
 //! Rules that pods with the proxy of Linkerd or Istio need besides the observed ones.
 
-use std::sync::Arc;
-
 use netenf_policy::{Protocol, Selector};
 
 use super::Assigner;
 use crate::cluster_lookup::ClusterLookup;
 use crate::config::PeerKind;
 use crate::identity::Workload;
-use crate::learner::Learner;
-use crate::mesh::{linkerd_control_plane, linkerd_namespace};
+use crate::mesh::linkerd_control_plane;
 use crate::proposal::RulePeer;
 use crate::proposal_builder::draft::Draft;
-use crate::proposal_builder::identity_group::IdentityGroups;
 use crate::proposal_builder::peer;
 
 const CONTROL_PLANE_NOTE: &str = "Linkerd's proxy does not start without its control plane";
@@ -20,22 +16,10 @@ const CONTROL_PLANE_NOTE: &str = "Linkerd's proxy does not start without its con
 const ISTIOD_NOTE: &str = "Istio's sidecar does not start without istiod";
 const ISTIOD_PORT: u16 = 15012;
 
-/// For each identity whose pods have the proxy, the namespace of their control plane.
-pub(super) fn find_control_planes<D: ClusterLookup>(
-    learner: &Learner<D>,
-    groups: &IdentityGroups,
-) -> Vec<Option<Arc<str>>> {
-    let namespaces = (0u32..).zip(&learner.identities).map(|(id, record)| {
-        let reported = groups.reported_labels(id).and_then(linkerd_namespace).map(Arc::from);
-        reported.or_else(|| learner.cluster.linkerd_namespace(record.identity.workload()?))
-    });
-    namespaces.collect()
-}
-
 impl<D: ClusterLookup> Assigner<'_, D> {
     /// Whether the pods of both identities have the proxy.
     pub(super) fn has_linkerd_proxies(&self, source: u32, destination: u32) -> bool {
-        [source, destination].iter().all(|id| self.linkerd[*id as usize].is_some())
+        [source, destination].iter().all(|id| self.groups.linkerd(*id).is_some())
     }
 
     /// Adds the rule for all revisions of istiod, so that it outlasts an upgrade.
@@ -58,7 +42,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
     /// Adds the rules for the control plane. The proxy connects once when it starts, so most
     /// recordings lack these connections.
     pub(super) fn add_linkerd_control_plane(&self, draft: &mut Draft, subject: u32) {
-        let namespace = self.linkerd[subject as usize].as_ref();
+        let namespace = self.groups.linkerd(subject);
         let has_selectors = self.learner.config.backend.peers == PeerKind::Network;
         let Some(namespace) = namespace.filter(|_| has_selectors) else { return };
         for (component, labels, port) in linkerd_control_plane() {

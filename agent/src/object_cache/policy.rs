@@ -1,0 +1,51 @@
+//! A policy in little memory, with the parts at hand that are read often.
+
+use std::collections::BTreeSet;
+
+use netenf_analysis::monitor::MonitoredPolicy;
+use netenf_api::WorkloadNetworkPolicy;
+use netenf_proposals::lifecycle::Resource;
+
+use crate::compressed::Compressed;
+
+#[derive(Debug)]
+pub(crate) struct CachedPolicy {
+    /// The object without rules, evidence and uncovered items. It must never be written.
+    pub(crate) outline: WorkloadNetworkPolicy,
+    /// The namespaces of the peers in its evidence.
+    pub(crate) peer_namespaces: Vec<String>,
+    /// `None` if its spec has no body.
+    pub(crate) monitored: Option<MonitoredPolicy>,
+    pub(super) whole: Compressed<WorkloadNetworkPolicy>,
+}
+
+impl CachedPolicy {
+    pub(crate) fn new(policy: &WorkloadNetworkPolicy) -> Option<Self> {
+        let mut outline = policy.clone();
+        // A missing direction follows from the rules.
+        outline.spec.direction =
+            policy.spec.direction.or_else(|| Resource::from(policy.clone()).direction());
+        if let Some(spec) = &mut outline.spec.kubernetes {
+            (spec.ingress, spec.egress) = (None, None);
+        }
+        if let Some(spec) = &mut outline.spec.istio {
+            spec.rules = Vec::new();
+        }
+        outline.spec.extended_rules = Vec::new();
+        let mut namespaces = BTreeSet::new();
+        if let Some(status) = &mut outline.status {
+            namespaces.extend(
+                std::mem::take(&mut status.rules)
+                    .into_iter()
+                    .filter_map(|rule| rule.peer.namespace),
+            );
+            status.uncovered = Vec::new();
+        }
+        Some(Self {
+            outline,
+            peer_namespaces: namespaces.into_iter().collect(),
+            monitored: MonitoredPolicy::of(policy),
+            whole: Compressed::new(policy)?,
+        })
+    }
+}
