@@ -232,7 +232,7 @@ pub(crate) fn report_empty_namespace<'a>(
         similar => format!("; did you mean {}?", similar.join(" or ")),
     };
     output::report(&output::escaped(&format!(
-        "note: {} has no objects in namespace {namespace}{hint}",
+        "note: {} has no proposals or policies in namespace {namespace}{hint}",
         global.store_name()
     )));
 }

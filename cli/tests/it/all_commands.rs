@@ -494,7 +494,8 @@ fn reports_an_unknown_namespace() {
     environment.run_ok("promote statefulset/db -n shop --dir policies");
     for command in ["diff", "get", "violations", "diff --against-traffic", "promote --all"] {
         let run = environment.run(&format!("{command} -n shopp --dir policies"));
-        let note = "note: the folder has no objects in namespace shopp; did you mean shop?";
+        let note =
+            "note: the folder has no proposals or policies in namespace shopp; did you mean shop?";
         assert!(run.stderr.contains(note), "{command}: {run}");
         let run = environment.run(&format!("{command} -n shop --dir policies"));
         assert!(!run.stderr.contains("note: the folder has nothing"), "{command}: {run}");

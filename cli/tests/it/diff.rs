@@ -128,7 +128,7 @@ fn exits_with_0_without_differences() {
     insta::assert_snapshot!(environment.run("diff -n nowhere --dir policies"), @"
     exit 0
     ----- stderr -----
-    note: the folder has no objects in namespace nowhere
+    note: the folder has no proposals or policies in namespace nowhere
     no differences
     ");
 }

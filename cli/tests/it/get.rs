@@ -283,7 +283,7 @@ fn fails_if_a_named_workload_is_not_found() {
     insta::assert_snapshot!(environment.run("get -n nowhere --dir policies"), @"
     exit 0
     ----- stderr -----
-    note: the folder has no objects in namespace nowhere
+    note: the folder has no proposals or policies in namespace nowhere
     nothing found; kubectl netenf learn -n nowhere --dir policies creates proposals, kubectl netenf status -n nowhere --dir policies shows what was seen
     ");
     insta::assert_snapshot!(environment.run("get deployment/nope --dir policies"), @r#"

@@ -28,7 +28,7 @@ fn keeps_a_revision_of_every_change() {
     insta::assert_snapshot!(environment.run("history -n nowhere --dir policies"), @"
     exit 0
     ----- stderr -----
-    note: the folder has no objects in namespace nowhere
+    note: the folder has no proposals or policies in namespace nowhere
     no revisions found; only changes by commands are recorded
     ");
     insta::assert_snapshot!(environment.run("history deployment/nope --dir policies"), @r#"

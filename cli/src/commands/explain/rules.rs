@@ -26,7 +26,9 @@ impl DirectionRules {
         let name = self.direction.name();
         let isolated = format!("isolated by {}: denied unless a rule allows it", self.isolating());
         let isolation = match self.applying.isolation {
-            Isolation::HostNetwork => "on the host network: policies do not apply".to_owned(),
+            Isolation::HostNetwork => {
+                "on the host network: policies for pods do not apply".to_owned()
+            }
             Isolation::NoPod => "not isolated: allowed unless a rule denies it".to_owned(),
             Isolation::SomePods => format!("some pods {isolated}"),
             Isolation::AllPods => isolated,

@@ -48,7 +48,7 @@ pub(super) fn host_network(pattern: &EndpointPattern, endpoints: &[Endpoint]) ->
     };
     let is_node = endpoints.iter().any(|endpoint| matches!(endpoint, Endpoint::Node { .. }));
     (is_pod && is_node).then(|| {
-        format!("{pattern} is on the host's network: policies treat it as its node, which no selector matches")
+        format!("{pattern} is on the host's network: policies treat it as its node, which no pod selector matches")
     })
 }
 

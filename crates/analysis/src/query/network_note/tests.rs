@@ -104,6 +104,6 @@ fn a_pod_on_the_hosts_network_is_its_node(#[case] peer: &str, #[case] is_allowed
     let agent = "{kind: Pod, metadata: {name: agent, namespace: shop, labels: {app: agent}}, spec: {nodeName: n2, hostNetwork: true, containers: []}, status: {phase: Running, podIP: 192.168.7.2}}";
     let index =
         cluster(&[agent], &format!("policyTypes: [Ingress], ingress: [{{from: [{peer}]}}]"));
-    let note = "shop/pod/agent is on the host's network: policies treat it as its node, which no selector matches";
+    let note = "shop/pod/agent is on the host's network: policies treat it as its node, which no pod selector matches";
     assert_eq!(ask(&index, "pod/agent", "pod/web"), (is_allowed, note.to_owned()));
 }
