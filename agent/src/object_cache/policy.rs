@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_api::WorkloadNetworkPolicy;
+use netenf_proposals::backend::BodyMut;
 use netenf_proposals::lifecycle::Resource;
 
 use crate::compressed::Compressed;
@@ -25,13 +26,9 @@ impl CachedPolicy {
         // A missing direction follows from the rules.
         outline.spec.direction =
             policy.spec.direction.or_else(|| Resource::from(policy.clone()).direction());
-        if let Some(spec) = &mut outline.spec.kubernetes {
-            (spec.ingress, spec.egress) = (None, None);
+        if let Some(body) = BodyMut::of_policy(&mut outline.spec) {
+            body.clear_rules();
         }
-        if let Some(spec) = &mut outline.spec.istio {
-            spec.rules = Vec::new();
-        }
-        outline.spec.extended_rules = Vec::new();
         let mut namespaces = BTreeSet::new();
         if let Some(status) = &mut outline.status {
             namespaces.extend(

@@ -140,6 +140,7 @@ mod tests {
 
     #[test]
     fn a_change_does_not_affect_copies() {
+        assert_eq!(SharedVec::<u8>::default().len(), 0);
         for changes in [1, CHUNK / 4, 4 * CHUNK] {
             let (mut list, mut expected) =
                 (SharedVec::default(), (0..2 * CHUNK + 3).collect::<Vec<_>>());

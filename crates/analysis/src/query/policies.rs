@@ -110,10 +110,4 @@ impl ApplicablePolicies {
             !is_removed(namespace, name)
         });
     }
-
-    /// Adds the policies of `other`.
-    pub fn extend(&mut self, other: Self) {
-        self.policies.extend(other.policies);
-        self.diagnostics.extend(other.diagnostics);
-    }
 }

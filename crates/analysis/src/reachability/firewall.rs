@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use netenf_objects::Index;
+use netenf_policy::connectivity::allowed_transports;
 use netenf_policy::{
     Condition, Direction, Doubt, Endpoint, PodEndpoint, Policy, TransportSet, Truth,
 };
@@ -87,8 +88,7 @@ impl Reachability {
         let [certain, possible] = policies.map(|policies| {
             let decisions =
                 self.interpreter(policies).transport_decisions(direction, source, destination);
-            let allowed = decisions.iter().filter(|decision| decision.is_allowed);
-            allowed.fold(TransportSet::default(), |all, decision| all.union(&decision.transports))
+            allowed_transports(&decisions)
         });
         Some(if self.is_permissive {
             certain.union(&possible)

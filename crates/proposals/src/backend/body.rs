@@ -185,7 +185,8 @@ impl<'a> BodyMut<'a> {
         body_of!(spec, as_mut)
     }
 
-    pub(crate) fn of_policy(spec: &'a mut WorkloadNetworkPolicySpec) -> Option<Self> {
+    /// The rules of a policy, if its spec has those of its backend.
+    pub fn of_policy(spec: &'a mut WorkloadNetworkPolicySpec) -> Option<Self> {
         body_of!(spec, as_mut)
     }
 
@@ -195,7 +196,7 @@ impl<'a> BodyMut<'a> {
             Self::NetworkPolicy(spec, extended) => {
                 (spec.ingress, spec.egress, *extended) = (None, None, Vec::new());
             }
-            Self::AuthorizationPolicy(spec) => spec.rules.clear(),
+            Self::AuthorizationPolicy(spec) => spec.rules = Vec::new(),
         }
     }
 
