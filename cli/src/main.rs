@@ -15,6 +15,11 @@ use command_line::{Cli, normalize_arguments, with_recording_hint};
 use error::Exit;
 use output::connection_log;
 
+/// A quarter of a preflight's time would go to the allocator of the C library.
+#[cfg(target_os = "linux")]
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     let mut cli = match Cli::from_arguments(normalize_arguments(std::env::args_os())) {
         Ok(cli) => cli,
