@@ -22,6 +22,7 @@ pub(super) fn run(setup: &Setup) -> anyhow::Result<String> {
     let mut commands = Vec::new();
     for count in counts {
         write_monitor_input(setup, count)?;
+        write_engine_input(setup, count)?;
         commands.extend(["one", "all"].map(|flows| {
             setup.plugin(&format!(
                 "violations -A --exit-code --dir folder-{count} --input-file {flows}-{count}.jsonl"
@@ -32,7 +33,9 @@ pub(super) fn run(setup: &Setup) -> anyhow::Result<String> {
     let connections = f64::from(u32::try_from(scaled(CONNECTIONS))?);
     let monitor =
         [0, 2].map(|reading| (medians[reading + 1].cpu - medians[reading].cpu) * 1e6 / connections);
-    let dataplane = [verdict_time(setup, counts[0])?, verdict_time(setup, counts[1])?];
+    let round = |_| Ok([verdict_time(setup, counts[0])?, verdict_time(setup, counts[1])?]);
+    let rounds: Vec<_> = (0..benchmark::runs(RUNS)).map(round).collect::<anyhow::Result<_>>()?;
+    let dataplane = [0, 1].map(|side| median(rounds.iter().map(|times| times[side])));
     let rows = [
         format!("monitor, CPU µs for a connection | {:.1} | {:.1}", monitor[0], monitor[1]),
         format!("dataplane, ns for a verdict | {:.0} | {:.0}", dataplane[0], dataplane[1]),
@@ -68,8 +71,8 @@ fn write_monitor_input(setup: &Setup, count: usize) -> anyhow::Result<()> {
     Ok(fs::write(setup.work.join(format!("all-{count}.jsonl")), all)?)
 }
 
-/// The median time of a verdict in nanoseconds, beside rules for `count` names.
-fn verdict_time(setup: &Setup, count: usize) -> anyhow::Result<f64> {
+/// Writes a pod with a policy for `count` names, its DNS answers and its packets.
+fn write_engine_input(setup: &Setup, count: usize) -> anyhow::Result<()> {
     let metadata = json!({"name": "web", "namespace": "shop", "labels": {"app": "web"}});
     let status = json!({"phase": "Running", "podIP": CLIENT, "podIPs": [{"ip": CLIENT}]});
     let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {"containers": []}, "status": status});
@@ -86,20 +89,18 @@ fn verdict_time(setup: &Setup, count: usize) -> anyhow::Result<f64> {
         json!({"pod": ["shop", "web"], "answers": answers}),
         json!({"packets": packets}),
     ];
-    let path = setup.work.join("cluster.jsonl");
-    fs::write(&path, lines.map(|line| line.to_string()).join("\n"))?;
-    let mut times = Vec::new();
-    for _ in 0..benchmark::runs(RUNS) {
-        let mut command = measure::on_one_core()?;
-        let printed =
-            output(command.arg(setup.programs.join("measure-engine")).stdin(File::open(&path)?))?;
-        ensure!(!printed.contains("deny"), "the engine denies a name that has a rule");
-        let measured: Value = serde_json::from_str(&printed)?;
-        times.push(
-            measured["verdict"]["median"].as_f64().context("measure-engine printed no time")?,
-        );
-    }
-    Ok(median(times))
+    let path = setup.work.join(format!("cluster-{count}.jsonl"));
+    Ok(fs::write(path, lines.map(|line| line.to_string()).join("\n"))?)
+}
+
+/// The median time of a verdict in nanoseconds, beside rules for `count` names.
+fn verdict_time(setup: &Setup, count: usize) -> anyhow::Result<f64> {
+    let input = File::open(setup.work.join(format!("cluster-{count}.jsonl")))?;
+    let printed =
+        output(measure::on_one_core()?.arg(setup.programs.join("measure-engine")).stdin(input))?;
+    ensure!(!printed.contains("deny"), "the engine denies a name that has a rule");
+    let measured: Value = serde_json::from_str(&printed)?;
+    measured["verdict"]["median"].as_f64().context("measure-engine printed no time")
 }
 
 fn network_policy() -> Value {

@@ -14,6 +14,9 @@ use super::{Setup, output, peer_program};
 
 const RUNS: usize = 3;
 
+/// Wall time on shared cores varies by half from one run to the next.
+const RUNS_ON_ALL_CORES: usize = 15;
+
 const FLOWS: usize = 250_000;
 
 /// How many lines of the recording are checked for hubble's exact format.
@@ -40,7 +43,7 @@ pub(super) fn compare(setup: &Setup) -> anyhow::Result<String> {
         setup.command(program, &format!("{words} --input-file flows.jsonl"))
     });
     let medians = measure::in_turn(RUNS, &with_file)?;
-    let cores = measure::medians(RUNS, || {
+    let cores = measure::medians(RUNS_ON_ALL_CORES, || {
         Ok(vec![measure::run(&with_file[0])?, measure::run_on_all_cores(&with_file[0])?])
     })?;
     let rows = commands.iter().zip(&medians).map(|((program, words), median)| {
