@@ -609,7 +609,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l base -d 'Older folder to compare with the one of --dir' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l draft -d 'File or folder with policies of any kind to try; each replaces the one of its name, and - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l draft -d 'File or folder with policies or other objects to try; each replaces the one of its name, and - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l delete -d 'Policy to try deleting, such as networkpolicy/db or shop/cnp/web (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l fail-on -d 'With a draft, exit with 1 for any changes (the default), or only if it breaks a connection or may' -r -f -a "changes\t''
 breaks\t''"

@@ -547,7 +547,7 @@ _arguments "${_arguments_options[@]}" : \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
 '--base=[Older folder to compare with the one of --dir]:DIR:_files' \
-'*--draft=[File or folder with policies of any kind to try; each replaces the one of its name, and - is standard input (repeatable)]:PLACE:_files' \
+'*--draft=[File or folder with policies or other objects to try; each replaces the one of its name, and - is standard input (repeatable)]:PLACE:_files' \
 '*--delete=[Policy to try deleting, such as networkpolicy/db or shop/cnp/web (repeatable)]:[NAMESPACE/]KIND/NAME:_default' \
 '--fail-on=[With a draft, exit with 1 for any changes (the default), or only if it breaks a connection or may]:EFFECT:(changes breaks)' \
 '*--input-file=[File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)]:FILE:_files' \

@@ -9,6 +9,7 @@ use std::mem;
 use std::sync::{PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
+use netenf_analysis::connection::recorded;
 use netenf_analysis::monitor::{
     Comparison, DeniedTraffic, Monitor, MonitoredPolicy, describe_edge, to_violation,
 };
@@ -197,7 +198,7 @@ fn find_in_parts(
         let started = Instant::now();
         let index = index.read().unwrap_or_else(PoisonError::into_inner);
         denied.extend(monitor.find_violations(&index, result));
-        differences.add(&monitor.compare_with_source(&index, result));
+        differences.add(&recorded::compare_with_source(monitor, &index, result));
         drop(index);
         // Each part compiles its endpoints, so small parts would take long in total.
         size = if started.elapsed() < LOCK_TIME / 2 { size * 2 } else { (size / 2).max(1) };

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use crate::environment::Environment;
 
+mod changed_objects;
 mod generated;
 mod networks;
 mod other_policies;
@@ -116,6 +117,16 @@ impl Case {
             .run(&format!("{command} --cluster-state objects.yaml -o json {flags}"));
         assert!(!run.stdout.is_empty(), "{command}\n{run}");
         (run.code, run.stdout.parse().unwrap())
+    }
+
+    fn replace(&self, file: &str, old: &str, new: &str) {
+        let text = self.environment.read(file);
+        assert!(text.contains(old), "{text}");
+        self.environment.write(file, text.replace(old, new));
+    }
+
+    fn add_object(&self, object: &str) {
+        self.replace("objects.yaml", "items:\n", &format!("items:\n- {object}\n"));
     }
 
     fn json(&self, command: &str) -> Value {

@@ -161,10 +161,9 @@ fn to_blocks(cidr: &str) -> String {
 }
 
 #[rstest]
-#[case::a_workload(MAILER.to_owned(), "own workloads declare")]
-#[case::a_service(
-    "{apiVersion: v1, kind: Service, metadata: {name: api, namespace: shop}, spec: {ports: [{port: 80, targetPort: 81}]}}".to_owned(),
-    "changes of Services"
+#[case::a_sidecar(
+    "{apiVersion: networking.istio.io/v1, kind: Sidecar, metadata: {name: own, namespace: shop}, spec: {egress: [{hosts: [./*]}]}}".to_owned(),
+    "may hide Services"
 )]
 #[case::no_traffic(policy("api", "ingress: []"), "no traffic is recorded")]
 #[case::one_of_two_policies_lacks_its_namespace(

@@ -32,7 +32,6 @@ mod unknown_address;
 
 /// The namespace and name of the API server's Service.
 pub(crate) const API_SERVICE: (&str, &str) = ("default", "kubernetes");
-const API_SERVICE_PORT: u16 = 443;
 
 /// A port that no rule names.
 pub const UNUSUAL_PORT: (Protocol, u16) = (Protocol::Tcp, 4);
@@ -104,10 +103,10 @@ struct Hop<'a> {
 impl Via {
     /// The Service of the API server, if the network plugin checks its address instead of the server's.
     pub fn to_api_server(index: &Index) -> Option<Self> {
-        let (namespace, name) = API_SERVICE;
-        let is_checked = index.network_plugin()?.compat.service_ports
-            && !index.service_addresses(namespace, name).is_empty();
-        is_checked.then(|| Self::Service { name: name.into(), port: API_SERVICE_PORT })
+        Some(Self::Service {
+            name: API_SERVICE.1.into(),
+            port: index.checked_api_service()?.port(),
+        })
     }
 
     /// The ways in which `clients` that use these host `names` reach a port of `servers`: through

@@ -25,7 +25,7 @@ mod in_force;
 mod traffic;
 mod violation;
 
-pub use comparison::{Comparison, DenyingPolicy, compare_with_source, describe_edge};
+pub use comparison::{Comparison, DenyingPolicy, describe_edge};
 pub use compiled::Monitor;
 pub use denial_by_others::{denial_to_violation, denials_by_others};
 use in_force::InForce;
@@ -291,16 +291,6 @@ pub fn find_violations(
         return Vec::new();
     }
     Monitor::new(index, monitored_policies).find_violations(index, outcome)
-}
-
-/// Whether a policy for nodes may decide about the edge too.
-pub(crate) fn may_pass_node_firewall(index: &Index, edge: &ObservedEdge) -> bool {
-    let may_be_node = |end: &learn::proposal::ObservedEndpoint| {
-        end.labels.is_none() && learn::PeerType::from(&end.peer.kind) != learn::PeerType::External
-    };
-    !index.forward_policies().is_empty()
-        || (!index.node_policies().is_empty()
-            && (may_be_node(&edge.source) || may_be_node(&edge.destination)))
 }
 
 fn move_to_violations(funnel: &mut Funnel, edge: &ObservedEdge) {

@@ -27,6 +27,7 @@ mod answer;
 mod applying;
 mod change;
 mod equivalence;
+pub mod example;
 mod external;
 pub(crate) mod firewall;
 mod group;

@@ -9,6 +9,7 @@ use netenf_learn::proposal::ObservedEndpoint;
 use netenf_objects::{Diagnostic, Index};
 use netenf_proposals::lifecycle::{ResourceKey, Stored};
 
+use crate::connection::recorded;
 use crate::endpoint::EndpointPattern;
 use crate::monitor::{self, MonitoredPolicy};
 
@@ -120,7 +121,11 @@ pub fn denials_by_others(
     index: &Index,
 ) -> (Vec<Violation>, Vec<Diagnostic>) {
     let monitor::Comparison { mut attributed, only_reported, only_evaluated } =
-        monitor::compare_with_source(index, policies, learned);
+        if index.plugin_policies().is_empty() {
+            monitor::Comparison::default()
+        } else {
+            recorded::compare_with_source(&monitor::Monitor::new(index, policies), index, learned)
+        };
     attributed.extend(monitor::denials_by_others(index, policies, &learned.denials));
     let differences = [
         (only_reported, "denied, and the policies allow"),

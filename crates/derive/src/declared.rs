@@ -20,6 +20,8 @@ use crate::{
     Rule, Symbol, Unknown,
 };
 
+mod change;
+
 /// The objects that may declare connections.
 #[derive(Debug)]
 pub struct Declarations {
@@ -45,22 +47,13 @@ impl Declarations {
         Self { documents: Documents::default(), namespace: namespace.unwrap_or("default").into() }
     }
 
-    /// Whether an object is a Service, or has a pod or the template of one.
-    pub fn has_workloads_or_services(&self) -> bool {
-        self.documents.objects.iter().any(|document| {
-            let spec = &document.value["spec"];
-            document.value["kind"] == "Service"
-                || ["containers", "template", "jobTemplate"].iter().any(|key| !spec[key].is_null())
-        })
-    }
-
     /// All connections, including those of further replicas.
     pub fn into_connections(self) -> Vec<DeclaredConnection> {
         self.derive(&Index::default(), |_| true).connections
     }
 
     /// The connections of today's pods, and the workloads of operators that are not in `index` yet.
-    pub fn into_declared(self, index: &Index) -> Declared {
+    pub fn to_declared(&self, index: &Index) -> Declared {
         self.derive(index, |edge| !edge.is_for_more_replicas())
     }
 
@@ -76,7 +69,7 @@ impl Declarations {
         }
     }
 
-    fn derive(self, index: &Index, is_wanted: fn(&&Edge) -> bool) -> Declared {
+    fn derive(&self, index: &Index, is_wanted: fn(&&Edge) -> bool) -> Declared {
         // The network plugin decides about rules, and not about connections.
         let options = Options {
             enforcer: Plugin::named("calico"),

@@ -32,6 +32,24 @@ const LINKERD_COMPONENT_LABEL: &str = "linkerd.io/control-plane-component";
 const LINKERD_CONTROL_PLANE: [(&str, u16); 3] =
     [("identity", 8080), ("destination", 8086), ("destination", 8090)];
 
+/// The label or annotation by which a pod asks for Istio's sidecar, or refuses it.
+pub const ISTIO_INJECT: &str = "sidecar.istio.io/inject";
+
+/// Decides as the injection webhook of Istio does. The annotation can only refuse a sidecar.
+pub fn gets_istio_sidecar(
+    pod: &Labels,
+    namespace: &Labels,
+    annotation_refuses: impl FnOnce() -> bool,
+) -> bool {
+    let has_revision =
+        || [pod, namespace].iter().any(|labels| labels.value("istio.io/rev").is_some());
+    match (namespace.value("istio-injection"), pod.value(ISTIO_INJECT)) {
+        (Some("disabled"), _) | (_, Some("false")) => false,
+        (_, Some("true")) => true,
+        (injection, _) => (injection == Some("enabled") || has_revision()) && !annotation_refuses(),
+    }
+}
+
 /// How a mesh sends TCP connections between its pods to a port of its own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Tunnel {

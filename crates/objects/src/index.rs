@@ -52,6 +52,7 @@ mod node;
 mod platform;
 mod pod;
 mod pod_age;
+mod pod_networks;
 mod pod_traits;
 mod policy;
 mod probe;
@@ -93,6 +94,7 @@ pub struct Index {
     objects_by_namespace: BTreeMap<Arc<str>, BTreeSet<KindAndName>>,
     pods: HashMap<ObjectKey, Pod>,
     deleted_pods: DeletedPods,
+    pod_networks: pod_networks::PodNetworks,
     by_generate_name: HashMap<ObjectKey, SmallSet<ObjectKey>>,
     by_address: HashMap<IpAddr, SmallSet<ObjectKey>>,
     label_rules: LabelRules,
@@ -185,6 +187,7 @@ struct Pod {
     owner: Workload,
     host_network: bool,
     has_own_resolver: bool,
+    refuses_sidecar: bool,
     node: Option<Arc<str>>,
     phase: Phase,
     addresses: Vec<IpAddr>,
@@ -252,6 +255,7 @@ struct WorkloadEntry {
     account: Option<Arc<str>>,
     host_network: bool,
     has_own_resolver: bool,
+    refuses_sidecar: bool,
     origin: Origin,
 }
 

@@ -26,6 +26,8 @@ pub struct Plugin {
     pub restricts_hairpin: Option<bool>,
     /// What its own source of flows reports of idle connections; `None` if it has no source.
     pub open_connections: Option<OpenConnections>,
+    /// The pods for which it promises to enforce policies.
+    pub covered_pods: CoveredPods,
     /// The most ports of one protocol that it takes for a peer.
     pub max_ports: Option<usize>,
     /// How it deviates from Kubernetes' rules.
@@ -43,6 +45,15 @@ pub enum Language {
     NetworkPolicy,
     /// `CiliumNetworkPolicy`: also entities and domain names, and a status.
     Cilium,
+}
+
+/// The pods for which a network plugin promises to enforce policies.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum CoveredPods {
+    /// All pods of its nodes.
+    All,
+    /// Only those with an owner.
+    Owned,
 }
 
 /// Which connections a source of flows reports although they were opened before netenf listened.
@@ -107,6 +118,7 @@ impl Plugin {
     /// The Amazon VPC CNI.
     pub const AWS_VPC_CNI: Self = Self {
         max_ports: Some(24),
+        covered_pods: CoveredPods::Owned,
         compat: Compat { service_ports: true, ..NO_DEVIATION },
         ..Self::standard("aws-vpc-cni", "Amazon VPC CNI", &["aws-node"])
     };
@@ -213,6 +225,7 @@ impl Plugin {
             open_connections: None,
             compat: NO_DEVIATION,
             max_ports: None,
+            covered_pods: CoveredPods::All,
             managed_tiers: &[],
             daemon_sets,
         }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_analysis::reachability::{self, ReachabilityChange, ReachabilitySnapshot};
-use netenf_analysis::unchecked::UncheckedKind;
+use netenf_analysis::unchecked::{Rerouting, UncheckedKind};
 use netenf_learn::Workload;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_policy::{Endpoint, PolicyObject};
@@ -30,6 +30,8 @@ pub struct Drafted {
     pub authenticating: Vec<PolicyObject>,
     /// A pod of each namespace whose labels it changes, before and after.
     pub relabeled: Vec<[Endpoint; 2]>,
+    /// Its objects that send connections elsewhere.
+    pub rerouted: Vec<Rerouting>,
     /// Whether one of its policies is not evaluated as it is written.
     pub has_fault: bool,
 }
@@ -100,10 +102,12 @@ impl Before {
                 after.new_denial(before, &drafted.changed).map(|denial| (edge.clone(), denial))
             },
         );
-        let declared = declared.into_iter().filter_map(|(position, declared)| {
-            // A recorded connection is listed only if it has hops, which a draft can add.
+        let former: BTreeMap<_, _> =
+            outcomes.declared.values().map(|old| (old.key(), &old.outcome)).collect();
+        let declared = declared.into_values().filter_map(|declared| {
+            // A draft can declare a connection, or add hops to a recorded one.
             let allowed = Outcome::default();
-            let before = outcomes.declared.get(&position).map_or(&allowed, |old| &old.outcome);
+            let before = former.get(&declared.key()).copied().unwrap_or(&allowed);
             declared.outcome.new_denial(before, &drafted.changed).map(|denial| (declared, denial))
         });
         let with_requests =

@@ -37,6 +37,8 @@ pub struct Outcome {
     denial: Option<Denial>,
     /// The peers of rules that may have the address of its other end, if that is not known.
     candidates: Vec<netenf_policy::Peer>,
+    /// The directions in which they deny it, or may.
+    denying: Vec<Direction>,
     /// The names of its server that the client may not look up.
     unlisted: Vec<String>,
     /// The rules by which only some of its HTTP requests pass.
@@ -59,15 +61,50 @@ pub struct Declared {
 pub struct Outcomes {
     /// The outcome of each of [`Input::edges`].
     pub recorded: Vec<Outcome>,
-    /// The declared connections that were not recorded, and the lookups that they need. The numbers
-    /// depend only on [`Input::declared`].
+    /// The declared connections that were not recorded, and the lookups that they need, in the
+    /// order of [`Input::declared`].
     pub declared: BTreeMap<usize, Declared>,
 }
 
 /// The kind, the namespace and the name of an end; for an outside one its domain name.
 type End<'a> = [Option<&'a str>; 3];
 
+impl Declared {
+    /// What it has in common with the same connection after the objects changed.
+    pub(crate) fn key(&self) -> impl Ord + use<> {
+        let ObservedEdge { source, destination, protocol, port, .. } = &self.edge;
+        let ends = [&source.peer, &destination.peer].map(|peer| {
+            let address = peer.address.filter(|_| peer.names.is_empty());
+            (
+                [&peer.kind, &peer.namespace, &peer.name].map(Option::clone),
+                peer.names.clone(),
+                address,
+            )
+        });
+        (ends, *protocol, *port)
+    }
+}
+
 impl Outcome {
+    fn with_verdict(
+        self,
+        cluster: &Cluster<'_>,
+        edge: &ObservedEdge,
+        verdict: &EdgeVerdict<'_>,
+    ) -> Self {
+        let denials = || verdict.denials().filter(|(_, side)| !side.is_staged);
+        let doubtful = denials().filter(|_| verdict.doubt.is_some());
+        Self {
+            denial: denial(verdict),
+            denying: denials().map(|(direction, _)| direction).collect(),
+            candidates: doubtful
+                .flat_map(|side| unknown_address::candidates_for_pod(cluster, edge, side))
+                .cloned()
+                .collect(),
+            ..self
+        }
+    }
+
     /// Why the connection is or may be worse off than `before`. The content of HTTP rules is not
     /// evaluated, so those of `changed` objects count as new.
     pub fn new_denial(&self, before: &Self, changed: &BTreeSet<PolicyObject>) -> Option<Denial> {
@@ -76,7 +113,10 @@ impl Outcome {
         }
         let is_kept = |old| self.candidates.iter().any(|new| unknown_address::covers(new, old));
         let is_new = |own: &&Denial| {
-            own.is_certain || before.denial.is_none() || !before.candidates.iter().all(is_kept)
+            own.is_certain
+                || before.denial.is_none()
+                || self.denying.iter().any(|side| !before.denying.contains(side))
+                || !before.candidates.iter().all(is_kept)
         };
         let of_name = || {
             let name = self.unlisted.iter().find(|name| !before.unlisted.contains(name))?;
@@ -119,7 +159,10 @@ fn recorded(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> Vec<Outcome> {
     let verdicts =
         verdicts(cluster, &input.edges.iter().map(|edge| (edge, None)).collect::<Vec<_>>());
     let judged = outcomes(cluster, &edges).zip(verdicts);
-    judged.map(|(outcome, (verdict, _))| Outcome { denial: denial(&verdict), ..outcome }).collect()
+    judged
+        .zip(input.edges)
+        .map(|((outcome, (verdict, _)), edge)| outcome.with_verdict(cluster, edge, &verdict))
+        .collect()
 }
 
 fn declared(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> BTreeMap<usize, Declared> {
@@ -139,8 +182,8 @@ fn declared(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> BTreeMap<usize,
     let unrecorded = judged.filter(|(((_, edge), (_, way)), _)| {
         !is_recorded(edge) || way.as_ref().is_some_and(|way| way.has_detour)
     });
-    let all = unrecorded.map(|(((position, edge), (verdict, way)), mut outcome)| {
-        outcome.denial = denial(&verdict);
+    let all = unrecorded.map(|(((position, edge), (verdict, way)), outcome)| {
+        let mut outcome = outcome.with_verdict(cluster, edge, &verdict);
         if let Some(denial) = &mut outcome.denial
             && let Some(detour) = way.and_then(|way| way.ports.detour)
         {
@@ -150,8 +193,8 @@ fn declared(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> BTreeMap<usize,
         let doubtful = verdict.egress.as_ref().filter(|_| verdict.doubt.is_some());
         let denying = denying.or(doubtful.map(|side| (Direction::Egress, side)));
         let candidates = denying.map(|side| unknown_address::candidates(cluster, edge, side));
-        outcome.candidates = candidates.into_iter().flatten().cloned().collect();
-        if !outcome.candidates.is_empty() {
+        if let Some(candidates) = candidates.filter(|candidates| !candidates.is_empty()) {
+            outcome.candidates.extend(candidates.into_iter().cloned());
             let reason = unknown_address::DOUBT.to_owned();
             outcome.denial = Some(Denial { is_certain: false, reason });
         }

@@ -3,6 +3,8 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use ipnet::IpNet;
+
 use crate::direction::Direction;
 use crate::dns::DomainName;
 use crate::explanation::DecisionReason;
@@ -91,6 +93,8 @@ pub struct PodTraits {
     pub restricts_own_node: bool,
     /// Whether the network plugin that enforces policies does not run on its node.
     pub lacks_enforcer: bool,
+    /// The networks that its address may be in, if that is not known and IP blocks would match it.
+    pub possible_networks: Option<Arc<[IpNet]>>,
 }
 
 /// A proxy that connections pass on their way to a pod.
@@ -139,6 +143,29 @@ impl Endpoint {
             Self::Address(address) => std::slice::from_ref(address),
             Self::DomainName(_) | Self::Foreign(_) | Self::Unknown => &[],
         }
+    }
+
+    /// Whether it is a pod whose address is not known, and would count.
+    pub fn lacks_address(&self) -> bool {
+        self.as_pod().is_some_and(|pod| pod.traits.possible_networks.is_some())
+    }
+
+    /// An address in `blocks`, and not in `except`, that such a pod may have. Blocks of fewer than 256
+    /// addresses name single hosts, and not a network of pods.
+    pub fn possible_address_in(&self, blocks: &[IpNet], except: &[IpNet]) -> Option<IpAddr> {
+        let networks = self.as_pod()?.traits.possible_networks.as_deref()?;
+        let wide = blocks.iter().filter(|block| block.max_prefix_len() - block.prefix_len() >= 8);
+        let overlaps = wide.flat_map(|block| {
+            networks.iter().filter_map(move |network| {
+                if block.contains(network) {
+                    Some(network)
+                } else {
+                    network.contains(block).then_some(block)
+                }
+            })
+        });
+        let mut ends = overlaps.flat_map(|overlap| [overlap.network(), overlap.broadcast()]);
+        ends.find(|address| !except.iter().any(|gap| gap.contains(address)))
     }
 
     /// The named ports of a pod.

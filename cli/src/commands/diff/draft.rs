@@ -37,7 +37,7 @@ impl Args {
         self.check_draft_flags()?;
         let input = PolicyInput { state: self.evaluation.state.clone(), ..PolicyInput::default() };
         let mut inventory =
-            Inventory::read(&input, &self.evaluation.flows, global, Declaring::InAllNamespaces)?;
+            Inventory::read(&input, &self.evaluation.flows, global, Declaring::ForDraft)?;
         let old = inventory.policies();
         let (before, ignored_before) = (inventory.evaluate(&old, Before::new), old.ignored().len());
         let problems_before: BTreeSet<_> = old.diagnostics().iter().cloned().collect();

@@ -43,7 +43,7 @@ fn object_json(key: &ResourceKey, checks: &[Check], mode: Mode) -> Value {
             "item": item.name.as_str(),
             "result": result_name(item.result),
             "message": item.message,
-            "hint": item.hint,
+            "hint": item.hint.as_deref().map(output::complete_commands),
             "details": item.details,
         })
     };

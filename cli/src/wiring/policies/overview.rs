@@ -41,8 +41,8 @@ pub(crate) use draft::Draft;
 pub(crate) enum Declaring {
     /// Files, or a cluster with the `ConfigMaps` of the selected namespace.
     All,
-    /// The same with those of every namespace.
-    InAllNamespaces,
+    /// The same with those of every namespace. They are kept, since a draft may replace some.
+    ForDraft,
 }
 
 /// Objects, policies and traffic.
@@ -57,6 +57,7 @@ pub(crate) struct Inventory {
     sources: Sources,
     denials: Vec<Violation>,
     declared: Declared,
+    declarations: Option<Declarations>,
     unrendered: BTreeSet<String>,
     files: BTreeMap<PolicyObject, Source>,
     /// What of the store could not be read.
@@ -111,8 +112,11 @@ impl Inventory {
         notes.extend(index.missing_owners().iter().map(|kind| {
             format!("the objects lack the {kind} of some pods, so a workload may be listed twice")
         }));
-        let declared =
-            declarations.map(|declarations| declarations.into_declared(&index)).unwrap_or_default();
+        let declared = declarations
+            .as_ref()
+            .map(|declarations| declarations.to_declared(&index))
+            .unwrap_or_default();
+        let declarations = declarations.filter(|_| declaring == Declaring::ForDraft);
         let (mut traffic, denials) = match &session {
             Some(session) if cluster.is_some() && flows.files.is_empty() => {
                 (session.traffic_with(index)?, Vec::new())
@@ -154,6 +158,7 @@ impl Inventory {
             traffic,
             denials,
             declared,
+            declarations,
             unrendered,
             unread,
             notes,

@@ -229,3 +229,67 @@ pub(super) fn on_cilium(tag: &str, setting: &str) -> Case {
     };
     case("control-allowed", edit, "")
 }
+
+#[rstest]
+#[case::the_network_of_pods("calico-node", "10.244.0.0/16", "unknown")]
+#[case::everything("calico-node", "0.0.0.0/0", "unknown")]
+#[case::excepted("calico-node", "0.0.0.0/0, except: [10.0.0.0/8]", "fails")]
+#[case::another_network("calico-node", "10.20.0.0/16", "fails")]
+#[case::one_host("calico-node", "10.244.1.10/32", "fails")]
+#[case::blocks_match_no_pods("cilium", "10.244.0.0/16", "fails")]
+fn a_block_may_contain_a_pod_that_is_not_running(
+    #[case] plugin: &str,
+    #[case] block: &str,
+    #[case] right: &str,
+) {
+    let edit = |objects: String| {
+        let kept = objects.split_inclusive('\n').filter(|line| !line.contains("name: web-0"));
+        kept.collect::<String>().replace("calico-node", plugin)
+    };
+    let case =
+        case("control-allowed", edit, &format!("{{from: [{{ipBlock: {{cidr: {block}}}}}]}}"));
+    assert_all(&case, right);
+    assert_eq!(case.draft("--input-file flows.jsonl"), right);
+    if right == "unknown" {
+        case.add_object(&case.environment.read("policy.yaml"));
+        assert_eq!(case.draft(""), "works");
+        case.replace("policy.yaml", block, "10.244.0.0/17");
+        assert_eq!([case.draft(""), case.draft("--input-file flows.jsonl")], ["unknown"; 2]);
+    }
+}
+
+#[rstest]
+#[case("aws-vpc-cni", true)]
+#[case("calico", false)]
+fn a_pod_without_an_owner_is_named_where_the_plugin_may_leave_it_out(
+    #[case] enforcer: &str,
+    #[case] warns: bool,
+) {
+    let mut case = case("control-allowed", |objects| objects.replace("calico-node", "other"), "");
+    case.fields["flags"] = format!("--enforcer {enforcer}").into();
+    case.add_object("{apiVersion: v1, kind: Pod, metadata: {name: bare, namespace: shop, labels: {app: api}}, spec: {containers: []}}");
+    case.add_monitored_policy();
+    for command in [
+        "promote api -n shop --protect --dry-run --dir monitored",
+        "audit -f policy.yaml",
+        "check --from shop/sts/web --to shop/pod/bare:80 -f policy.yaml",
+    ] {
+        assert_eq!(case.json(command).to_string().contains(" owner"), warns, "{command}");
+    }
+}
+
+#[rstest]
+#[case("true", "fails")]
+#[case("false", "works")]
+fn the_annotation_of_a_template_can_refuse_the_sidecar(#[case] inject: &str, #[case] right: &str) {
+    let environment = Environment::with_testdata("agreement/sidecar-istiod");
+    let objects = environment.read("objects.yaml");
+    let kept = objects.split_inclusive('\n').filter(|line| !line.contains("name: web-0"));
+    environment.write("objects.yaml", kept.collect::<String>());
+    let case = Case { environment, fields: json!({"to": "shop/svc/api:80"}) };
+    let annotated = format!(
+        "{{metadata: {{annotations: {{sidecar.istio.io/inject: '{inject}'}}, labels: {{app: web"
+    );
+    case.replace("objects.yaml", "{metadata: {labels: {app: web", &annotated);
+    assert_all(&case, right);
+}

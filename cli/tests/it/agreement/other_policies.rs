@@ -16,16 +16,6 @@ const ADMIN_DENIAL: &str = "{apiVersion: policy.networking.k8s.io/v1alpha1, kind
     spec: {priority: 1, subject: {pods: {namespaceSelector: {}, podSelector: {matchLabels: {app: api}}}}, ingress: [{action: Deny, from: [{namespaces: {}}]}]}}";
 
 impl Case {
-    fn replace(&self, file: &str, old: &str, new: &str) {
-        let text = self.environment.read(file);
-        assert!(text.contains(old), "{text}");
-        self.environment.write(file, text.replace(old, new));
-    }
-
-    fn add_object(&self, object: &str) {
-        self.replace("objects.yaml", "items:\n", &format!("items:\n- {object}\n"));
-    }
-
     fn protect_and_record_drop(&self) {
         let flows = self.environment.read("flows.jsonl");
         let mut line: Value = flows
@@ -55,7 +45,9 @@ fn a_drop_that_a_deny_rule_explains_is_listed_once(#[case] plugin: &str, #[case]
     let case = case("control-allowed", |objects| objects.replace("calico-node", plugin), "{}");
     case.add_object(policy);
     case.add_monitored_policy();
-    assert_eq!(case.preflight_check("blocked").unwrap()["result"], "warn");
+    let blocked = case.preflight_check("blocked").unwrap();
+    assert_eq!(blocked["result"], "warn");
+    assert!(blocked["hint"].to_string().contains("check -n shop --dir monitored"), "{blocked}");
     assert_eq!(case.preflight_check("declared"), None);
 
     case.protect_and_record_drop();
@@ -326,4 +318,38 @@ fn the_plugin_decides_which_address_of_the_api_server_counts(
     );
     let answers = case.answers();
     assert!(answers.iter().all(|(_, answer)| *answer == right), "{answers:?}");
+
+    case.replace("objects.yaml", "https://kubernetes.default.svc.cluster.local", "");
+    case.environment.write(
+        "flows.jsonl",
+        "time,client,server,port,protocol\n2026-09-01T08:00:00Z,10.244.1.10,172.16.0.2,443,TCP\n",
+    );
+    let recording = "--input-file flows.jsonl";
+    assert_eq!([case.monitor(), case.map(recording), case.draft(recording)], [right; 3]);
+    case.json("learn --input-file flows.jsonl --dir monitored");
+    for id in case.environment.run("violations -n shop -o name --dir monitored").stdout.lines() {
+        case.environment.run_ok(&format!("allow {id} -n shop --dir monitored"));
+    }
+    assert_eq!(case.monitor(), "works");
+}
+
+#[rstest]
+#[case("Allow", true)]
+#[case("Deny", false)]
+fn a_drop_is_unexplained_unless_the_firewall_of_a_node_may_deny_it(
+    #[case] action: &str,
+    #[case] warns: bool,
+) {
+    let case = case("control-allowed", |objects| objects, "{}");
+    case.add_object("{apiVersion: projectcalico.org/v3, kind: HostEndpoint, metadata: {name: n2, labels: {host: a}}, spec: {node: n2}}");
+    case.add_object(&json!({
+        "apiVersion": "projectcalico.org/v3", "kind": "GlobalNetworkPolicy", "metadata": {"name": "nodes"},
+        "spec": {"selector": "has(host)", "applyOnForward": true, "ingress": [{"action": action}]},
+    }).to_string());
+    case.add_monitored_policy();
+    case.protect_and_record_drop();
+    let run = case
+        .environment
+        .run("learn --input-file flows.jsonl --dir learned --cluster-state objects.yaml");
+    assert_eq!(run.stderr.contains("denied, and the policies allow"), warns, "{run}");
 }

@@ -37,6 +37,20 @@ fn istio(domain: &str) -> String {
     )
 }
 
+fn from_accounts(names: &str) -> String {
+    let namespace = "{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {istio.io/dataplane-mode: ambient}}}";
+    let policy = istio("cluster.local")
+        .replace("default", &names.replace(' ', ", cluster.local/ns/shop/sa/"));
+    format!("{namespace}\n---\n{policy}")
+}
+
+fn denying(environments: &str) -> String {
+    format!(
+        "{{apiVersion: policy.networking.k8s.io/v1alpha1, kind: AdminNetworkPolicy, metadata: {{name: closed}}, spec: {{priority: 1, subject: {{namespaces: {{}}}},
+          ingress: [{{action: Deny, from: [{{namespaces: {{matchExpressions: [{{key: env, operator: In, values: [{environments}]}}]}}}}]}}]}}}}"
+    )
+}
+
 #[rstest]
 #[case::another_trust_domain(
     istio("cluster.local"),
@@ -80,7 +94,13 @@ fn istio(domain: &str) -> String {
     from("{podSelector: {}}, {podSelector: {matchLabels: {app: api}}}"),
     None
 )]
-#[case::no_principal_is_left(istio("example.org"), istio("").replace("principals: [/ns/shop/sa/default]", "namespaces: [shop]"), None)]
+#[case::no_principal_is_left(istio("example.org"), istio("").replace("principals: [/ns/shop/sa/default]", "namespaces: [shop]"), PEER)]
+#[case::another_principal(from_accounts("a"), from_accounts("b"), PEER)]
+#[case::more_principals(from_accounts("a"), from_accounts("a b"), PEER)]
+#[case::fewer_principals(from_accounts("a b"), from_accounts("a"), None)]
+#[case::fewer_denials(denying("a, b"), denying("a"), PEER)]
+#[case::more_denials(denying("a"), denying("a, b"), None)]
+#[case::a_denial_above_isolation(format!("{}\n---\n{}", from(""), denying("a, b")), denying("a"), None)]
 #[case::the_first_policy(String::new(), from("{podSelector: {matchLabels: {app: api}}}"), None)]
 fn such_a_change_is_named_and_does_not_pass(
     #[case] current: String,

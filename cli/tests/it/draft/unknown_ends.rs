@@ -136,7 +136,16 @@ fn the_order_of_rules_counts(
         format!("{{apiVersion: policy.networking.k8s.io/v1alpha1, kind: AdminNetworkPolicy, metadata: {{name: edge}},
               spec: {{priority: 1, subject: {{namespaces: {{}}}}, ingress: [{}]}}}}", actions.iter().map(rule).collect::<Vec<_>>().join(", "))
     };
-    assert_warning(&with_objects(INGRESS, &admin(current)), &admin(draft), CONNECTION, may_deny);
+    let environment = with_objects(INGRESS, &admin(current));
+    environment.write("draft.yaml", admin(draft));
+    let run = environment.run("diff --cluster-state api.yaml --draft draft.yaml");
+    let allows_more = draft[0] == "Allow";
+    assert_eq!(
+        [CONNECTION, "may allow more"].map(|text| run.stderr.contains(text)),
+        [may_deny, allows_more],
+        "{run}"
+    );
+    assert_eq!(run.code, i32::from(may_deny || allows_more), "{run}");
 }
 
 #[rstest]

@@ -79,6 +79,14 @@ pub(crate) fn assumed_pod(
     Endpoint::Pod(index.with_traits(PodEndpoint { labels, ports, ..index.pod_in(namespace) }, None))
 }
 
+/// The verdict lists the rules that may have the address of a server, so the engine leaves them out.
+fn prepare_server(reach: &Reachability, mut server: Endpoint) -> Compiled {
+    if let Endpoint::Pod(pod) = &mut server {
+        pod.traits.possible_networks = None;
+    }
+    reach.prepare(server)
+}
+
 impl<'a> Dns<'a> {
     /// The servers of `target`, which is the DNS that the objects show.
     pub fn new(index: &'a Index, reach: &'a Reachability, target: Option<DnsTarget>) -> Self {
@@ -143,8 +151,10 @@ impl<'a> Dns<'a> {
                     .map(|address| (Endpoint::Address(address), PORT)),
             );
         }
-        let servers =
-            servers.into_iter().map(|(server, port)| (reach.prepare(server), port)).collect();
+        let servers = servers
+            .into_iter()
+            .map(|(server, port)| (prepare_server(reach, server), port))
+            .collect();
         Self {
             pods: PodSet::in_namespace(&namespace, selector),
             port,
@@ -161,7 +171,7 @@ impl<'a> Dns<'a> {
     /// Adds a server that recorded traffic shows. A pod counts only if the objects show none.
     pub fn add_server(&mut self, server: Endpoint, port: u16) {
         if !self.is_reported() && (!self.is_known || server.as_pod().is_none()) {
-            self.servers.push((self.reach.prepare(server), port));
+            self.servers.push((prepare_server(self.reach, server), port));
         }
     }
 

@@ -1,12 +1,13 @@
 //! Adds the firewalls of nodes to the verdicts on recorded connections.
 
-use netenf_learn::proposal::ObservedEdge;
+use netenf_learn::PeerType;
+use netenf_learn::proposal::{LearningResult, ObservedEdge, ObservedEndpoint};
 use netenf_objects::Index;
 use netenf_policy::{Direction, Endpoint};
 
 use super::node_firewall::{NodeFirewalls, to_verdict};
 use super::{Call, Via, doubt_about};
-use crate::monitor::{EdgeVerdict, Monitor, may_pass_node_firewall};
+use crate::monitor::{Comparison, EdgeVerdict, Monitor};
 
 /// The verdict of all policies on each of `edges`.
 pub fn verdicts<'a>(
@@ -28,6 +29,17 @@ pub fn verdicts<'a>(
             None => verdict,
         }
     })
+}
+
+/// Where the source of the traffic in `learned` and all policies disagree.
+pub fn compare_with_source(
+    monitor: &Monitor,
+    index: &Index,
+    learned: &LearningResult,
+) -> Comparison {
+    let mut comparison = monitor.compare_with_source(index, learned);
+    comparison.only_reported.retain(|edge| denial_by_nodes(monitor, index, edge).is_none());
+    comparison
 }
 
 fn denial_by_nodes(
@@ -69,4 +81,14 @@ fn denial_by_nodes(
 /// An edge stands for all pods of a workload, but for only one of several other endpoints.
 fn alternatives(endpoints: &[Endpoint]) -> impl Iterator<Item = &[Endpoint]> {
     endpoints.chunks(1).filter(|single| endpoints.len() > 1 && single[0].as_pod().is_none())
+}
+
+/// Whether a policy for nodes may decide about the edge too.
+fn may_pass_node_firewall(index: &Index, edge: &ObservedEdge) -> bool {
+    let may_be_node = |end: &ObservedEndpoint| {
+        end.labels.is_none() && PeerType::from(&end.peer.kind) != PeerType::External
+    };
+    !index.forward_policies().is_empty()
+        || (!index.node_policies().is_empty()
+            && (may_be_node(&edge.source) || may_be_node(&edge.destination)))
 }

@@ -10,7 +10,7 @@ use netenf_policy::{DEFAULT_TRUST_DOMAIN, Endpoint, PodEndpoint, Protocol, Waypo
 
 use super::node_firewall::NodeFirewalls;
 use super::unknown_address::Name;
-use super::{API_SERVICE, Call, Hop, Route, Via, is_api_server};
+use super::{Call, Hop, Route, Via, is_api_server};
 use crate::hop::{Detour, LINKERD_OPAQUE_PORTS, Ports, Proxy, with_family};
 use crate::reachability::waypoint::{at, behind, pods_of};
 
@@ -102,7 +102,7 @@ impl<'a> Router<'a> {
         let service = match server.as_pod() {
             Some(pod) => Endpoint::Pod(self.index.as_service(pod, name)?),
             None if is_api_server(self.index, &direct.servers, self.call.transport) => {
-                Endpoint::Address(*self.index.service_addresses(API_SERVICE.0, name).first()?)
+                Endpoint::Address(self.index.checked_api_service()?.ip())
             }
             None => return None,
         };

@@ -2,12 +2,11 @@
 
 use netenf_learn::ClusterLookup as _;
 use netenf_objects::Index;
-use netenf_policy::{Endpoint, Labels, PodEndpoint, Protocol};
+use netenf_policy::{Endpoint, Labels, MeshMode, PodEndpoint, Protocol};
 
 use crate::endpoint::endpoint_name;
 use crate::reachability::Reachability;
 
-const ISTIO_INJECT: &str = "sidecar.istio.io/inject";
 const ISTIO_REVISION: &str = "istio.io/rev";
 const LINKERD_COMPONENT: &str = "linkerd.io/control-plane-component";
 const LINKERD_NAMESPACE: &str = "linkerd.io/control-plane-ns";
@@ -51,7 +50,7 @@ impl<'a> ControlPlanes<'a> {
 
     /// What the proxy of the pod calls; nothing if it has none.
     fn needed_by(&self, pod: &PodEndpoint) -> Vec<ControlPlane> {
-        if has_istio_sidecar(pod) {
+        if self.index.mesh_mode(pod) == Some(MeshMode::Sidecar) {
             let mut istiod = self.find("istiod", ("app", "istiod"), "istio-system", 15012);
             let wanted =
                 [&pod.labels, &pod.namespace_labels].map(|labels| labels.value(ISTIO_REVISION));
@@ -113,20 +112,4 @@ impl<'a> ControlPlanes<'a> {
         }
         ControlPlane { name, endpoints, port }
     }
-}
-
-/// A running pod has a label from the injection. For a template, the labels that ask for it count.
-fn has_istio_sidecar(pod: &PodEndpoint) -> bool {
-    let (own, namespace) = (&pod.labels, &pod.namespace_labels);
-    let is_namespace_injected = match namespace.value("istio-injection") {
-        Some(value) => value == "enabled",
-        None => namespace.value(ISTIO_REVISION).is_some(),
-    };
-    own.value("security.istio.io/tlsMode") == Some("istio")
-        || match own.value(ISTIO_INJECT) {
-            Some(value) => {
-                value == "true" && namespace.value("istio-injection") != Some("disabled")
-            }
-            None => pod.name.is_none() && is_namespace_injected,
-        }
 }

@@ -9,7 +9,7 @@ use netenf_policy::{DecisionReason, Direction, RuleId};
 use netenf_proposals::render;
 
 use super::traffic::TrafficEvaluator;
-use super::{Monitor, MonitoredPolicy, attempted, denial_by_others, may_pass_node_firewall};
+use super::{Monitor, attempted, denial_by_others};
 
 /// The result of the comparison.
 #[derive(Debug, Default)]
@@ -33,23 +33,15 @@ pub struct DenyingPolicy {
     pub rule: Option<RuleId>,
 }
 
-/// Compiles the policies for one call of [`Monitor::compare_with_source`].
-pub fn compare_with_source(
-    index: &Index,
-    monitored: &[MonitoredPolicy],
-    learned: &LearningResult,
-) -> Comparison {
-    if index.plugin_policies().is_empty() {
-        return Comparison::default();
-    }
-    Monitor::new(index, monitored).compare_with_source(index, learned)
-}
-
 impl Monitor {
     /// Compares the traffic in `learned`. The result is empty unless the cluster has policies of a
     /// network plugin or mesh, since only then its objects are taken to have all that decide. A
     /// verdict that is unknown differs from none.
-    pub fn compare_with_source(&self, index: &Index, learned: &LearningResult) -> Comparison {
+    pub(crate) fn compare_with_source(
+        &self,
+        index: &Index,
+        learned: &LearningResult,
+    ) -> Comparison {
         let mut comparison = Comparison::default();
         if index.plugin_policies().is_empty() {
             return comparison;
@@ -64,7 +56,6 @@ impl Monitor {
         for denial in &learned.denials {
             let Some(edge) = attempted(index, denial) else { continue };
             match evaluator.denial_in_force(&edge, &sides(denial.direction)) {
-                None if may_pass_node_firewall(index, &edge) => {}
                 None => comparison.only_reported.push(edge),
                 Some((direction, reason)) if denial.by.is_none() && is_of_others(&reason) => {
                     let by = DenyingPolicy::new(direction, reason);

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use ipnet::IpNet;
-use netenf_learn::proposal::{ObservedEndpoint, Peer};
+use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
 use netenf_learn::{ClusterLookup as _, PeerType, Workload};
 use netenf_objects::index::Index;
 use netenf_policy::dns::DomainName;
@@ -45,6 +45,17 @@ impl<'a> EndpointResolver<'a> {
         }
     }
 
+    /// A pod's call to the API server, if the network plugin checks the address of its Service.
+    pub(super) fn to_api_service(&self, edge: &ObservedEdge) -> Option<ObservedEdge> {
+        let is_call = edge.source.labels.is_some()
+            && PeerType::from(&edge.destination.peer.kind) == PeerType::ApiServer;
+        let service = is_call.then(|| self.index.checked_api_service())??;
+        let peer =
+            Peer { kind: Some("External".into()), address: Some(service.ip()), ..Peer::default() };
+        let destination = ObservedEndpoint { peer, labels: None }.into();
+        Some(ObservedEdge { destination, port: service.port(), ..edge.clone() })
+    }
+
     /// The pod with the recorded labels and identity, if the endpoint was recorded as a pod.
     pub(super) fn pod(&self, endpoint: &ObservedEndpoint) -> Option<PodEndpoint> {
         if PeerType::from(&endpoint.peer.kind) == PeerType::Remote {
@@ -78,7 +89,7 @@ impl<'a> EndpointResolver<'a> {
         let mut addresses: Vec<IpAddr> =
             running.flat_map(|running| &running.addresses).copied().collect();
         if addresses.is_empty() {
-            return vec![Endpoint::Pod(pod)];
+            return vec![self.index.at_unknown_address(pod)];
         }
         let mut seen = BTreeSet::new();
         addresses.retain(|address| {

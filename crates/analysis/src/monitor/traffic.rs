@@ -51,6 +51,8 @@ struct Candidates {
     mesh_client: Option<CompiledEndpoint>,
     /// Whether the endpoints are the pods of that identity, of which the network sees only the tunnel.
     is_tunnelled: bool,
+    /// Whether it is a pod whose address is not known, and would count.
+    lacks_address: bool,
 }
 
 /// An edge with its endpoints compiled.
@@ -83,6 +85,8 @@ impl<'a> TrafficEvaluator<'a> {
     /// These are the policies that isolate an endpoint while no rule allows the edge. If a policy
     /// of another tier denies the edge, these are the monitored policies that select the endpoint.
     pub(super) fn denied(&mut self, edge: &ObservedEdge) -> Vec<DeniedTraffic> {
+        let to_service = self.resolver.to_api_service(edge);
+        let edge = to_service.as_ref().unwrap_or(edge);
         let compiled = self.compile(edge);
         let mut found = Vec::new();
         for layer in Layer::ALL {
@@ -145,6 +149,8 @@ impl<'a> TrafficEvaluator<'a> {
     }
 
     fn compile(&mut self, edge: &ObservedEdge) -> CompiledEdge<'a> {
+        let to_service = self.resolver.to_api_service(edge);
+        let edge = to_service.as_ref().unwrap_or(edge);
         let named_port = |name: &Arc<str>| NamedPort {
             name: name.clone(),
             protocol: edge.protocol,
@@ -177,9 +183,16 @@ impl<'a> TrafficEvaluator<'a> {
         let identity = recorded.peer.identity.as_deref().filter(|_| !are_pods);
         let mesh_client = identity.map(|identity| compile(&Endpoint::mesh_client(identity)));
         let is_tunnelled = identity.is_some() && endpoints[0].as_pod().is_some();
+        let lacks_address = endpoints[0].lacks_address();
         let endpoints = endpoints.iter().map(compile).collect();
-        let candidates =
-            Rc::new(Candidates { endpoints, are_pods, ipv4_count, mesh_client, is_tunnelled });
+        let candidates = Rc::new(Candidates {
+            endpoints,
+            are_pods,
+            ipv4_count,
+            mesh_client,
+            is_tunnelled,
+            lacks_address,
+        });
         self.candidates.insert(Arc::clone(recorded), Rc::clone(&candidates));
         candidates
     }

@@ -129,7 +129,9 @@ impl Query {
                 .remarks
                 .extend(network_note::no_enforcer(context.index).filter(|_| answer.denied > 0));
             answer.remarks.extend(
-                [&endpoints.1, &endpoints.0].into_iter().find_map(network_note::unenforced_node),
+                [&endpoints.1, &endpoints.0]
+                    .into_iter()
+                    .find_map(|end| network_note::unenforced_pod(context.index, end)),
             );
             answer.notes.extend(network_note::notes(context.index, reach, endpoints, target));
         }

@@ -28,9 +28,15 @@ pub(super) fn no_enforcer(index: &Index) -> Option<String> {
     Some(format!("nothing enforces network policies in this cluster: {why}"))
 }
 
-/// Says that no network policy applies to a pod, because of its node.
-pub(super) fn unenforced_node(endpoint: &Endpoint) -> Option<String> {
-    endpoint.as_pod().filter(|pod| pod.traits.lacks_enforcer)?;
+/// Says that no network policy applies to a pod, or that the network plugin does not promise it.
+pub(super) fn unenforced_pod(index: &Index, endpoint: &Endpoint) -> Option<String> {
+    let pod = endpoint.as_pod()?;
+    if !pod.traits.lacks_enforcer {
+        let name = pod.name.as_ref().filter(|_| index.is_uncovered_pod(pod))?;
+        return Some(format!(
+            "the network plugin may not enforce policies for pod {name}, which has no owner"
+        ));
+    }
     Some(format!("nothing enforces network policies on node {}", endpoint.node()?))
 }
 

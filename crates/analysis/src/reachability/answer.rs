@@ -160,7 +160,8 @@ impl Reachability {
 
     /// Why a denied pair may be allowed after all: no stage denies it for certain.
     fn doubt(&self, pair: &EndpointPair<'_>, ports: &Ports) -> Option<Doubt> {
-        let stages = self.has_conditions.then(|| self.stages(pair, ports))?;
+        let lacks_address = pair.source.lacks_address() || pair.destination.lacks_address();
+        let stages = (self.has_conditions || lacks_address).then(|| self.stages(pair, ports))?;
         let mut first = None;
         for stage in stages.iter().filter(|stage| !stage.explain().is_allowed) {
             first = first.or(Some(stage.policies.doubt_in(&[stage.direction], &stage.connection)?));

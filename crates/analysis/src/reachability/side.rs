@@ -73,7 +73,7 @@ impl Reachability {
                 .doubt_in(&[direction], &connection)
                 .is_some()
         };
-        if self.has_conditions && is_doubtful() {
+        if (self.has_conditions || ends.1.endpoint.lacks_address()) && is_doubtful() {
             Verdict::Unknown
         } else {
             Verdict::Denied(decision)

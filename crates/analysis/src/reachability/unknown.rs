@@ -1,10 +1,11 @@
 //! Lists the connections whose verdict depends on something that is not known.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use netenf_learn::Workload;
 use netenf_objects::Index;
-use netenf_policy::{Endpoint, Engine};
+use netenf_policy::{Endpoint, Engine, Peer};
 
 use super::change::changes_in_groups;
 use super::group::group_outside;
@@ -18,12 +19,18 @@ impl Reachability {
         workloads: &[(Workload, Vec<Endpoint>)],
         wanted: impl Fn(&Workload) -> bool,
     ) -> Vec<GroupLink> {
-        if !self.has_conditions && self.node_policies.is_empty() {
+        let addressed = self.at_possible_addresses(workloads);
+        if !self.has_conditions && self.node_policies.is_empty() && addressed.is_none() {
             return Vec::new();
         }
-        let permissive = self.permissive();
-        let snapshots =
-            [self, &permissive].map(|reach| ReachabilitySnapshot { reach, index, workloads });
+        let snapshots = [
+            ReachabilitySnapshot { reach: self, index, workloads },
+            ReachabilitySnapshot {
+                reach: &self.permissive(),
+                index,
+                workloads: addressed.as_deref().unwrap_or(workloads),
+            },
+        ];
         let (outside, inside) = changes_in_groups(snapshots, wanted, |certain, possible| {
             !undecided(certain, possible).is_empty()
         });
@@ -40,6 +47,32 @@ impl Reachability {
         let mut links: Vec<_> = inside.chain(group_outside(outside.collect(), |_| ())).collect();
         links.sort();
         links
+    }
+
+    /// The workloads, with an address in each block that may contain the pods without one. `None` if
+    /// there is no such block.
+    fn at_possible_addresses(
+        &self,
+        workloads: &[(Workload, Vec<Endpoint>)],
+    ) -> Option<Vec<(Workload, Vec<Endpoint>)>> {
+        // All such pods may be in the same networks.
+        let example =
+            workloads.iter().flat_map(|(_, pods)| pods).find(|pod| pod.lacks_address())?;
+        let peers = self.engine.cluster().policies.values().flat_map(|policy| policy.all_peers());
+        let addresses = peers.filter_map(|peer| {
+            let Peer::Networks { blocks, except } = peer else { return None };
+            example.possible_address_in(blocks, except)
+        });
+        let addresses: BTreeSet<_> = addresses.collect();
+        let mut workloads = addresses.first().map(|_| workloads.to_vec())?;
+        for endpoint in workloads.iter_mut().flat_map(|(_, pods)| pods) {
+            if let Endpoint::Pod(pod) = endpoint
+                && pod.traits.possible_networks.take().is_some()
+            {
+                pod.addresses.extend(&addresses);
+            }
+        }
+        Some(workloads)
     }
 
     fn permissive(&self) -> Self {

@@ -1,5 +1,6 @@
 //! The proxies that a mesh injects connect to its control plane.
 
+use netenf_learn::mesh::{ISTIO_INJECT, gets_istio_sidecar};
 use netenf_policy::Labels;
 
 use crate::compiler::Compiler;
@@ -13,8 +14,6 @@ use crate::workload::Workload;
 /// The port on which istiod serves configuration and certificates.
 const ISTIOD_PORT: u16 = 15012;
 
-const INJECT: &str = "sidecar.istio.io/inject";
-
 pub(super) fn add(compiler: &mut Compiler<'_, '_>, workload: &Workload<'_>) {
     if !workload.is_managed || workload.template_path.is_none() {
         return;
@@ -22,7 +21,9 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>, workload: &Workload<'_>) {
     let (inventory, source) = (compiler.inventory, EdgeEnd::Workload(workload.id.clone()));
     let namespace = &inventory.namespaces[&workload.id.namespace];
     let annotations = workload.template().labels("metadata.annotations");
-    if has_istio_sidecar(&workload.labels, &annotations, namespace) {
+    if gets_istio_sidecar(&workload.labels, namespace, || {
+        annotations.value(ISTIO_INJECT) == Some("false")
+    }) {
         let evidence = Evidence::new(Rule::Sidecar, workload.document, workload.path("metadata"))
             .matching("istio");
         let known =
@@ -45,15 +46,4 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>, workload: &Workload<'_>) {
     };
     let message = format!("{tunnel}, which gets no rule; declare it in an intent");
     compiler.report(FindingKind::Unsupported, source, message);
-}
-
-/// Decides as the injection webhook of Istio does.
-fn has_istio_sidecar(labels: &Labels, annotations: &Labels, namespace: &Labels) -> bool {
-    let injection = namespace.value("istio-injection");
-    let is_wanted = injection == Some("enabled")
-        || labels.value(INJECT) == Some("true")
-        || [namespace, labels].iter().any(|it| it.value("istio.io/rev").is_some());
-    is_wanted
-        && injection != Some("disabled")
-        && labels.value(INJECT).or(annotations.value(INJECT)) != Some("false")
 }

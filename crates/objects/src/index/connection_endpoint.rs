@@ -1,7 +1,7 @@
 //! Workloads, addresses and nodes as endpoints of connections that policies are evaluated for.
 
 use std::collections::BTreeSet;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use netenf_learn::{ClusterLookup as _, Workload};
@@ -96,11 +96,20 @@ impl Index {
                 ports: named(&entry.ports),
                 ..self.pod_in(&workload.namespace)
             };
-            return vec![Endpoint::Pod(self.with_traits(pod, entry.account.clone()))];
+            return vec![self.at_unknown_address(self.with_traits(pod, entry.account.clone()))];
         }
         let nodes: Vec<Endpoint> =
             self.nodes.keys().filter_map(|name| self.endpoint_of_node(name)).collect();
         if nodes.is_empty() { vec![self.node_endpoint(None, &[])] } else { nodes }
+    }
+
+    /// A pod whose address is not known. IP blocks may match it if the network plugin is known to
+    /// match pods by address.
+    pub fn at_unknown_address(&self, mut pod: PodEndpoint) -> Endpoint {
+        if self.address_matching.is_some_and(|matching| matching.pods) {
+            pod.traits.possible_networks = Some(self.pod_networks.possible());
+        }
+        Endpoint::Pod(pod)
     }
 
     /// The pod or node that has `address` now, with only this address, or else the address itself.
@@ -242,6 +251,12 @@ impl Index {
         let uses_it =
             |workload| self.workloads.get(workload).is_some_and(|entry| !entry.has_own_resolver);
         !workloads.is_empty() && workloads.iter().all(uses_it)
+    }
+
+    /// The Service of the API server, if the network plugin checks its address instead of the server's.
+    pub fn checked_api_service(&self) -> Option<SocketAddr> {
+        self.network_plugin().filter(|plugin| plugin.compat.service_ports)?;
+        Some(SocketAddr::new(*self.service_addresses("default", "kubernetes").first()?, 443))
     }
 
     /// The known addresses of the API server as endpoints.

@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use netenf_api::Backend;
 use netenf_learn::ClusterLookup as _;
-use netenf_policy::{Condition, Layer, MeshMode, Policy, Port, Protocol, Truth};
+use netenf_policy::{Condition, Layer, MeshMode, PodEndpoint, Policy, Port, Protocol, Truth};
 
 use super::Index;
 use crate::enforcer::{DetectedPlugin, Enforcer};
 use crate::platform::Sign;
-use crate::plugin::Plugin;
+use crate::plugin::CoveredPods;
 
 impl Index {
     /// What enforces `policy` for all of its pods, in a cluster with this `enforcer`.
@@ -23,15 +23,7 @@ impl Index {
                 why: "a peer has more ports than the network plugin takes, so join them to ranges",
             };
         }
-        let selects_bare_pod = || {
-            self.selected_by(&policy.object.key().0.into(), &policy.subject.pods)
-                .iter()
-                .any(|workload| &*workload.kind == "Pod")
-        };
-        if policy.tier.layer == Layer::Network
-            && self.network_plugin() == Some(Plugin::AWS_VPC_CNI)
-            && selects_bare_pod()
-        {
+        if self.selects_uncovered_pod(policy) {
             return Enforcer::Absent {
                 why: "the network plugin leaves out pods without an owner, so run them in a Deployment",
             };
@@ -41,6 +33,24 @@ impl Index {
             Layer::Network => "it selects pods on nodes without the network plugin",
         };
         self.coverage(policy).map_or(enforcer, |_| Enforcer::Absent { why })
+    }
+
+    /// Whether a network policy selects a pod without an owner, which the network plugin may leave out.
+    pub fn selects_uncovered_pod(&self, policy: &Policy) -> bool {
+        let selected = || self.selected_by(&policy.object.key().0.into(), &policy.subject.pods);
+        policy.tier.layer == Layer::Network
+            && self.covers_only_owned_pods()
+            && selected().iter().any(|workload| &*workload.kind == "Pod")
+    }
+
+    /// Whether this is such a pod.
+    pub fn is_uncovered_pod(&self, pod: &PodEndpoint) -> bool {
+        let known = pod.name.clone().and_then(|name| self.pods.get(&(pod.namespace.clone(), name)));
+        self.covers_only_owned_pods() && known.is_some_and(|known| &*known.owner.kind == "Pod")
+    }
+
+    fn covers_only_owned_pods(&self) -> bool {
+        self.network_plugin().is_some_and(|plugin| plugin.covered_pods == CoveredPods::Owned)
     }
 
     /// The nodes on which the network plugin does not run. During a rollout, or if some of its pods

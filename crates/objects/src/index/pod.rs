@@ -49,6 +49,7 @@ impl Index {
         let old = self.unlink_pod(&key);
         self.share_texts(&mut pod);
         for address in pod.own_addresses() {
+            self.pod_networks.insert(*address);
             self.by_address.entry(*address).or_default().insert(key.clone());
         }
         if let Some(generated) = pod.generate_name_key(&key) {
@@ -102,6 +103,7 @@ impl Index {
     fn unlink_pod(&mut self, key: &ObjectKey) -> Option<Pod> {
         let old = self.pods.remove(key)?;
         for address in old.own_addresses() {
+            self.pod_networks.remove(*address);
             remove_value(&mut self.by_address, address, key);
         }
         if let Some(generated) = old.generate_name_key(key) {
@@ -136,6 +138,7 @@ impl Pod {
             owner: owner(key, &pod.metadata),
             host_network: spec.host_network == Some(true),
             has_own_resolver: has_own_resolver(&spec),
+            refuses_sidecar: super::pod_traits::refuses_sidecar(&pod.metadata),
             node: spec.node_name.as_deref().map(Arc::from),
             ports: ports(&spec),
             probe_ports: ProbePorts::of(&spec),

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use k8s_openapi::api::core::v1::{PodSpec, ServicePort};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use netenf_learn::mesh::{ISTIO_INJECT, gets_istio_sidecar};
 use netenf_policy::{
     Condition, Endpoint, Labels, MeshMode, PodEndpoint, PodTraits, Protocol, TransportSet, Truth,
     Waypoint,
@@ -88,6 +89,7 @@ impl Index {
         Some(PodEndpoint {
             labels: service.selector.clone(),
             addresses: service.addresses.iter().copied().collect(),
+            traits: PodTraits { possible_networks: None, ..pod.traits.clone() },
             ..pod.clone()
         })
     }
@@ -135,20 +137,21 @@ impl Index {
         if let Some(mode) = known.and_then(|known| known.mesh) {
             return Some(mode);
         }
-        let (own, of_namespace) = (&pod.labels, &pod.namespace_labels);
-        let is_injected =
-            match (of_namespace.value("istio-injection"), own.value("sidecar.istio.io/inject")) {
-                (Some("disabled"), _) | (_, Some("false")) => false,
-                (Some("enabled"), _) | (_, Some("true")) => true,
-                _ => own.value("istio.io/rev").or(of_namespace.value("istio.io/rev")).is_some(),
-            };
+        let own = &pod.labels;
+        let annotation_refuses = || match known {
+            Some(known) => known.refuses_sidecar,
+            None => self.top_workloads_in(&pod.namespace).any(|(_, entry)| {
+                entry.refuses_sidecar && !entry.labels.is_empty() && own.contains_all(&entry.labels)
+            }),
+        };
         // Gateways are proxies themselves.
         let is_gateway = own
             .value("gateway.istio.io/managed")
             .or(own.value("istio"))
             .is_some_and(|value| value.contains("gateway"));
         // A pod that started before the label was set has no proxy.
-        let is_injected = is_injected && known.is_none_or(|known| known.start.is_none());
+        let is_injected = known.is_none_or(|known| known.start.is_none())
+            && gets_istio_sidecar(own, &pod.namespace_labels, annotation_refuses);
         if is_injected || is_gateway || own.value("security.istio.io/tlsMode") == Some("istio") {
             return Some(MeshMode::Sidecar);
         }
@@ -162,6 +165,15 @@ fn target_port(target: &Target, pod: &PodEndpoint) -> Option<u16> {
         Target::Number(number) => Some(*number),
         Target::Name(name) => Some(pod.ports.iter().find(|port| port.name == *name)?.number),
     }
+}
+
+/// Whether the annotation of a pod or template refuses Istio's sidecar.
+pub(super) fn refuses_sidecar(metadata: &ObjectMeta) -> bool {
+    metadata
+        .annotations
+        .as_ref()
+        .and_then(|all| all.get(ISTIO_INJECT))
+        .is_some_and(|value| value == "false")
 }
 
 /// The mode that a pod shows because Istio has added it to the mesh.

@@ -41,8 +41,20 @@ impl Index {
             account: None,
             host_network: false,
             has_own_resolver: false,
+            refuses_sidecar: false,
             origin: Origin::Object,
         });
+    }
+
+    /// Gives the pods of a workload the ports of its template, as a rollout would.
+    pub fn roll_out_ports(&mut self, workload: &Workload) {
+        let mut keys = Vec::new();
+        self.add_pods_of(workload, 0, &mut keys);
+        for key in keys {
+            if let Some((pod, entry)) = self.pods.get_mut(&key).zip(self.workloads.get(workload)) {
+                pod.ports.clone_from(&entry.ports);
+            }
+        }
     }
 
     pub(super) fn apply_workload(&mut self, object: Object) {
@@ -117,6 +129,10 @@ impl Index {
             account,
             host_network,
             has_own_resolver: template.spec.as_ref().is_none_or(pod::has_own_resolver),
+            refuses_sidecar: template
+                .metadata
+                .as_ref()
+                .is_some_and(super::pod_traits::refuses_sidecar),
             origin,
         };
         let owner = controller.filter(|_| operator.is_none()).map(|owner| Owner {
@@ -289,6 +305,7 @@ impl Pod {
             account: Some(self.account.clone()),
             host_network: self.host_network,
             has_own_resolver: self.has_own_resolver,
+            refuses_sidecar: self.refuses_sidecar,
             origin: Origin::Pods,
         }
     }
@@ -302,6 +319,7 @@ impl Pod {
             && self.account == other.account
             && self.host_network == other.host_network
             && self.has_own_resolver == other.has_own_resolver
+            && self.refuses_sidecar == other.refuses_sidecar
             && self.owner == other.owner
     }
 }
@@ -344,6 +362,7 @@ impl WorkloadEntry {
         // enough.
         self.host_network |= other.host_network;
         self.has_own_resolver |= other.has_own_resolver;
+        self.refuses_sidecar &= other.refuses_sidecar;
         self.probe_ports.merge(other.probe_ports);
         if self.account != other.account {
             self.account = None;

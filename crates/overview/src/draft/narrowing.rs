@@ -25,8 +25,10 @@ pub(super) struct Snapshot {
     /// The same without the mesh's policies.
     network_reach: OnceCell<Reachability>,
     pods: BTreeMap<Workload, Vec<Pod>>,
-    /// By the text of a connection: whether its host can be resolved.
-    lookups: BTreeMap<String, Verdict>,
+    /// The ends and the port of each connection.
+    connections: BTreeSet<String>,
+    /// Whether each client can resolve the names of a host.
+    lookups: BTreeMap<(Workload, Vec<String>), Verdict>,
 }
 
 #[derive(PartialEq)]
@@ -80,12 +82,19 @@ impl Snapshot {
         let (pods, reach): (BTreeMap<_, Vec<Pod>>, _) =
             (pods.collect(), Reachability::new(&policies));
         let named = connections.iter().filter(|connection| !connection.names.is_empty());
-        let lookups = named.map(|UncheckedConnection { workload, names, text, .. }| {
+        let lookups = named.map(|UncheckedConnection { workload, names, .. }| {
             let clients: Vec<_> =
                 pods.get(workload).into_iter().flatten().map(|pod| pod.endpoint.clone()).collect();
-            (text.clone(), lookup::verdict(index, &reach, &clients, names))
+            ((workload.clone(), names.clone()), lookup::verdict(index, &reach, &clients, names))
         });
-        Self { lookups: lookups.collect(), reach, policies, network_reach: OnceCell::new(), pods }
+        Self {
+            lookups: lookups.collect(),
+            connections: connections.iter().map(|connection| connection.text.clone()).collect(),
+            reach,
+            policies,
+            network_reach: OnceCell::new(),
+            pods,
+        }
     }
 
     fn chain(
@@ -104,10 +113,17 @@ impl Snapshot {
     fn may_cut_off(&self, connection: &UncheckedConnection, namespace: &[Endpoint; 2]) -> bool {
         let pods = self.pods.get(&connection.workload).into_iter().flatten();
         pods.flat_map(|pod| Layer::ALL.map(|layer| (&pod.endpoint, layer))).any(|(pod, layer)| {
-            let chain = self.chain(connection, pod, layer);
-            let is_open = chain.covers(&RuleChain::new(Vec::new(), pod, connection));
-            !is_open && chain.peers().any(|peer| may_lose_namespace(peer, namespace))
+            !self.is_open(connection, pod, layer)
+                && self
+                    .chain(connection, pod, layer)
+                    .peers()
+                    .any(|peer| may_lose_namespace(peer, namespace))
         })
+    }
+
+    /// Whether the ports of the connection are allowed for every peer.
+    fn is_open(&self, connection: &UncheckedConnection, pod: &Endpoint, layer: Layer) -> bool {
+        self.chain(connection, pod, layer).covers(&RuleChain::new(Vec::new(), pod, connection))
     }
 
     fn allows_stand_ins(&self, connection: &UncheckedConnection, pods: &[Pod]) -> bool {
@@ -143,17 +159,26 @@ impl Pod {
 }
 
 fn may_lose_lookup(connection: &UncheckedConnection, snapshots: [&Snapshot; 2]) -> bool {
-    let [before, after] = snapshots.map(|side| side.lookups.get(&connection.text).copied());
+    let key = (connection.workload.clone(), connection.names.clone());
+    let [before, after] = snapshots.map(|side| side.lookups.get(&key).copied());
     before != after && before != Some(Verdict::Denied) && after != Some(Verdict::Allowed)
 }
 
 fn may_deny(connection: &UncheckedConnection, snapshots @ [before, after]: [&Snapshot; 2]) -> bool {
-    let [Some(old), Some(new)] = snapshots.map(|side| side.pods.get(&connection.workload)) else {
-        return false;
-    };
+    let Some(new) = after.pods.get(&connection.workload) else { return false };
     if after.allows_stand_ins(connection, new) {
         return false;
     }
+    let Some(old) = before
+        .pods
+        .get(&connection.workload)
+        .filter(|_| before.connections.contains(&connection.text))
+    else {
+        // The draft declares it.
+        return new.iter().any(|pod| {
+            Layer::ALL.into_iter().any(|layer| !after.is_open(connection, &pod.endpoint, layer))
+        });
+    };
     // It is unknown which of the old pods a changed one replaces.
     let is_narrowed = |pod: &Pod| {
         if old.contains(pod) {

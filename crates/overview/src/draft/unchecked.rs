@@ -4,7 +4,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use netenf_analysis::reachability::trust_domain;
+use netenf_analysis::query::qualified_name;
+use netenf_analysis::reachability::{example, trust_domain};
+use netenf_analysis::unchecked::Rerouting;
 use netenf_learn::Workload;
 use netenf_policy::{
     Action, Condition, DEFAULT_TRUST_DOMAIN, Direction, Endpoint, Layer, Peer, PodSet, Policy,
@@ -43,6 +45,7 @@ pub(super) fn warnings(
     found.extend(drafted.authenticating.iter().map(|object| {
         format!("{object} requires mutual authentication; check that its peers can authenticate")
     }));
+    found.extend(drafted.rerouted.iter().filter_map(|change| rerouting(input, change)));
     if effect.recorded > 0 {
         found.extend(scope.at_waypoints.intersection(&drafted.changed).map(|object| {
             format!(
@@ -74,21 +77,76 @@ pub(super) fn widenings(
     policies: [&[Arc<Policy>]; 2],
     workloads: &[(Workload, Vec<Endpoint>)],
 ) -> BTreeSet<String> {
-    let mut found = BTreeSet::new();
-    for policy in
-        policies[1].iter().filter(|policy| drafted.objects.contains(&policy.object.whole()))
-    {
-        found.extend(uncompared_peers(policy, policies, scope, workloads).into_iter().map(
-            |peer| {
-                format!(
-                    "{} may allow more for a peer that is not compared: {}; review its rule",
-                    policy.object,
-                    (input.describe)(peer)
-                )
-            },
-        ));
+    let is_drafted = |policy: &&Arc<Policy>| drafted.objects.contains(&policy.object.whole());
+    let by_form = policies[1]
+        .iter()
+        .filter(is_drafted)
+        .map(|policy| (policy, uncompared_peers(policy, policies, scope, workloads)));
+    let by_example = policies
+        .into_iter()
+        .flatten()
+        .filter(is_drafted)
+        .map(|policy| (policy, peers_with_more_access(input, policy, policies, workloads)));
+    let warnings = by_form.chain(by_example).flat_map(|(policy, peers)| {
+        peers.into_iter().map(input.describe).map(|peer| {
+            format!(
+                "{} may allow more for a peer that is not compared: {peer}; review its rule",
+                policy.object
+            )
+        })
+    });
+    warnings.collect()
+}
+
+/// The peers of `policy` of which an example gains access. The form of a denial or a condition does
+/// not show that.
+fn peers_with_more_access<'a>(
+    input: &Input<'_>,
+    policy: &'a Policy,
+    policies: [&[Arc<Policy>]; 2],
+    workloads: &[(Workload, Vec<Endpoint>)],
+) -> Vec<&'a Peer> {
+    let mut found = Vec::new();
+    for direction in Direction::BOTH {
+        let peers = policy.rules(direction).into_iter().flatten().flat_map(|rule| {
+            let is_plain = rule.action == Action::Accept && policy.tier.isolates();
+            rule.peers.iter().filter(move |peer| {
+                !is_plain || matches!(peer, Peer::Matching(_) | Peer::Principal(_))
+            })
+        });
+        let mut open: Vec<_> = peers.collect();
+        for pod in
+            workloads.iter().filter_map(|(_, pods)| pods.iter().find(|pod| policy.selects(pod)))
+        {
+            if open.is_empty() {
+                break;
+            }
+            let sides =
+                policies.map(|side| selecting_policies(side, pod, policy.tier.layer, direction));
+            found.extend(open.extract_if(.., |peer| {
+                example::is_allowed_more(input.context.index, &sides, (direction, pod), peer)
+            }));
+        }
     }
     found
+}
+
+/// Recorded connections keep their pods and ports, whatever becomes of the objects.
+fn rerouting(input: &Input<'_>, change: &Rerouting) -> Option<String> {
+    let mut servers = input.edges.iter().filter_map(|edge| edge.destination.peer.workload());
+    let (object, has_traffic) = match change {
+        Rerouting::Service(service) => {
+            (service, servers.any(|server| server.namespace == service.namespace))
+        }
+        Rerouting::Ports(workload) => (workload, servers.any(|server| server == *workload)),
+        Rerouting::Sidecar(sidecar) => {
+            return Some(format!(
+                "{} may hide Services from its pods, which is not evaluated; review it",
+                qualified_name(sidecar)
+            ));
+        }
+    };
+    has_traffic.then(|| format!("{} sends connections to other ports or pods than were recorded; try its clients with kubectl netenf check", qualified_name(object)))
 }
 
 /// Whether `set` has no known pod, and may have some that the objects do not show.

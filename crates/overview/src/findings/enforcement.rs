@@ -142,6 +142,10 @@ fn check_policy(audit: &mut Audit<'_>, policy: &Policy) {
                 "run the plugin on all nodes, or move the pods",
             )
         }
+        (Layer::Network, None) if cluster.index.selects_uncovered_pod(policy) => (
+            "it selects pods without an owner, which the network plugin may leave out".to_owned(),
+            "run them in a Deployment",
+        ),
         (Layer::Network, Some(why)) => (
             format!("nothing enforces it: {why}"),
             "turn on policies in the network plugin, or let netenf's node agents enforce them",

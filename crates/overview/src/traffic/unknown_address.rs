@@ -19,17 +19,44 @@ pub(crate) fn candidates<'c>(
     edge: &ObservedEdge,
     (direction, side): (Direction, &SideVerdict),
 ) -> Vec<&'c Peer> {
-    let (own, other) = direction.subject_and_peer(&edge.source.peer, &edge.destination.peer);
-    let is_api_server = PeerType::from(&other.kind) == PeerType::ApiServer;
+    let (_, other) = direction.subject_and_peer(&edge.source.peer, &edge.destination.peer);
     let has_address = match PeerType::from(&other.kind) {
         PeerType::ApiServer => cluster.index.api_server().is_some(),
         PeerType::Network => false,
         _ => other.names.is_empty(),
     };
-    let position = own.workload().and_then(|workload| cluster.position(&workload));
-    let Some(position) = position.filter(|_| !has_address) else { return Vec::new() };
+    if has_address { Vec::new() } else { with_addresses(cluster, edge, (direction, side)) }
+}
+
+/// The same if the other end is a pod whose address is not known.
+pub(crate) fn candidates_for_pod<'c>(
+    cluster: &'c Cluster<'_>,
+    edge: &ObservedEdge,
+    (direction, side): (Direction, &SideVerdict),
+) -> Vec<&'c Peer> {
+    let (_, other) = direction.subject_and_peer(&edge.source.peer, &edge.destination.peer);
+    let pod = cluster
+        .member(other)
+        .and_then(|member| member.selectable().find(|pod| pod.addresses.is_empty()));
+    let Some(pod) = pod.map(|pod| cluster.index.at_unknown_address(pod.clone())) else {
+        return Vec::new();
+    };
+    let mut peers = with_addresses(cluster, edge, (direction, side));
+    peers.retain(|peer| matches!(peer, Peer::Networks { blocks, except } if pod.possible_address_in(blocks, except).is_some()));
+    peers
+}
+
+/// The peers with addresses in the rules of one end that may allow the port.
+fn with_addresses<'c>(
+    cluster: &'c Cluster<'_>,
+    edge: &ObservedEdge,
+    (direction, side): (Direction, &SideVerdict),
+) -> Vec<&'c Peer> {
+    let (own, other) = direction.subject_and_peer(&edge.source.peer, &edge.destination.peer);
+    let is_api_server = PeerType::from(&other.kind) == PeerType::ApiServer;
+    let Some(member) = cluster.member(own) else { return Vec::new() };
     let port = Transport::Port(edge.protocol, edge.port);
-    let rules = cluster.members[position].pods.iter().flat_map(|pod| {
+    let rules = member.pods.iter().flat_map(|pod| {
         let policies = cluster.engine().selecting(direction, &pod.rules);
         let policies = policies.filter(|policy| side.is_staged || !policy.is_staged);
         // Without its objects, the port of the API server is not known either.

@@ -86,6 +86,14 @@ impl<'a> Query<'a> {
         let matches = match peer {
             Peer::Pods(pods) => pod.is_some_and(|pod| pods.contains(pod.selectable())),
             Peer::Nodes(selector) => self.nodes.iter().any(|labels| selector.matches(labels)),
+            Peer::Networks { blocks, except }
+                if action == Action::Accept
+                    && self.peer.possible_address_in(blocks, except).is_some() =>
+            {
+                return Truth::Maybe(
+                    "its addresses may include that of a pod that is not running or not among the objects",
+                );
+            }
             Peer::Networks { blocks, except } => self.is_in_networks(blocks, except, action),
             Peer::Domains(patterns) => {
                 (action, self.direction) == (Action::Accept, Direction::Egress)

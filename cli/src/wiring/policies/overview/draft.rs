@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use netenf_analysis::suggestion::similar_names;
+use netenf_analysis::unchecked::Rerouting;
 use netenf_api::Mode;
 use netenf_derive::declared::Declarations;
 use netenf_learn::Timestamp;
@@ -38,7 +39,7 @@ const OURS: &str = "WorkloadNetworkPolicy";
 #[derive(Debug, Clone, Default, clap::Args)]
 #[group(multiple = true, conflicts_with_all = ["evaluation", "filename", "selector", "direction"])]
 pub(crate) struct Draft {
-    /// File or folder with policies of any kind to try; each replaces the one of its name, and - is
+    /// File or folder with policies or other objects to try; each replaces the one of its name, and - is
     /// standard input (repeatable)
     #[arg(long, value_name = "PLACE")]
     draft: Vec<PathBuf>,
@@ -89,10 +90,6 @@ impl Inventory {
         objects.origins = Some(Vec::new());
         objects.read(&draft.draft, ("--draft", None), namespace)?;
         self.notes.extend(repeated(&objects.policies));
-        if objects.declarations.as_ref().is_some_and(Declarations::has_workloads_or_services) {
-            let text = "left out: the connections that the draft's own workloads declare, and its changes of Services and container ports; derive --against compares those";
-            self.notes.push(text.to_owned());
-        }
         for object in &mut objects.policies {
             match object {
                 Object::Policy(policy) => policy.spec.mode = Mode::Protect,
@@ -133,8 +130,17 @@ impl Inventory {
         let has_fault = sources.diagnostics.iter().any(is_of_draft);
         sources.policies.append(&mut objects.policies);
         *index = objects.index;
-        for (_, pod) in &mut self.declared.operands {
-            pod.namespace_labels = index.pod_in(&pod.namespace).namespace_labels;
+        let mut rerouted = Vec::new();
+        if let Some((old, mut new)) = self.declarations.take().zip(objects.declarations)
+            && !new.is_empty()
+        {
+            rerouted = new.apply_to(old);
+            for change in &rerouted {
+                if let Rerouting::Ports(workload) = change {
+                    index.roll_out_ports(workload);
+                }
+            }
+            self.declared = new.to_declared(index);
         }
         let drafted = objects.origins.iter().flatten().map(|(object, _)| object);
         let relabeled = namespace_pods(drafted, index).into_iter().filter_map(|(name, new)| {
@@ -143,7 +149,14 @@ impl Inventory {
             (old != new).then(|| [old, new].map(Endpoint::Pod))
         });
         let relabeled = relabeled.collect();
-        Ok(Drafted { objects: &given | &changed, changed, authenticating, relabeled, has_fault })
+        Ok(Drafted {
+            objects: &given | &changed,
+            changed,
+            authenticating,
+            relabeled,
+            rerouted,
+            has_fault,
+        })
     }
 }
 

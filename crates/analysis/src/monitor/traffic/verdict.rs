@@ -49,7 +49,8 @@ impl Monitor {
             let [egress, ingress] = Direction::BOTH.map(|direction| compiled.verdict(direction));
             let matching = compiled.matching(self);
             let mut verdict = EdgeVerdict { egress, ingress, doubt: None, matching };
-            if has_conditions && verdict.is_denied() {
+            let lacks_address = compiled.source.lacks_address || compiled.destination.lacks_address;
+            if (has_conditions || lacks_address) && verdict.is_denied() {
                 verdict.doubt = evaluator.doubt(edge, &compiled);
             }
             verdict

@@ -1,0 +1,129 @@
+//! Compares policies for pods that do not exist: examples of what the peer of a rule names.
+
+use std::sync::Arc;
+
+use netenf_objects::Index;
+use netenf_policy::connectivity::allowed_transports;
+use netenf_policy::{
+    Condition, Direction, Endpoint, Labels, MeshMode, Namespaces, Operator, Peer, PodEndpoint,
+    PodSet, Policies, Policy, Property, Selector, ValueTest,
+};
+
+/// The most examples for a condition whose parts multiply them.
+const MAX_EXAMPLES: usize = 256;
+
+/// What stands for any name.
+const ANY: &str = "example";
+
+/// Whether the second list of `policies` allows `subject` more than the first, with a pod that `peer`
+/// names or excepts.
+pub fn is_allowed_more(
+    index: &Index,
+    policies: &[Vec<&Policy>; 2],
+    (direction, subject): (Direction, &Endpoint),
+    peer: &Peer,
+) -> bool {
+    let condition = match peer {
+        Peer::Pods(pods) => &Condition::Pods(pods.clone()),
+        Peer::Principal(principal) => &Condition::Identity(principal.clone()),
+        Peer::Matching(condition) => &**condition,
+        Peer::Networks { .. }
+        | Peer::Domains(_)
+        | Peer::Entity(_)
+        | Peer::Nodes(_)
+        | Peer::Unknown => return false,
+    };
+    let policies = policies.each_ref().map(|side| Policies::new(side.iter().copied()));
+    let mut subject = subject.clone();
+    if let Endpoint::Pod(pod) = &mut subject {
+        pod.traits.mesh.get_or_insert(MeshMode::Ambient);
+    }
+    let mut any = index.pod_in(&ANY.into());
+    (any.traits.mesh, any.traits.account) = (Some(MeshMode::Ambient), Some(ANY.into()));
+    examples(index, condition, any).into_iter().map(Endpoint::Pod).any(|pod| {
+        let (source, destination) = direction.subject_and_peer(&subject, &pod);
+        let [before, after] = policies.each_ref().map(|side| {
+            allowed_transports(&side.transport_decisions(direction, source, destination))
+        });
+        !after.difference(&before).is_empty()
+    })
+}
+
+/// Variants of `pod` with the properties that a condition mentions. They need not meet it.
+fn examples(index: &Index, condition: &Condition, mut pod: PodEndpoint) -> Vec<PodEndpoint> {
+    match condition {
+        Condition::All(parts) => parts.iter().fold(vec![pod], |pods, part| {
+            pods.into_iter().flat_map(|pod| examples(index, part, pod)).take(MAX_EXAMPLES).collect()
+        }),
+        Condition::Any(parts) => {
+            parts.iter().flat_map(|part| examples(index, part, pod.clone())).collect()
+        }
+        Condition::Not(inner) => [vec![pod.clone()], examples(index, inner, pod)].concat(),
+        Condition::Pods(PodSet { namespaces, pods }) => {
+            let mut parts = match namespaces {
+                Namespaces::Named(name) => vec![Condition::Property(
+                    Property::Namespace,
+                    ValueTest::In(vec![name.clone()]),
+                )],
+                Namespaces::Labels(selector) => conditions(selector, Property::NamespaceLabel),
+            };
+            parts.extend(conditions(pods, Property::Label));
+            examples(index, &Condition::All(parts), pod)
+        }
+        Condition::Property(property, test) => {
+            let values = match test {
+                ValueTest::Exists => &[ANY.into()],
+                ValueTest::In(values) => &values[..],
+                ValueTest::Contains(part)
+                | ValueTest::StartsWith(part)
+                | ValueTest::EndsWith(part) => std::slice::from_ref(part),
+            };
+            values.iter().map(|value| with_property(index, pod.clone(), property, value)).collect()
+        }
+        Condition::Identity(principal) => {
+            pod.identity = Some(principal.0.replace('*', ANY).into());
+            vec![pod]
+        }
+        _ => vec![pod],
+    }
+}
+
+fn conditions(selector: &Selector, label: fn(Arc<str>) -> Property) -> Vec<Condition> {
+    let has = |key: &str, test| Condition::Property(label(key.into()), test);
+    let of_labels =
+        selector.labels.iter().map(|(key, value)| has(key, ValueTest::In(vec![value.into()])));
+    let of_requirements =
+        selector.requirements.iter().map(|requirement| match &requirement.operator {
+            Operator::In(values) => has(&requirement.key, ValueTest::In(values.clone())),
+            Operator::NotIn(values) => {
+                has(&requirement.key, ValueTest::In(values.clone())).negated()
+            }
+            Operator::Exists => has(&requirement.key, ValueTest::Exists),
+            Operator::DoesNotExist => has(&requirement.key, ValueTest::Exists).negated(),
+        });
+    of_labels.chain(of_requirements).collect()
+}
+
+fn with_property(
+    index: &Index,
+    mut pod: PodEndpoint,
+    property: &Property,
+    value: &Arc<str>,
+) -> PodEndpoint {
+    let set =
+        |labels: &mut Labels, key: &str| *labels = labels.iter().chain([(key, &**value)]).collect();
+    match property {
+        Property::Label(key) => set(&mut pod.labels, key),
+        Property::NamespaceLabel(key) if **key != *netenf_objects::NAMESPACE_NAME => {
+            set(&mut pod.namespace_labels, key);
+        }
+        Property::Namespace | Property::IdentityNamespace | Property::NamespaceLabel(_) => {
+            let known = index.pod_in(value).namespace_labels;
+            pod.namespace_labels = pod.namespace_labels.iter().chain(known.iter()).collect();
+            pod.namespace = value.clone();
+        }
+        Property::Account => pod.traits.account = Some(value.clone()),
+        Property::AccountLabel(key) => set(pod.traits.account_labels.get_or_insert_default(), key),
+    }
+    pod
+}
