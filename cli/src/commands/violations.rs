@@ -224,7 +224,7 @@ impl Args {
                 "no violations found; --input-file finds those of a recording, kubectl netenf learn stores them"
             }
             (false, _) => {
-                "no violations found, as there are no policies; kubectl netenf promote creates them"
+                "no violations found, as there are no policies; kubectl netenf promote WORKLOAD creates them"
             }
         }
     }

@@ -99,7 +99,11 @@ impl ClusterObjects {
             namespace,
         )?;
         self.policies_of_state = self.policies.len();
-        self.read(files, ("--filename", repository), namespace)?;
+        if !files.is_empty() {
+            let deployed = self.index.deployed();
+            self.read(files, ("--filename", repository), namespace)?;
+            self.index.roll_out(deployed);
+        }
         self.render(&state.rendered, namespace)?;
         if let (Some(plugin), Enforcer::Absent { why }) =
             (state.enforcer, self.index.enforcer(None, Backend::Kubernetes))

@@ -132,7 +132,7 @@ impl<'a> ExpectedPods<'a> {
             })
         });
         let pods: Vec<Endpoint> = pods.collect();
-        if pods.is_empty() { vec![endpoint] } else { pods }
+        if pods.is_empty() { vec![index.at_unknown_address(template.clone())] } else { pods }
     }
 
     fn side(&self, direction: Direction) -> &Reachability {

@@ -40,14 +40,3 @@ pub struct UncheckedConnection {
     /// What a person can do if it may be denied.
     pub fix: &'static str,
 }
-
-/// A change of an object that sends connections elsewhere.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Rerouting {
-    /// This Service has another selector, or a port loses its target.
-    Service(Workload),
-    /// A named port of this workload is removed, or has another number.
-    Ports(Workload),
-    /// This Sidecar of Istio is new or differs.
-    Sidecar(Workload),
-}

@@ -56,6 +56,7 @@ mod pod_networks;
 mod pod_traits;
 mod policy;
 mod probe;
+mod rollout;
 mod route;
 mod schedule;
 mod service;
@@ -74,6 +75,7 @@ use istio::IstioObjects;
 pub use native_policy::is_written_by_us;
 pub use platform::Served;
 use probe::ProbePorts;
+pub use rollout::Deployed;
 pub use route::{ExternalClients, NoRoute, NoRouteReason, Route, RouteKind, Server};
 use service_endpoint::{EndpointState, ServiceEndpoint};
 use small_set::SmallSet;
@@ -175,7 +177,7 @@ struct IndexedNode {
     pod_ranges: BTreeSet<ipnet::IpNet>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 #[cfg_attr(test, derive(PartialEq))]
 struct Pod {
     uid: Option<Arc<str>>,
@@ -288,6 +290,8 @@ struct Service {
     resolution: ServiceResolution,
     /// Whether pods that are not ready count as ready (`publishNotReadyAddresses`).
     has_unready_endpoints: bool,
+    /// Whether a manifest has changed it or its pods since its endpoints were listed.
+    has_outdated_endpoints: bool,
 }
 
 /// What the DNS name of a service leads to.
@@ -301,8 +305,7 @@ enum ServiceResolution {
     Name(Arc<str>),
 }
 
-#[derive(Debug, Clone)]
-#[cfg_attr(test, derive(PartialEq))]
+#[derive(Debug, Clone, PartialEq)]
 struct ServicePort {
     name: Option<Arc<str>>,
     protocol: Protocol,
@@ -313,8 +316,7 @@ struct ServicePort {
     is_opaque: bool,
 }
 
-#[derive(Debug, Clone)]
-#[cfg_attr(test, derive(PartialEq))]
+#[derive(Debug, Clone, PartialEq)]
 enum Target {
     Number(u16),
     Name(Arc<str>),

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_analysis::reachability::{self, ReachabilityChange, ReachabilitySnapshot};
-use netenf_analysis::unchecked::{Rerouting, UncheckedKind};
+use netenf_analysis::unchecked::UncheckedKind;
 use netenf_learn::Workload;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_policy::{Endpoint, PolicyObject};
@@ -12,11 +12,13 @@ use crate::input::Input;
 use crate::what_if::{self, Declared, Denial, Outcome, Outcomes};
 
 mod narrowing;
+mod rerouting;
 mod rule_chain;
 mod scope;
 mod unchecked;
 
 use narrowing::Snapshot;
+use rerouting::UsedServices;
 use scope::Scope;
 
 /// What is known about a draft after it was applied.
@@ -30,8 +32,10 @@ pub struct Drafted {
     pub authenticating: Vec<PolicyObject>,
     /// A pod of each namespace whose labels it changes, before and after.
     pub relabeled: Vec<[Endpoint; 2]>,
-    /// Its objects that send connections elsewhere.
-    pub rerouted: Vec<Rerouting>,
+    /// The workloads whose pods it changes.
+    pub workloads: BTreeSet<Workload>,
+    /// Its changed Sidecars of Istio that limit which Services their pods see.
+    pub sidecars: Vec<String>,
     /// Whether one of its policies is not evaluated as it is written.
     pub has_fault: bool,
 }
@@ -41,6 +45,7 @@ pub struct Before {
     workloads: Vec<(Workload, Vec<Endpoint>)>,
     outcomes: Outcomes,
     snapshot: Snapshot,
+    services: UsedServices,
     for_nodes: BTreeSet<PolicyObject>,
 }
 
@@ -77,6 +82,7 @@ impl Before {
         let workloads = input.context.workloads_with_endpoints();
         Self {
             for_nodes: node_policies(input),
+            services: UsedServices::new(input, &workloads),
             outcomes: what_if::evaluate(input),
             snapshot: Snapshot::new(input, &workloads),
             workloads,
@@ -85,7 +91,7 @@ impl Before {
 
     /// Compares it with the state after the draft.
     pub fn compare(self, input: &Input<'_>, drafted: &Drafted) -> Effect {
-        let (Self { workloads: mut old, outcomes, snapshot: before, for_nodes }, index) =
+        let (Self { workloads: mut old, outcomes, snapshot: before, services, for_nodes }, index) =
             (self, input.context.index);
         let new: BTreeMap<_, _> =
             old.iter().cloned().chain(input.context.workloads_with_endpoints()).collect();
@@ -134,6 +140,13 @@ impl Before {
             has_workloads: scope.has_workloads,
         };
         effect.doubts.extend(unchecked::warnings(input, drafted, &scope, &effect, policies, &new));
+        effect.doubts.extend(services.warnings(&UsedServices::new(input, &new), index));
+        effect.doubts.extend(rerouting::changed_pods(
+            input,
+            &drafted.workloads,
+            [&old, &new],
+            &after.policies,
+        ));
         if effect.allowed.is_empty() && !scope.may_allow_more.is_empty() {
             effect.widenings = unchecked::widenings(input, drafted, &scope, policies, &new);
         }

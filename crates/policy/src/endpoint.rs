@@ -1,10 +1,12 @@
 //! The endpoints of connections, described by what policies can match.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 
 use ipnet::IpNet;
 
+use crate::address_range::split_at_blocks;
 use crate::direction::Direction;
 use crate::dns::DomainName;
 use crate::explanation::DecisionReason;
@@ -145,13 +147,13 @@ impl Endpoint {
         }
     }
 
-    /// Whether it is a pod whose address is not known, and would count.
+    /// Whether it is a pod whose address is not known, and that IP blocks may match.
     pub fn lacks_address(&self) -> bool {
         self.as_pod().is_some_and(|pod| pod.traits.possible_networks.is_some())
     }
 
-    /// An address in `blocks`, and not in `except`, that such a pod may have. Blocks of fewer than 256
-    /// addresses name single hosts, and not a network of pods.
+    /// An address in `blocks`, and not in `except`, that a pod without a known one may have.
+    /// Blocks of fewer than 256 addresses name single hosts.
     pub fn possible_address_in(&self, blocks: &[IpNet], except: &[IpNet]) -> Option<IpAddr> {
         let networks = self.as_pod()?.traits.possible_networks.as_deref()?;
         let wide = blocks.iter().filter(|block| block.max_prefix_len() - block.prefix_len() >= 8);
@@ -164,8 +166,14 @@ impl Endpoint {
                 }
             })
         });
-        let mut ends = overlaps.flat_map(|overlap| [overlap.network(), overlap.broadcast()]);
-        ends.find(|address| !except.iter().any(|gap| gap.contains(address)))
+        let ranges = overlaps.flat_map(|overlap| {
+            let parts =
+                split_at_blocks(&except.iter().chain([overlap]).copied().collect::<BTreeSet<_>>());
+            parts.into_iter().filter(|range| overlap.contains(&range.first))
+        });
+        ranges
+            .map(|range| range.first)
+            .find(|address| !except.iter().any(|gap| gap.contains(address)))
     }
 
     /// The named ports of a pod.

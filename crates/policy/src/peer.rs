@@ -49,6 +49,20 @@ pub enum Entity {
 }
 
 impl Peer {
+    /// What it asks of a pod's labels or identity; `None` if these do not count.
+    pub fn to_pod_condition(&self) -> Option<Condition> {
+        match self {
+            Self::Pods(pods) => Some(Condition::Pods(pods.clone())),
+            Self::Principal(principal) => Some(Condition::Identity(principal.clone())),
+            Self::Matching(condition) => Some(Condition::clone(condition)),
+            Self::Networks { .. }
+            | Self::Domains(_)
+            | Self::Entity(_)
+            | Self::Nodes(_)
+            | Self::Unknown => None,
+        }
+    }
+
     /// The addresses of one block.
     pub fn block(block: IpNet, except: Vec<IpNet>) -> Self {
         Self::Networks { blocks: vec![block], except }

@@ -14,6 +14,14 @@ const CLIENT: &str = "kind: StatefulSet, metadata: {name: web,";
 #[case::an_open_target_port("8080, endPort: 9090", &[SERVICE], ["8080", "9090"], ["works", "unknown"])]
 #[case::a_renamed_port("main", &[SERVER], ["name: main", "name: http"], ["fails", "unknown"])]
 #[case::a_renumbered_port("main", &[SERVICE, SERVER], ["8080", "9090"], ["works", "unknown"])]
+#[case::another_protocol("main", &[SERVER], ["name: main", "name: main, protocol: UDP"], ["fails", "unknown"])]
+#[case::a_target_by_name("8080", &[SERVICE], ["8080", "main"], ["works", "works"])]
+#[case::without_its_address("8080", &[SERVICE], ["clusterIP: 10.96.0.20,", ""], ["works", "works"])]
+#[case::a_mistyped_selector("8080", &[SERVICE], ["app: api", "app: apo"], ["unknown", "unknown"])]
+#[case::a_lost_port("8080", &[SERVICE], ["port: 80,", "port: 81,"], ["unknown", "unknown"])]
+#[case::another_label("8080", &[CLIENT], ["app: web", "app: front"], ["fails", "unknown"])]
+#[case::one_more_label("8080", &[CLIENT], ["{labels: {", "{labels: {version: v2, "], ["works", "works"])]
+#[case::the_network_of_the_host("8080", &[CLIENT], ["serviceAccountName: web", "hostNetwork: true, dnsPolicy: ClusterFirstWithHostNet"], ["fails", "unknown"])]
 #[case::a_new_client("8080", &[CLIENT], ["web", "batch"], ["fails", "fails"])]
 #[case::denied_before("1", &[CLIENT], ["image: web", "image: new"], ["works", "works"])]
 fn the_connections_are_those_after_the_draft(
@@ -35,4 +43,25 @@ fn the_connections_are_those_after_the_draft(
     let answers = ["", "--input-file flows.jsonl"]
         .map(|flags| case.draft(&format!("--fail-on breaks {flags}")));
     assert_eq!(answers, without_and_with_traffic);
+    let is_about_the_same_call = answers[0] != "unknown" && port != "1" && edit[0] != "web";
+    if is_about_the_same_call {
+        assert_eq!([case.check(), case.map("")], [answers[0]; 2]);
+    }
+}
+
+#[test]
+fn a_service_keeps_its_address() {
+    let case = case(
+        "control-allowed",
+        |objects| objects.replace("api.shop.svc.cluster.local", "10.96.0.20"),
+        "",
+    );
+    let service = "{apiVersion: v1, kind: Service, metadata: {name: api, namespace: shop}, spec: {selector: {app: api}, ports: [{port: 80, targetPort: 8080}]}}";
+    case.environment
+        .write("policy.yaml", format!("{}\n---\n{service}", case.environment.read("policy.yaml")));
+    assert_eq!(case.draft(""), "fails");
+    assert_eq!(
+        case.json("check --from shop/sts/web --to 10.96.0.20:80 -f policy.yaml")["verdict"],
+        "deny"
+    );
 }

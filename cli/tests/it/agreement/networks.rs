@@ -233,18 +233,27 @@ pub(super) fn on_cilium(tag: &str, setting: &str) -> Case {
 #[rstest]
 #[case::the_network_of_pods("calico-node", "10.244.0.0/16", "unknown")]
 #[case::everything("calico-node", "0.0.0.0/0", "unknown")]
+#[case::excepted_at_both_ends(
+    "calico-node",
+    "10.244.0.0/16, except: [10.244.0.0/32, 10.244.255.0/24]",
+    "unknown"
+)]
 #[case::excepted("calico-node", "0.0.0.0/0, except: [10.0.0.0/8]", "fails")]
 #[case::another_network("calico-node", "10.20.0.0/16", "fails")]
 #[case::one_host("calico-node", "10.244.1.10/32", "fails")]
 #[case::blocks_match_no_pods("cilium", "10.244.0.0/16", "fails")]
-fn a_block_may_contain_a_pod_that_is_not_running(
+fn a_block_may_contain_a_pod_without_an_address(
     #[case] plugin: &str,
     #[case] block: &str,
     #[case] right: &str,
+    #[values(false, true)] has_pod: bool,
 ) {
     let edit = |objects: String| {
-        let kept = objects.split_inclusive('\n').filter(|line| !line.contains("name: web-0"));
-        kept.collect::<String>().replace("calico-node", plugin)
+        let kept =
+            objects.split_inclusive('\n').filter(|line| has_pod || !line.contains("name: web-0"));
+        kept.collect::<String>()
+            .replace("calico-node", plugin)
+            .replace("podIP: 10.244.1.10", "message: starting")
     };
     let case =
         case("control-allowed", edit, &format!("{{from: [{{ipBlock: {{cidr: {block}}}}}]}}"));

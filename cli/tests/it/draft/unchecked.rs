@@ -101,6 +101,7 @@ fn denying(environments: &str) -> String {
 #[case::fewer_denials(denying("a, b"), denying("a"), PEER)]
 #[case::more_denials(denying("a"), denying("a, b"), None)]
 #[case::a_denial_above_isolation(format!("{}\n---\n{}", from(""), denying("a, b")), denying("a"), None)]
+#[case::a_denial_above_a_narrower_rule(format!("{}\n---\n{}", from("{namespaceSelector: {}, podSelector: {matchLabels: {app: x}}}"), denying("a, b")), denying("a"), PEER)]
 #[case::the_first_policy(String::new(), from("{podSelector: {matchLabels: {app: api}}}"), None)]
 fn such_a_change_is_named_and_does_not_pass(
     #[case] current: String,

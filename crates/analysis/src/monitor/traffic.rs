@@ -51,7 +51,7 @@ struct Candidates {
     mesh_client: Option<CompiledEndpoint>,
     /// Whether the endpoints are the pods of that identity, of which the network sees only the tunnel.
     is_tunnelled: bool,
-    /// Whether it is a pod whose address is not known, and would count.
+    /// Whether it is a pod whose address is not known, and that IP blocks may match.
     lacks_address: bool,
 }
 

@@ -5,48 +5,69 @@ use std::sync::Arc;
 use netenf_objects::Index;
 use netenf_policy::connectivity::allowed_transports;
 use netenf_policy::{
-    Condition, Direction, Endpoint, Labels, MeshMode, Namespaces, Operator, Peer, PodEndpoint,
-    PodSet, Policies, Policy, Property, Selector, ValueTest,
+    Action, Condition, Direction, Endpoint, Labels, MeshMode, Namespaces, Operator, Peer,
+    PodEndpoint, PodSet, Policies, Policy, Property, Selector, ValueTest,
 };
 
 /// The most examples for a condition whose parts multiply them.
 const MAX_EXAMPLES: usize = 256;
 
-/// What stands for any name.
+/// The name of an example's namespace, account or label value, where a peer leaves it open.
 const ANY: &str = "example";
 
-/// Whether the second list of `policies` allows `subject` more than the first, with a pod that `peer`
-/// names or excepts.
-pub fn is_allowed_more(
-    index: &Index,
-    policies: &[Vec<&Policy>; 2],
-    (direction, subject): (Direction, &Endpoint),
-    peer: &Peer,
-) -> bool {
-    let condition = match peer {
-        Peer::Pods(pods) => &Condition::Pods(pods.clone()),
-        Peer::Principal(principal) => &Condition::Identity(principal.clone()),
-        Peer::Matching(condition) => &**condition,
-        Peer::Networks { .. }
-        | Peer::Domains(_)
-        | Peer::Entity(_)
-        | Peer::Nodes(_)
-        | Peer::Unknown => return false,
-    };
-    let policies = policies.each_ref().map(|side| Policies::new(side.iter().copied()));
-    let mut subject = subject.clone();
-    if let Endpoint::Pod(pod) = &mut subject {
-        pod.traits.mesh.get_or_insert(MeshMode::Ambient);
+/// The policies of one pod in one direction, before and after a change.
+pub struct PolicyChange<'a> {
+    index: &'a Index,
+    policies: [Policies<'a>; 2],
+    direction: Direction,
+    subject: Endpoint,
+    /// Any pod, or one that a rule accepts. A pod gains from a removed denial only as one of these.
+    accepted: Condition,
+}
+
+impl<'a> PolicyChange<'a> {
+    /// Prepares the `policies` that select `subject`.
+    pub fn new(
+        index: &'a Index,
+        policies: &[Vec<&'a Policy>; 2],
+        direction: Direction,
+        subject: &Endpoint,
+    ) -> Self {
+        let mut subject = subject.clone();
+        if let Endpoint::Pod(pod) = &mut subject {
+            pod.traits.mesh.get_or_insert(MeshMode::Ambient);
+        }
+        let rules = policies[1].iter().filter_map(|policy| policy.rules(direction)).flatten();
+        let accepted = rules
+            .filter(|rule| rule.action == Action::Accept)
+            .flat_map(|rule| &rule.peers)
+            .filter_map(Peer::to_pod_condition);
+        let accepted = Condition::Any(
+            [Condition::ALWAYS].into_iter().chain(accepted.take(MAX_EXAMPLES)).collect(),
+        );
+        let policies = policies.each_ref().map(|side| Policies::new(side.iter().copied()));
+        Self { index, policies, direction, subject, accepted }
     }
-    let mut any = index.pod_in(&ANY.into());
-    (any.traits.mesh, any.traits.account) = (Some(MeshMode::Ambient), Some(ANY.into()));
-    examples(index, condition, any).into_iter().map(Endpoint::Pod).any(|pod| {
-        let (source, destination) = direction.subject_and_peer(&subject, &pod);
-        let [before, after] = policies.each_ref().map(|side| {
-            allowed_transports(&side.transport_decisions(direction, source, destination))
-        });
-        !after.difference(&before).is_empty()
-    })
+
+    /// Whether more is allowed for a pod that the `peer` of a rule with this `action` names or excepts.
+    pub fn allows_more(&self, action: Action, peer: &Peer) -> bool {
+        let Some(condition) = peer.to_pod_condition() else { return false };
+        let mut any = self.index.pod_in(&ANY.into());
+        (any.traits.mesh, any.traits.account) = (Some(MeshMode::Ambient), Some(ANY.into()));
+        let accepted = if action == Action::Accept {
+            vec![any]
+        } else {
+            examples(self.index, &self.accepted, any)
+        };
+        let pods = accepted.into_iter().flat_map(|pod| examples(self.index, &condition, pod));
+        pods.map(Endpoint::Pod).any(|pod| {
+            let (source, destination) = self.direction.subject_and_peer(&self.subject, &pod);
+            let [before, after] = self.policies.each_ref().map(|side| {
+                allowed_transports(&side.transport_decisions(self.direction, source, destination))
+            });
+            !after.difference(&before).is_empty()
+        })
+    }
 }
 
 /// Variants of `pod` with the properties that a condition mentions. They need not meet it.
@@ -84,7 +105,20 @@ fn examples(index: &Index, condition: &Condition, mut pod: PodEndpoint) -> Vec<P
             pod.identity = Some(principal.0.replace('*', ANY).into());
             vec![pod]
         }
-        _ => vec![pod],
+        Condition::Assuming(..)
+        | Condition::Nodes(_)
+        | Condition::NodeNamed(_)
+        | Condition::OwnNode
+        | Condition::IngressProxy
+        | Condition::RemotePods(_)
+        | Condition::World
+        | Condition::Networks(_)
+        | Condition::Name(_)
+        | Condition::Enforced
+        | Condition::Mesh(_)
+        | Condition::Waypoint(_)
+        | Condition::WaypointService(_)
+        | Condition::Unknown(_) => vec![pod],
     }
 }
 

@@ -1,13 +1,8 @@
-//! Applies changed objects, and finds those that send connections elsewhere.
-
-use std::collections::{BTreeMap, BTreeSet};
-
-use netenf_analysis::unchecked::Rerouting;
-use netenf_learn::Workload;
-use serde_json::Value;
+//! Applies changed objects to those that declare connections.
 
 use super::Declarations;
 use crate::Document;
+use crate::json::Fields as _;
 
 impl Declarations {
     /// Whether there are no objects.
@@ -15,58 +10,36 @@ impl Declarations {
         self.documents.objects.is_empty()
     }
 
-    /// Adds the objects of `old` that these do not replace. Returns the changes that send
-    /// connections elsewhere.
-    pub fn apply_to(&mut self, old: Self) -> Vec<Rerouting> {
-        let former: BTreeMap<_, _> =
-            old.documents.objects.iter().map(|object| (key(object), object)).collect();
-        let changes = self
-            .documents
-            .objects
-            .iter()
-            .filter_map(|new| rerouting(former.get(&key(new)).copied(), new));
-        let changes = changes.collect();
+    /// The Sidecars of Istio that limit which Services their pods see, and differ from those of `old`.
+    pub fn changed_sidecars(&self, old: &Self) -> Vec<String> {
+        let changed = self.documents.objects.iter().filter(|new| {
+            new.is("networking.istio.io", "Sidecar")
+                && (!new.value.items("spec.egress").is_empty()
+                    || new.value.text("spec.outboundTrafficPolicy.mode") == Some("REGISTRY_ONLY"))
+                && old.version_of(new).is_none_or(|old| old.value["spec"] != new.value["spec"])
+        });
+        changed.map(Document::describe).collect()
+    }
+
+    /// Adds the objects of `old` that these do not replace. A Service keeps its address.
+    pub fn apply_to(&mut self, old: Self) {
+        for service in self.documents.objects.iter_mut().filter(|object| object.is("", "Service")) {
+            let Some(former) = old.version_of(service) else { continue };
+            let Some(spec) = service.value["spec"].as_object_mut() else { continue };
+            for field in ["clusterIP", "clusterIPs"] {
+                if let Some(address) = former.value["spec"].get(field) {
+                    spec.entry(field).or_insert_with(|| address.clone());
+                }
+            }
+        }
         self.documents.add_running(old.documents);
-        changes
     }
-}
 
-fn key(object: &Document) -> [&str; 4] {
-    [object.group(), object.kind(), &object.namespace, object.name()]
-}
-
-fn rerouting(old: Option<&Document>, new: &Document) -> Option<Rerouting> {
-    let object = Workload::new(new.namespace.clone(), new.kind(), new.name());
-    let (before, after) = (old.map(|old| &old.value["spec"]), &new.value["spec"]);
-    if new.is("networking.istio.io", "Sidecar") {
-        return (before != Some(after)).then_some(Rerouting::Sidecar(object));
+    fn version_of(&self, wanted: &Document) -> Option<&Document> {
+        self.documents.objects.iter().rfind(|object| {
+            object.namespace == wanted.namespace
+                && object.name() == wanted.name()
+                && object.is(wanted.group(), wanted.kind())
+        })
     }
-    let before = before?;
-    if new.is("", "Service") {
-        let is_kept = before["selector"] == after["selector"]
-            && target_ports(before).is_subset(&target_ports(after));
-        return (!is_kept).then_some(Rerouting::Service(object));
-    }
-    (!named_ports(before).is_subset(&named_ports(after))).then_some(Rerouting::Ports(object))
-}
-
-/// Each port of a Service with its target.
-fn target_ports(spec: &Value) -> BTreeSet<[String; 2]> {
-    let ports = items(&spec["ports"])
-        .map(|port| [&port["port"], port.get("targetPort").unwrap_or(&port["port"])]);
-    ports.map(|port| port.map(Value::to_string)).collect()
-}
-
-/// The ports of a workload's containers that policies and Services can name.
-fn named_ports(spec: &Value) -> BTreeSet<(&str, u64)> {
-    let pods = [&spec["template"]["spec"], &spec["jobTemplate"]["spec"]["template"]["spec"]];
-    let containers = pods
-        .into_iter()
-        .flat_map(|pod| items(&pod["containers"]).chain(items(&pod["initContainers"])));
-    let ports = containers.flat_map(|container| items(&container["ports"]));
-    ports.filter_map(|port| port["name"].as_str().zip(port["containerPort"].as_u64())).collect()
-}
-
-fn items(list: &Value) -> impl Iterator<Item = &Value> {
-    list.as_array().into_iter().flatten()
 }

@@ -272,7 +272,12 @@ impl Index {
     /// The endpoint of a pod: on the host's network this is its node.
     pub(super) fn pod_endpoint(&self, key: &ObjectKey, pod: &Pod) -> Endpoint {
         if !pod.host_network {
-            return Endpoint::Pod(self.pod_model(key, pod));
+            let model = self.pod_model(key, pod);
+            return if pod.addresses.is_empty() {
+                self.at_unknown_address(model)
+            } else {
+                Endpoint::Pod(model)
+            };
         }
         let known = pod.node.as_ref().and_then(|name| self.endpoint_of_node(name));
         known.unwrap_or_else(|| self.node_endpoint(pod.node.as_ref(), &pod.addresses))

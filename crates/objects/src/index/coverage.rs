@@ -43,7 +43,7 @@ impl Index {
             && selected().iter().any(|workload| &*workload.kind == "Pod")
     }
 
-    /// Whether this is such a pod.
+    /// Whether the network plugin may leave out this pod, because it has no owner.
     pub fn is_uncovered_pod(&self, pod: &PodEndpoint) -> bool {
         let known = pod.name.clone().and_then(|name| self.pods.get(&(pod.namespace.clone(), name)));
         self.covers_only_owned_pods() && known.is_some_and(|known| &*known.owner.kind == "Pod")

@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use ipnet::IpNet;
 
-/// The networks of RFC 1918.
+/// The networks of RFC 1918. With 100.64.0.0/10, the usual rule for the Internet would seem to
+/// allow pods.
 const PRIVATE: [([u8; 4], u8); 3] =
     [([10, 0, 0, 0], 8), ([172, 16, 0, 0], 12), ([192, 168, 0, 0], 16)];
 

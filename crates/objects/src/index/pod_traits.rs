@@ -141,7 +141,12 @@ impl Index {
         let annotation_refuses = || match known {
             Some(known) => known.refuses_sidecar,
             None => self.top_workloads_in(&pod.namespace).any(|(_, entry)| {
-                entry.refuses_sidecar && !entry.labels.is_empty() && own.contains_all(&entry.labels)
+                entry.refuses_sidecar
+                    && !entry.labels.is_empty()
+                    && own.contains_all(&entry.labels)
+                    && !self
+                        .top_workloads_in(&pod.namespace)
+                        .any(|(_, other)| !other.refuses_sidecar && other.labels == *own)
             }),
         };
         // Gateways are proxies themselves.

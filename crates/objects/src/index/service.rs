@@ -48,6 +48,7 @@ impl Index {
             cluster_addresses,
             ports: ports.filter_map(service_port).collect(),
             resolution: resolution(&spec),
+            has_outdated_endpoints: false,
             has_unready_endpoints: spec.publish_not_ready_addresses == Some(true),
         };
         self.unlink_service(&key);

@@ -46,17 +46,6 @@ impl Index {
         });
     }
 
-    /// Gives the pods of a workload the ports of its template, as a rollout would.
-    pub fn roll_out_ports(&mut self, workload: &Workload) {
-        let mut keys = Vec::new();
-        self.add_pods_of(workload, 0, &mut keys);
-        for key in keys {
-            if let Some((pod, entry)) = self.pods.get_mut(&key).zip(self.workloads.get(workload)) {
-                pod.ports.clone_from(&entry.ports);
-            }
-        }
-    }
-
     pub(super) fn apply_workload(&mut self, object: Object) {
         let kind = object.kind();
         match object {

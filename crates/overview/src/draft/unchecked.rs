@@ -4,9 +4,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use netenf_analysis::query::qualified_name;
-use netenf_analysis::reachability::{example, trust_domain};
-use netenf_analysis::unchecked::Rerouting;
+use netenf_analysis::reachability::example::PolicyChange;
+use netenf_analysis::reachability::trust_domain;
 use netenf_learn::Workload;
 use netenf_policy::{
     Action, Condition, DEFAULT_TRUST_DOMAIN, Direction, Endpoint, Layer, Peer, PodSet, Policy,
@@ -45,7 +44,9 @@ pub(super) fn warnings(
     found.extend(drafted.authenticating.iter().map(|object| {
         format!("{object} requires mutual authentication; check that its peers can authenticate")
     }));
-    found.extend(drafted.rerouted.iter().filter_map(|change| rerouting(input, change)));
+    found.extend(drafted.sidecars.iter().map(|sidecar| {
+        format!("{sidecar} may hide Services from its pods, which is not evaluated; review it")
+    }));
     if effect.recorded > 0 {
         found.extend(scope.at_waypoints.intersection(&drafted.changed).map(|object| {
             format!(
@@ -107,14 +108,29 @@ fn peers_with_more_access<'a>(
     workloads: &[(Workload, Vec<Endpoint>)],
 ) -> Vec<&'a Peer> {
     let mut found = Vec::new();
+    let versions = policies.map(|side| {
+        side.iter().find(|other| {
+            other.precedence() == policy.precedence()
+                && (&other.subject, &other.condition) == (&policy.subject, &policy.condition)
+        })
+    });
     for direction in Direction::BOTH {
-        let peers = policy.rules(direction).into_iter().flatten().flat_map(|rule| {
-            let is_plain = rule.action == Action::Accept && policy.tier.isolates();
-            rule.peers.iter().filter(move |peer| {
-                !is_plain || matches!(peer, Peer::Matching(_) | Peer::Principal(_))
+        let is_unchanged = |position, rule| {
+            versions.iter().all(|version| {
+                version.and_then(|version| version.rules(direction)?.get(position)) == Some(rule)
             })
-        });
-        let mut open: Vec<_> = peers.collect();
+        };
+        let rules = policy.rules(direction).into_iter().flatten().enumerate();
+        let peers = rules.filter(|(position, rule)| !is_unchanged(*position, *rule)).flat_map(
+            |(_, rule)| {
+                let is_plain = rule.action == Action::Accept && policy.tier.isolates();
+                let peers = rule.peers.iter().filter(move |peer| {
+                    !is_plain || matches!(peer, Peer::Matching(_) | Peer::Principal(_))
+                });
+                peers.map(|peer| (rule.action, peer))
+            },
+        );
+        let (mut open, mut seen) = (peers.collect::<Vec<_>>(), BTreeSet::new());
         for pod in
             workloads.iter().filter_map(|(_, pods)| pods.iter().find(|pod| policy.selects(pod)))
         {
@@ -123,30 +139,17 @@ fn peers_with_more_access<'a>(
             }
             let sides =
                 policies.map(|side| selecting_policies(side, pod, policy.tier.layer, direction));
-            found.extend(open.extract_if(.., |peer| {
-                example::is_allowed_more(input.context.index, &sides, (direction, pod), peer)
-            }));
+            let names: Vec<_> = sides.iter().flatten().map(|selecting| &selecting.object).collect();
+            if sides[0] != sides[1] && seen.insert(names) {
+                let change = PolicyChange::new(input.context.index, &sides, direction, pod);
+                found.extend(
+                    open.extract_if(.., |(action, peer)| change.allows_more(*action, peer))
+                        .map(|(_, peer)| peer),
+                );
+            }
         }
     }
     found
-}
-
-/// Recorded connections keep their pods and ports, whatever becomes of the objects.
-fn rerouting(input: &Input<'_>, change: &Rerouting) -> Option<String> {
-    let mut servers = input.edges.iter().filter_map(|edge| edge.destination.peer.workload());
-    let (object, has_traffic) = match change {
-        Rerouting::Service(service) => {
-            (service, servers.any(|server| server.namespace == service.namespace))
-        }
-        Rerouting::Ports(workload) => (workload, servers.any(|server| server == *workload)),
-        Rerouting::Sidecar(sidecar) => {
-            return Some(format!(
-                "{} may hide Services from its pods, which is not evaluated; review it",
-                qualified_name(sidecar)
-            ));
-        }
-    };
-    has_traffic.then(|| format!("{} sends connections to other ports or pods than were recorded; try its clients with kubectl netenf check", qualified_name(object)))
 }
 
 /// Whether `set` has no known pod, and may have some that the objects do not show.

@@ -90,9 +90,7 @@ impl<'a> Query<'a> {
                 if action == Action::Accept
                     && self.peer.possible_address_in(blocks, except).is_some() =>
             {
-                return Truth::Maybe(
-                    "its addresses may include that of a pod that is not running or not among the objects",
-                );
+                return Truth::Maybe("its blocks may contain a pod whose address is not known");
             }
             Peer::Networks { blocks, except } => self.is_in_networks(blocks, except, action),
             Peer::Domains(patterns) => {

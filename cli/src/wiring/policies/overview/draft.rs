@@ -6,7 +6,6 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use netenf_analysis::suggestion::similar_names;
-use netenf_analysis::unchecked::Rerouting;
 use netenf_api::Mode;
 use netenf_derive::declared::Declarations;
 use netenf_learn::Timestamp;
@@ -84,6 +83,7 @@ impl Inventory {
             changed.insert(wanted);
         }
         let old_pods = namespace_pods(self.files.keys(), index);
+        let deployed = index.deployed();
         let mut objects = ClusterObjects::default();
         objects.index = std::mem::take(index);
         objects.declarations = Some(Declarations::new(namespace));
@@ -130,16 +130,12 @@ impl Inventory {
         let has_fault = sources.diagnostics.iter().any(is_of_draft);
         sources.policies.append(&mut objects.policies);
         *index = objects.index;
-        let mut rerouted = Vec::new();
+        let (workloads, mut sidecars) = (index.roll_out(deployed), Vec::new());
         if let Some((old, mut new)) = self.declarations.take().zip(objects.declarations)
             && !new.is_empty()
         {
-            rerouted = new.apply_to(old);
-            for change in &rerouted {
-                if let Rerouting::Ports(workload) = change {
-                    index.roll_out_ports(workload);
-                }
-            }
+            sidecars = new.changed_sidecars(&old);
+            new.apply_to(old);
             self.declared = new.to_declared(index);
         }
         let drafted = objects.origins.iter().flatten().map(|(object, _)| object);
@@ -154,7 +150,8 @@ impl Inventory {
             changed,
             authenticating,
             relabeled,
-            rerouted,
+            workloads,
+            sidecars,
             has_fault,
         })
     }

@@ -36,7 +36,7 @@ impl Index {
         port: EndpointPort<'_>,
         target: ClientTarget,
     ) -> Result<Vec<Server>, NoRoute> {
-        let listed = self.listed_endpoints(key);
+        let listed = self.listed_endpoints(key).filter(|_| !service.has_outdated_endpoints);
         if listed.is_none() && service.selector.is_empty() {
             return Err(NoRoute::new(key, NoRouteReason::NoEndpointObjects));
         }
