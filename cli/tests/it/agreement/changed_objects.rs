@@ -65,3 +65,17 @@ fn a_service_keeps_its_address() {
         "deny"
     );
 }
+
+#[test]
+fn a_service_that_has_no_endpoints_already_is_no_effect_of_the_draft() {
+    let case = case("control-allowed", |objects| objects, "{}");
+    case.add_object(
+        "{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, addressType: IPv4, endpoints: [], \
+         metadata: {name: api, namespace: shop, labels: {kubernetes.io/service-name: api}}}",
+    );
+    let check = case
+        .environment
+        .run("check --from shop/sts/web --to shop/svc/api:80 --cluster-state objects.yaml");
+    assert!(check.to_string().contains("no endpoint"), "{check}");
+    assert_eq!(case.draft(""), "works");
+}

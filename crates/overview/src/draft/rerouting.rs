@@ -72,7 +72,8 @@ impl UsedServices {
     /// A warning for each way that is missing `after` the draft.
     pub(super) fn warnings(&self, after: &Self, index: &Index) -> Vec<String> {
         let broken = self.declared.iter().filter(|(call @ (_, service), transport)| {
-            (!after.declared.contains_key(call) || after.guessed.contains(call))
+            let is_new_guess = |now| now != *transport && after.guessed.contains(call);
+            after.declared.get(call).is_none_or(is_new_guess)
                 && matches!(
                     index.route_to_service((&service.namespace, &service.name), **transport),
                     Some(Err(_))
