@@ -7,8 +7,8 @@ use netenf_api::PeerRef;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_objects::translation;
+use netenf_policy::address_range::private_blocks;
 use netenf_policy::{Labels, Peer, PodSet};
-use netenf_proposals::lifecycle::peer::private_blocks;
 use netenf_proposals::lifecycle::{AllowedPeer, Resource, has_rules, rules_with_evidence};
 
 use crate::query::qualified_name;

@@ -14,6 +14,12 @@ pub struct AddressRange {
     pub last: IpAddr,
 }
 
+/// The private networks of RFC 1918.
+pub fn private_blocks() -> [IpNet; 3] {
+    let block = |first: [u8; 4], length| IpNet::new_assert(IpAddr::from(first), length);
+    [block([10, 0, 0, 0], 8), block([172, 16, 0, 0], 12), block([192, 168, 0, 0], 16)]
+}
+
 /// Splits all addresses at the bounds of `blocks`, so that each block consists of whole ranges. The
 /// result is sorted, IPv4 first, and has no gaps.
 pub fn split_at_blocks<'a>(blocks: impl IntoIterator<Item = &'a IpNet>) -> Vec<AddressRange> {

@@ -7,12 +7,12 @@ use ipnet::IpNet;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
 use netenf_learn::{ClusterLookup as _, PeerType, Workload};
 use netenf_objects::index::Index;
+use netenf_policy::address_range::private_blocks;
 use netenf_policy::dns::DomainName;
 use netenf_policy::{
     AddressRange, Endpoint, ExtendedTarget, ForeignEndpoint, Labels, MeshMode, PodEndpoint,
 };
 use netenf_proposals::backend::extended;
-use netenf_proposals::lifecycle::peer::private_blocks;
 use netenf_proposals::render;
 
 use super::compiled::CompiledPolicies;

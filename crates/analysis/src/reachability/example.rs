@@ -21,8 +21,8 @@ pub struct PolicyChange<'a> {
     policies: [Policies<'a>; 2],
     direction: Direction,
     subject: Endpoint,
-    /// Any pod, or one that a rule accepts. A pod gains from a removed denial only as one of these.
-    accepted: Condition,
+    /// Any pod, then those that rules accept. A pod gains from a removed denial only as one of these.
+    accepted: Vec<PodEndpoint>,
 }
 
 impl<'a> PolicyChange<'a> {
@@ -45,6 +45,9 @@ impl<'a> PolicyChange<'a> {
         let accepted = Condition::Any(
             [Condition::ALWAYS].into_iter().chain(accepted.take(MAX_EXAMPLES)).collect(),
         );
+        let mut any = index.pod_in(&ANY.into());
+        (any.traits.mesh, any.traits.account) = (Some(MeshMode::Ambient), Some(ANY.into()));
+        let accepted = examples(index, &accepted, any);
         let policies = policies.each_ref().map(|side| Policies::new(side.iter().copied()));
         Self { index, policies, direction, subject, accepted }
     }
@@ -52,14 +55,8 @@ impl<'a> PolicyChange<'a> {
     /// Whether more is allowed for a pod that the `peer` of a rule with this `action` names or excepts.
     pub fn allows_more(&self, action: Action, peer: &Peer) -> bool {
         let Some(condition) = peer.to_pod_condition() else { return false };
-        let mut any = self.index.pod_in(&ANY.into());
-        (any.traits.mesh, any.traits.account) = (Some(MeshMode::Ambient), Some(ANY.into()));
-        let accepted = if action == Action::Accept {
-            vec![any]
-        } else {
-            examples(self.index, &self.accepted, any)
-        };
-        let pods = accepted.into_iter().flat_map(|pod| examples(self.index, &condition, pod));
+        let accepted = if action == Action::Accept { &self.accepted[..1] } else { &self.accepted };
+        let pods = accepted.iter().flat_map(|pod| examples(self.index, &condition, pod.clone()));
         pods.map(Endpoint::Pod).any(|pod| {
             let (source, destination) = self.direction.subject_and_peer(&self.subject, &pod);
             let [before, after] = self.policies.each_ref().map(|side| {

@@ -5,11 +5,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use ipnet::IpNet;
-
-/// The networks of RFC 1918. With 100.64.0.0/10, the usual rule for the Internet would seem to
-/// allow pods.
-const PRIVATE: [([u8; 4], u8); 3] =
-    [([10, 0, 0, 0], 8), ([172, 16, 0, 0], 12), ([192, 168, 0, 0], 16)];
+use netenf_policy::address_range::private_blocks;
 
 /// The number of pods in each network. The ranges of nodes do not show them, since several network
 /// plugins assign addresses themselves.
@@ -31,7 +27,8 @@ impl PodNetworks {
     /// The networks that have pods, or else all private ones.
     pub(super) fn possible(&self) -> Arc<[IpNet]> {
         if self.0.is_empty() {
-            return PRIVATE.map(|(first, length)| IpNet::new_assert(first.into(), length)).into();
+            // With 100.64.0.0/10, the usual rule for the Internet would seem to allow pods.
+            return private_blocks().into();
         }
         self.0.keys().copied().collect()
     }

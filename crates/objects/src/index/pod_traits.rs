@@ -140,14 +140,7 @@ impl Index {
         let own = &pod.labels;
         let annotation_refuses = || match known {
             Some(known) => known.refuses_sidecar,
-            None => self.top_workloads_in(&pod.namespace).any(|(_, entry)| {
-                entry.refuses_sidecar
-                    && !entry.labels.is_empty()
-                    && own.contains_all(&entry.labels)
-                    && !self
-                        .top_workloads_in(&pod.namespace)
-                        .any(|(_, other)| !other.refuses_sidecar && other.labels == *own)
-            }),
+            None => self.template_refuses_sidecar(pod),
         };
         // Gateways are proxies themselves.
         let is_gateway = own
@@ -162,6 +155,16 @@ impl Index {
         }
         let is_ambient = self.is_in_ambient_mode(&pod.namespace, own)?;
         Some(if is_ambient { MeshMode::Ambient } else { MeshMode::Outside })
+    }
+
+    /// Whether a template that fits the pod refuses Istio's sidecar, and none with its very labels takes one.
+    fn template_refuses_sidecar(&self, pod: &PodEndpoint) -> bool {
+        let templates = || self.top_workloads_in(&pod.namespace).map(|(_, entry)| entry);
+        templates().any(|entry| {
+            entry.refuses_sidecar
+                && !entry.labels.is_empty()
+                && pod.labels.contains_all(&entry.labels)
+        }) && !templates().any(|entry| !entry.refuses_sidecar && entry.labels == pod.labels)
     }
 }
 

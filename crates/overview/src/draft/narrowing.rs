@@ -113,17 +113,10 @@ impl Snapshot {
     fn may_cut_off(&self, connection: &UncheckedConnection, namespace: &[Endpoint; 2]) -> bool {
         let pods = self.pods.get(&connection.workload).into_iter().flatten();
         pods.flat_map(|pod| Layer::ALL.map(|layer| (&pod.endpoint, layer))).any(|(pod, layer)| {
-            !self.is_open(connection, pod, layer)
-                && self
-                    .chain(connection, pod, layer)
-                    .peers()
-                    .any(|peer| may_lose_namespace(peer, namespace))
+            let chain = self.chain(connection, pod, layer);
+            !chain.is_open(pod, connection)
+                && chain.peers().any(|peer| may_lose_namespace(peer, namespace))
         })
-    }
-
-    /// Whether the ports of the connection are allowed for every peer.
-    fn is_open(&self, connection: &UncheckedConnection, pod: &Endpoint, layer: Layer) -> bool {
-        self.chain(connection, pod, layer).covers(&RuleChain::new(Vec::new(), pod, connection))
     }
 
     fn allows_stand_ins(&self, connection: &UncheckedConnection, pods: &[Pod]) -> bool {
@@ -176,7 +169,9 @@ fn may_deny(connection: &UncheckedConnection, snapshots @ [before, after]: [&Sna
     else {
         // The draft declares it.
         return new.iter().any(|pod| {
-            Layer::ALL.into_iter().any(|layer| !after.is_open(connection, &pod.endpoint, layer))
+            Layer::ALL.into_iter().any(|layer| {
+                !after.chain(connection, &pod.endpoint, layer).is_open(&pod.endpoint, connection)
+            })
         });
     };
     // It is unknown which of the old pods a changed one replaces.

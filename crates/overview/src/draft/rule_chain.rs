@@ -100,6 +100,11 @@ impl<'a> RuleChain<'a> {
                 .all(|rule| self.keeps(rule, &old.blocking[..rule.blocking_count]))
     }
 
+    /// Whether it accepts the ports of the connection for every peer.
+    pub(super) fn is_open(&self, pod: &Endpoint, connection: &UncheckedConnection) -> bool {
+        self.covers(&Self::new(Vec::new(), pod, connection))
+    }
+
     /// The peers of all rules, each with its rule's action.
     pub(super) fn peers(&self) -> impl Iterator<Item = (Action, &Peer)> {
         let accepting = self.accepting.iter().map(|entry| (Action::Accept, &entry.rule.peers[..]));

@@ -7,11 +7,12 @@ use netenf_api::PeerRef;
 use netenf_learn::PeerKind;
 use netenf_learn::PeerType;
 use netenf_policy::ExtendedTarget;
+use netenf_policy::address_range::private_blocks;
 
 use super::body;
 use super::candidate::{self, Candidate};
 use super::node_port::ServerBehindPort;
-use super::peer::{address_blocks, has_pods, is_private_network, private_blocks};
+use super::peer::{address_blocks, has_pods, is_private_network};
 use super::refusal::RefusalReason;
 use super::resource::Resource;
 use crate::backend::extended;

@@ -74,15 +74,9 @@ pub(crate) fn has_pods(peer: &PeerRef) -> bool {
         )
 }
 
-/// Whether the peer is Calico's `pvt`: some address of the [`private_blocks`].
+/// Whether the peer is Calico's `pvt`: some address of the private networks (RFC 1918).
 pub(super) fn is_private_network(peer: &PeerRef) -> bool {
     (PeerType::from(&peer.kind), peer.name.as_deref()) == (PeerType::Network, Some("pvt"))
-}
-
-/// The private IPv4 networks (RFC 1918).
-pub fn private_blocks() -> [IpNet; 3] {
-    let block = |first: [u8; 4], length| IpNet::new_assert(IpAddr::from(first), length);
-    [block([10, 0, 0, 0], 8), block([172, 16, 0, 0], 12), block([192, 168, 0, 0], 16)]
 }
 
 /// The note in the evidence of a rule that allows `peer` and names another one, such as a network.
