@@ -186,8 +186,10 @@ impl Controller {
         }
     }
 
-    /// Queues the policies whose time in protect mode has passed, and those that wait for nodes.
+    /// Queues the policies whose time in protect mode has passed, those that wait for nodes, and
+    /// those of applications that a workload leaves now.
     fn enqueue_due(&self) {
+        self.enqueue(self.enforcement.take_due_applications());
         let (cache, now) = (self.cache.lock(), now_in_seconds());
         let policies = cache.policies.iter();
         let due = policies.filter(|(_, policy)| {

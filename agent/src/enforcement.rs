@@ -16,7 +16,7 @@ use netenf_objects::istio::DryRunSupport;
 use netenf_objects::{Index, Plugin};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::companion_refusal;
-use netenf_reconcile::{self as reconcile, NodeVersions, Step};
+use netenf_reconcile::{self as reconcile, Applications, NodeVersions, Step};
 
 use crate::object_key::ObjectKey;
 
@@ -28,6 +28,7 @@ pub(crate) struct Enforcement {
     /// `None` unless node agents report to this controller.
     agents: Option<AgentStates>,
     last: Mutex<Facts>,
+    applications: Mutex<Applications>,
 }
 
 /// What every policy depends on.
@@ -49,7 +50,14 @@ impl Enforcement {
         provider: Option<Provider>,
         backend: Backend,
     ) -> Self {
-        Self { index, provider, backend, agents: None, last: Mutex::default() }
+        Self {
+            index,
+            provider,
+            backend,
+            agents: None,
+            last: Mutex::default(),
+            applications: Mutex::default(),
+        }
     }
 
     /// Takes the acknowledgements of node agents into account.
@@ -70,10 +78,19 @@ impl Enforcement {
         self.index.read().unwrap_or_else(PoisonError::into_inner).describe_platform()
     }
 
-    /// See [`reconcile::reconcile_application`].
+    /// See [`Applications::reconcile`].
     pub(crate) fn update_application(&self, key: &ObjectKey, ending: &[String]) -> Option<Step> {
         let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
-        reconcile::reconcile_application(&index, (&key.namespace, &key.name), ending)
+        let mut applications = self.applications.lock().unwrap_or_else(PoisonError::into_inner);
+        applications.reconcile(&index, (&key.namespace, &key.name), ending, Instant::now())
+    }
+
+    /// See [`Applications::take_due`].
+    pub(crate) fn take_due_applications(&self) -> BTreeSet<ObjectKey> {
+        let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
+        let mut applications = self.applications.lock().unwrap_or_else(PoisonError::into_inner);
+        let due = applications.take_due(&index, Instant::now());
+        due.iter().map(|object| ObjectKey::new(object.key().0, &*object.name)).collect()
     }
 
     /// What each node agent has put in force.

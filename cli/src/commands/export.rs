@@ -362,7 +362,7 @@ fn report_applications(
             );
             if let Some(selector) = updated.and_then(|policy| policy.spec?.pod_selector) {
                 report(&escaped(&format!(
-                    "warning: {object} keeps these workloads open; without the agent, apply the export and set its podSelector to {}",
+                    "warning: {object} keeps these workloads open; without the agent, apply the export, wait until it is enforced, and set its podSelector to {}",
                     json!(selector)
                 )));
             }

@@ -35,7 +35,7 @@ mod stale;
 use condition::{ConditionStatus, ConditionUpdate};
 
 pub use acknowledgement::reconcile_acknowledgements;
-pub use application::reconcile_application;
+pub use application::Applications;
 pub use decisions::reconcile_decisions;
 pub use event::{Event, EventKind};
 pub use learned::{LearnedChange, LearnedInput, reconcile_learned};

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
 use netenf_api::metadata::APPLICATION_LABEL;
-use netenf_policy::{Direction, Labels, Layer, Policy, PolicyObject, Selector};
+use netenf_policy::{Direction, Labels, Layer, Operator, Policy, PolicyObject, Selector};
 
 use super::Index;
 use super::native_policy::is_marked_as_ours;
@@ -35,6 +35,15 @@ impl Index {
         let rest = self.policies.range(PolicyObject::namespaced("", namespace, "")..);
         let own = rest.take_while(move |(object, _)| object.key().0 == namespace);
         own.filter(|(_, policy)| policy.is_promoted).map(|(_, policy)| &policy.model)
+    }
+
+    /// Whether the policy of an application excludes the pods of a promoted one already.
+    pub fn has_left_application(&self, object: &PolicyObject, promoted: &Policy) -> bool {
+        let stored = self.policies.get(object).into_iter();
+        stored.flat_map(|policy| &policy.model.subject.pods.requirements).any(|requirement| {
+            let own = promoted.subject.pods.labels.value(&requirement.key);
+            matches!(&requirement.operator, Operator::NotIn(values) if values.iter().any(|value| Some(&**value) == own))
+        })
     }
 
     /// A policy of an application without the workloads of `promoted`; `None` if it is stored like that.
