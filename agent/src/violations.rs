@@ -116,7 +116,7 @@ impl ViolationTracker {
         let edges = result.edges.iter().map(|edge| (edge.key(), (edge.count, edge.observations)));
         let mut new = NewCounts::new(edges, &mut self.edges);
         result.edges.retain_mut(|edge| {
-            (edge.count, edge.observations) = new.take(edge.key(), (edge.count, edge.observations));
+            (edge.count, edge.observations) = new.take_next((edge.count, edge.observations));
             edge.first = first(edge.first);
             edge.observations > 0
         });
@@ -125,7 +125,7 @@ impl ViolationTracker {
         let mut new = NewCounts::new(denials, &mut self.denials);
         result.denials.retain_mut(|denial| {
             (denial.count, denial.observations) =
-                new.take(denial.key(), (denial.count, denial.observations));
+                new.take_next((denial.count, denial.observations));
             denial.first = first(denial.first);
             denial.observations > 0
         });
@@ -201,7 +201,12 @@ fn find_in_parts(
         differences.add(&recorded::compare_with_source(monitor, &index, result));
         drop(index);
         // Each part compiles its endpoints, so small parts would take long in total.
-        size = if started.elapsed() < LOCK_TIME / 2 { size * 2 } else { (size / 2).max(1) };
+        size = match started.elapsed() {
+            time if time < LOCK_TIME / 8 => size * 8,
+            time if time < LOCK_TIME / 2 => size * 2,
+            time if time < LOCK_TIME => size,
+            _ => (size / 2).max(1),
+        };
     }
 }
 
@@ -228,34 +233,42 @@ fn violations_by_policy(
 }
 
 /// The counts that are new, by key. Several entries may share a key.
-struct NewCounts(HashMap<u64, Counts>);
+struct NewCounts {
+    by_key: HashMap<u64, Counts>,
+    /// The key of each remaining entry.
+    keys: std::vec::IntoIter<u64>,
+}
 
 impl NewCounts {
     /// Compares `entries` with the evaluated counts, and marks them as evaluated.
     fn new(
-        entries: impl Iterator<Item = (u64, Counts)>,
+        entries: impl ExactSizeIterator<Item = (u64, Counts)>,
         evaluated: &mut HashMap<u64, Counts>,
     ) -> Self {
-        let mut totals: HashMap<u64, Counts> = HashMap::new();
+        let mut by_key: HashMap<u64, Counts> = HashMap::with_capacity(entries.len());
+        let mut keys = Vec::with_capacity(entries.len());
         for (key, counts) in entries {
-            let total = totals.entry(key).or_default();
+            let total = by_key.entry(key).or_default();
             *total = (total.0 + counts.0, total.1 + counts.1);
+            keys.push(key);
         }
-        let mut new = HashMap::new();
-        for (key, total) in totals {
-            let before = evaluated.entry(key).or_default();
+        evaluated.reserve(by_key.len().saturating_sub(evaluated.len()));
+        by_key.retain(|key, total| {
+            let before = evaluated.entry(*key).or_default();
             let added = (total.0.saturating_sub(before.0), total.1.saturating_sub(before.1));
             if added.1 > 0 {
-                new.insert(key, added);
-                *before = total;
+                *before = mem::replace(total, added);
             }
-        }
-        Self(new)
+            added.1 > 0
+        });
+        Self { by_key, keys: keys.into_iter() }
     }
 
-    /// Assigns new counts to one entry with that key, at most the entry's own `counts`.
-    fn take(&mut self, key: u64, counts: Counts) -> Counts {
-        let Some(new) = self.0.get_mut(&key) else { return (0, 0) };
+    /// Assigns new counts to the next entry, at most its own `counts`.
+    fn take_next(&mut self, counts: Counts) -> Counts {
+        let Some(new) = self.keys.next().and_then(|key| self.by_key.get_mut(&key)) else {
+            return (0, 0);
+        };
         (take(&mut new.0, counts.0), take(&mut new.1, counts.1))
     }
 }

@@ -26,7 +26,8 @@ use crate::kubectl::Kubectl;
 use crate::objects::policy;
 use crate::{connect, new_plane};
 
-const RUNS: usize = 3;
+/// The number of runs for each of [`WORKLOADS`]. Short runs vary more.
+const RUNS: [usize; 2] = [9, 3];
 
 /// The numbers of workloads.
 const WORKLOADS: [usize; 2] = [1_000, 10_000];
@@ -67,14 +68,14 @@ fn figures() {
     let counts = POLICIES.map(scaled);
     let (mut monitored, mut cluster_policies) = (0, 0);
     let (mut rows, mut target_rows) = (Vec::new(), Vec::new());
-    for workloads in WORKLOADS.map(scaled) {
+    for (workloads, rounds) in WORKLOADS.map(scaled).into_iter().zip(RUNS) {
         create_all(admin, (monitored..workloads).map(monitored_policy));
         monitored = workloads;
         let recording = recording(admin, workloads);
         let mut runs: [Vec<[f64; 3]>; 2] = Default::default();
         let release = Agent::compared_program().filter(|_| workloads == scaled(WORKLOADS[0]));
         let mut of_release = Vec::new();
-        for round in 0..benchmark::runs(RUNS) {
+        for round in 0..benchmark::runs(rounds) {
             // A round starts with the policies that exist, since changing them takes long.
             for side in if cluster_policies == counts[1] { [1, 0] } else { [0, 1] } {
                 delete_cluster_policies(admin, counts[side]..cluster_policies);
